@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Reference.Bench;
+using Reference.Commands;
 
 var dir =
     new Option<string?>("--dir") { Description = "The folder for the servers' data. Use a real disk, not tmpfs. The "
@@ -34,9 +35,29 @@ var limit = new Option<double>("--limit")
 var starts = new Command("starts", "Measure how soon all servers of a new ensemble serve clients.") { times, limit };
 starts.SetAction((parsed, _) =>
     Starts.RunAsync(parsed.GetValue(dir), parsed.GetValue(times), TimeSpan.FromSeconds(parsed.GetValue(limit))));
+var old = new Option<string[]>("--old")
+{
+    Description = "The executable of an older build. You can repeat this option.",
+    Required = true,
+};
+var program = new Option<string>("--program")
+{
+    Description = "The executable to measure.",
+    DefaultValueFactory = _ => ClusterProcess.OwnProgram,
+};
+var only = new Option<string>("--only")
+{
+    Description = "Run only the benchmarks whose names contain this text, such as zstd.",
+    DefaultValueFactory = _ => "",
+};
+var pairs = new Command("pairs", "Compare the speed of two builds in turns.") { old, program, only, rounds, seconds };
+pairs.SetAction((parsed, _) => Pairs.RunAsync(parsed.GetValue(dir),
+    [parsed.GetValue(program)!, .. parsed.GetValue(old)!],
+    Load.All.Where(load => load.Name.Contains(parsed.GetValue(only)!, StringComparison.Ordinal)),
+    parsed.GetValue(rounds), TimeSpan.FromSeconds(parsed.GetValue(seconds))));
 var root = new RootCommand("Measures how fast a cluster writes, and how fast it recovers from failures.")
 {
-    paths, takeovers, groups, disks, starts,
+    paths, pairs, takeovers, groups, disks, starts,
 };
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Reference.Hosting;
 
@@ -193,6 +194,16 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     private Process? _process;
     private int _generation;
 
+    /// <summary>The path of this program's executable file.</summary>
+    /// <remarks>A native executable is the running process itself. Otherwise, the running process may be <c>dotnet</c>
+    /// or a test, and the build has put the executable beside the assemblies.</remarks>
+    public static string OwnProgram { get; } = RuntimeFeature.IsDynamicCodeCompiled
+        ? Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "Reference.exe" : "Reference")
+        : Environment.ProcessPath!;
+
+    /// <summary>The path of the executable file that <see cref="Start"/> runs.</summary>
+    public string Program { get; set; } = OwnProgram;
+
     public ServerKind Kind { get; } = kind;
 
     /// <summary>The id of the ensemble server or of the broker, from 1 to 3.</summary>
@@ -236,10 +247,8 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     public void Start()
     {
         _generation++;
-        var (program, prefix) = Self();
-        var start = new ProcessStartInfo(program) { RedirectStandardInput = true, RedirectStandardOutput = true,
+        var start = new ProcessStartInfo(Program) { RedirectStandardInput = true, RedirectStandardOutput = true,
             RedirectStandardError = true, UseShellExecute = false };
-        foreach (var argument in prefix) start.ArgumentList.Add(argument);
         start.ArgumentList.Add(Kind == ServerKind.Ensemble ? "ensemble" : "broker");
         start.ArgumentList.Add("--config");
         start.ArgumentList.Add(Configuration);
@@ -340,13 +349,4 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     }
 
     private string TraceFile(int generation) => Path.Combine(Folder, $"trace.{generation}");
-
-    /// <summary>Returns the command that starts another process of this program. It is the program's executable, or
-    /// <c>dotnet</c> with the program's assembly.</summary>
-    private static (string Program, string[] Prefix) Self()
-    {
-        var assembly = typeof(ClusterProcess).Assembly.Location;
-        var own = Path.ChangeExtension(assembly, null);
-        return File.Exists(own) ? (own, []) : ("dotnet", [assembly]);
-    }
 }

@@ -1,0 +1,68 @@
+using Reference.Commands;
+
+namespace Reference.Bench;
+
+/// <summary>Compares the speed of several builds of the servers. The builds take turns, so a slow minute of the machine
+/// affects all builds alike.</summary>
+public static class Pairs
+{
+    /// <param name="programs">The executable of each build. The first build is compared with each other build.</param>
+    public static async Task<int> RunAsync(string? dir, IReadOnlyList<string> programs, IEnumerable<Load> loads,
+        int times, TimeSpan time)
+    {
+        var folder = dir ?? Directory.CreateTempSubdirectory("reference-bench-").FullName;
+        List<LocalCluster> clusters = [];
+        try
+        {
+            foreach (var program in programs)
+            {
+                var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
+                var cluster =
+                    LocalCluster.Prepare(Path.Combine(folder, $"{clusters.Count}"), first, first + LocalCluster.Size);
+                clusters.Add(cluster);
+                foreach (var process in cluster.Processes) process.Program = program;
+                cluster.Start();
+                await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
+            }
+            foreach (var load in loads) Print(load, programs, await TakeTurns(load, clusters, times, time));
+            return 0;
+        }
+        finally
+        {
+            foreach (var cluster in clusters) await cluster.DisposeAsync();
+            if (dir is null) Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    /// <summary>Measures each cluster several times. Each round begins with another cluster.</summary>
+    private static async Task<List<Measurement>[]> TakeTurns(Load load, List<LocalCluster> clusters, int times,
+        TimeSpan time)
+    {
+        foreach (var cluster in clusters) await load.RunAsync(cluster, Load.WarmUp);
+        var results = clusters.Select(_ => new List<Measurement>()).ToArray();
+        for (var round = 0; round < times; round++)
+            foreach (var i in Enumerable.Range(round, clusters.Count).Select(n => n % clusters.Count))
+                results[i].Add(await load.RunAsync(clusters[i], time));
+        return results;
+    }
+
+    private static void Print(Load load, IReadOnlyList<string> programs, List<Measurement>[] results)
+    {
+        Console.WriteLine(load.Name);
+        var rates = results.Select(runs => Median(runs.Select(run => run.PerSecond))).ToArray();
+        for (var i = 0; i < programs.Count; i++)
+        {
+            var ratios = results[0].Zip(results[i], (next, old) => next.PerSecond / old.PerSecond).ToArray();
+            var verdict = i == 0 ? "new" : $"new/old {rates[0] / rates[i]:F3} (pairs: {ratios.Min():F2} to "
+                + $"{ratios.Max():F2}, median {Median(ratios):F3})  {programs[i]}";
+            var cpu = Median(results[i].Select(run => run.CpuMicroseconds));
+            Console.WriteLine($"{rates[i],12:N0}/s {cpu,8:F2} µs of CPU time each  {verdict}");
+        }
+    }
+
+    private static double Median(IEnumerable<double> values)
+    {
+        var sorted = values.Order().ToArray();
+        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
+}
