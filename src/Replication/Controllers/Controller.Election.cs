@@ -16,14 +16,14 @@ public partial class Controller
     }
 
     /// <summary>The broker has lost its connection to the ensemble, so it immediately stops being the controller.
-    /// Another broker may already have taken over.</summary>
+    /// Another broker may already be the controller.</summary>
     [Rule("CTRL-SEAT-4")]
     protected virtual Step OnSessionLost(ControllerState s, string why) =>
         new(ControllerState.Initial with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SessionLost) },
             Resignation(s, why));
 
-    /// <summary>Reads the znode <c>/controller_epoch</c> before and after <c>/controller</c>. If both reads return the
-    /// same version, no new controller was elected between the two reads.</summary>
+    /// <summary>Reads the znode <c>/controller_epoch</c>, then <c>/controller</c>, and then <c>/controller_epoch</c>
+    /// again. If the controller epoch hasn't changed, no new controller was elected between these reads.</summary>
     private Step LookAtSeat(ControllerState s) =>
         Look(s, MetadataKey.ControllerEpoch, MetadataKey.Controller, MetadataKey.ControllerEpoch);
 
@@ -49,8 +49,8 @@ public partial class Controller
         return Done(heard with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SeatTaken) });
     }
 
-    /// <summary>Returns whether the controller epoch can't be raised, because an operator has written the greatest
-    /// possible number.</summary>
+    /// <summary>Returns whether the controller epoch is the greatest possible number, so that no broker can raise it.
+    /// Only an operator can have written this number.</summary>
     [Rule("CTRL-SEAT-6")]
     protected virtual bool IsLastTerm(MetadataNode? term) => term?.Value is ControllerTerm { Epoch: int.MaxValue };
 
@@ -78,7 +78,7 @@ public partial class Controller
     protected virtual bool IsSeatOfTheDead(ControllerState s, BrokerId holder) => s.Doubted.Contains(holder);
 
     /// <summary>Deletes the znode <c>/controller</c> if it belongs to a dead broker, or to an earlier session of this
-    /// broker. The write fails if another controller was elected in the meantime.</summary>
+    /// broker. The write fails if another controller has been elected since this broker read the znode.</summary>
     [Rule("CTRL-SEAT-2")]
     protected virtual Step ClearSeatOf(ControllerState s, MetadataNode? term)
     {
@@ -102,8 +102,7 @@ public partial class Controller
         return Look(elected, MetadataKey.Brokers)
             .Then(s => Look(s, MetadataKey.Topics))
             .Then(s => Look(s, MetadataKey.Deletions))
-            .Then(s => Look(s, MetadataKey.IsrChanges))
-            .Then(s => Look(s, MetadataKey.PreferredElection));
+            .Then(s => Look(s, MetadataKey.IsrChanges));
     }
 
     /// <summary>This broker is no longer the controller. The broker ignores the responses to all reads and writes that

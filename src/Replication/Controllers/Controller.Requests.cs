@@ -18,7 +18,7 @@ public partial class Controller
             Due = s.Due.Union(s.Partitions.Keys),
             Partitions = s.Partitions.ToImmutableSortedDictionary(p => p.Key, p => AsLoaded(s, p.Key, p.Value)),
         };
-        var step = Done(active, new Activate(s.Epoch));
+        var step = Done(active, new Activate(s.Epoch)).Then(s => Look(s, MetadataKey.PreferredElection));
         foreach (var broker in s.Brokers.Values)
         {
             step =
@@ -142,20 +142,19 @@ public partial class Controller
 
     private Outbox Inform(ControllerState s, RegisteredBroker to, Outbox outbox) => outbox with
     {
-        IsUntold = false,
         BrokersChanged = false,
         Metadata = outbox.Metadata.Clear(),
         UnderWay =
             new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values]),
     };
 
-    /// <summary>Returns whether the broker has got no metadata from this controller yet. The controller then sends the
-    /// metadata before any command.</summary>
+    /// <summary>Returns whether the controller must still send its first metadata to the broker. The controller sends
+    /// this metadata before any command.</summary>
     [Rule("CTRL-META-2")]
     protected virtual bool KnowsFirst(Outbox outbox) => outbox.IsUntold;
 
-    /// <summary>Returns whether the controller's own broker is registered. Before that, the controller sends no
-    /// metadata, because clients would see a cluster without a controller.</summary>
+    /// <summary>Returns whether the controller's own broker is registered. Without this registration, the controller
+    /// sends no metadata, because clients would see a cluster without a controller.</summary>
     [Rule("CTRL-META-3")]
     protected virtual bool MayInform(ControllerState s) => s.Brokers.ContainsKey(settings.Me);
 
@@ -173,7 +172,7 @@ public partial class Controller
             return Depose(s, $"broker {m.Broker} knows of a later controller");
         if (m.Error != ErrorCode.None) return Rest(s, m.Broker, outbox);
 
-        var heard = Post(s, m.Broker, outbox => outbox with { UnderWay = null });
+        var heard = Post(s, m.Broker, outbox => outbox.Acknowledged());
         return request switch
         {
             StopReplica stop => Done(OnStopped(heard, m, stop)),
@@ -208,7 +207,8 @@ public partial class Controller
         {
             if (error != ErrorCode.KafkaStorageError || !s.Partitions.TryGetValue(id, out var view)
                 || view.State is not { } state) continue;
-            var eligible = state.Isr.Union(state.Elr);
+            var next = view.Busy ? StateInFlight(s, id) ?? state : state;
+            var eligible = next.Isr.Union(next.Elr).Except(view.Doubtful);
             if (!eligible.Contains(m.Broker) || eligible.Count == 1) continue;
             s = s
                 with { Partitions = s.Partitions.SetItem(id, view
@@ -217,4 +217,10 @@ public partial class Controller
         }
         return s;
     }
+
+    /// <summary>Returns the partition state that the controller is writing to the ensemble, or null if there is
+    /// none.</summary>
+    private static PartitionState? StateInFlight(ControllerState s, PartitionId id) =>
+        s.Writes.OfType<ChangeLeaders>().SelectMany(w => w.Changes)
+            .Where(c => c.Partition == id).Select(c => c.State).LastOrDefault();
 }

@@ -1,7 +1,7 @@
 namespace Reference.Replication.Controllers;
 
 /// <summary>The requests that the controller still has to send to one broker. For each partition, a newer command
-/// replaces an older command.</summary>
+/// replaces an older command of the same kind.</summary>
 /// <param name="Epoch">The broker epoch of the receiver. A restarted broker gets a new outbox.</param>
 public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
 {
@@ -21,7 +21,7 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public ImmutableSortedDictionary<PartitionId, PartitionOrder> Metadata { get; init; } =
         ImmutableSortedDictionary<PartitionId, PartitionOrder>.Empty;
 
-    /// <summary>Whether the broker has got no metadata from this controller yet.</summary>
+    /// <summary>Whether the broker hasn't acknowledged any metadata from this controller yet.</summary>
     public bool IsUntold { get; init; }
 
     /// <summary>Whether the controller must send a new list of all registered brokers to the broker.</summary>
@@ -45,8 +45,12 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     /// <summary>Adds the metadata of a partition to the requests for the broker.</summary>
     public Outbox Tell(PartitionOrder order) => this with { Metadata = Metadata.SetItem(order.Partition, order) };
 
-    /// <summary>Puts the commands of a failed request back into the outbox. If there is a newer command for the same
-    /// partition, the old command is dropped.</summary>
+    /// <summary>Removes the request to which the broker has responded.</summary>
+    public Outbox Acknowledged() =>
+        this with { UnderWay = null, IsUntold = IsUntold && UnderWay is not UpdateMetadata };
+
+    /// <summary>Puts the content of a failed request back into the outbox. If the outbox already has a newer command of
+    /// the same kind for a partition, the old command is dropped.</summary>
     public Outbox Unsaid() => UnderWay switch
     {
         StopReplica stop =>
@@ -82,8 +86,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
             _ => false,
         };
 
-    /// <summary>When a new command replaces an unsent command, keeps the information that the partition is
-    /// new.</summary>
+    /// <summary>Returns the new command for a partition. If this command replaces an unsent command that marks the
+    /// partition as new, the new command gets the same mark.</summary>
     private PartitionOrder Newer(PartitionOrder order) =>
         Orders.TryGetValue(order.Partition, out var older) && older.IsNew ? order with { IsNew = true } : order;
 }

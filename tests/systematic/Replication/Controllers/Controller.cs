@@ -448,6 +448,25 @@ public class ControllerTests
         Assert.Equal((One, "[1]"), (cluster.StateOf("t")!.Leader, cluster.StateOf("t")!.Isr.ToString()));
     }
 
+    [Fact, Trait("Rule", "CTRL-REBOOT-3")]
+    public void The_last_replica_that_can_lead_stays_although_it_refuses_to_lead()
+    {
+        var cluster = WithTopic(3, 2, 1);
+        var controller = cluster.Active;
+        cluster.Take(controller, true, new ControlledShutdown(new(50), Two, cluster.Nodes[Two].Registration.Epoch));
+        BrokerId[] others = [One, Three];
+        while (!others.All(id => controller.Sent.TryGetValue(id, out var sent) && sent.Request is LeaderAndIsr))
+            Assert.True(cluster.Step());
+        foreach (var id in others)
+        {
+            controller.Sent.Remove(id);
+            cluster.Take(controller, true, new Answered(id, cluster.Nodes[id].Registration.Epoch, ErrorCode.None,
+                [new(new("t", 0), ErrorCode.KafkaStorageError)]));
+        }
+        cluster.Run();
+        Assert.Equal([Three], cluster.StateOf("t")!.Isr.Union(cluster.StateOf("t")!.Elr));
+    }
+
     // — leaders —
 
     [Fact, Trait("Rule", "CTRL-LEAD-2")]
@@ -475,6 +494,23 @@ public class ControllerTests
         cluster.Write(0, new CreateEntry(MetadataKey.PreferredElection, new PartitionList([new("t", 0)])));
         cluster.Run();
         Assert.Equal("leader 3 epoch 2 isr [1,2,3] controller 1 v3", cluster.StateOf("t")!.ToString());
+        Assert.Null(cluster.Store.Read(MetadataKey.PreferredElection).Node);
+    }
+
+    [Fact, Trait("Rule", "CTRL-LOAD-2")]
+    public void A_new_controller_carries_out_the_request_for_preferred_leaders()
+    {
+        var cluster = WithTopic(3, 2, 1);
+        Lose(cluster, Three);
+        Return(cluster, Three);
+        cluster.WriteIsr(new("t", 0), [One, Two, Three], BrokerSet.Empty);
+        cluster.Run();
+        var controller = cluster.Active.Id;
+        cluster.Kill(controller);
+        cluster.Write(0, new CreateEntry(MetadataKey.PreferredElection, new PartitionList([new("t", 0)])));
+        cluster.EndSession(controller);
+        cluster.Run();
+        Assert.Equal(Three, cluster.StateOf("t")!.Leader);
         Assert.Null(cluster.Store.Read(MetadataKey.PreferredElection).Node);
     }
 
@@ -604,6 +640,19 @@ public class ControllerTests
     }
 
     // — requests —
+
+    [Fact, Trait("Rule", "CTRL-META-2")]
+    public void A_broker_that_missed_its_first_metadata_gets_it_before_any_command()
+    {
+        var cluster = WithTopic(3, 2, 1);
+        Lose(cluster, Three);
+        cluster.Start(Three);
+        while (!cluster.Active.Sent.ContainsKey(Three)) Assert.True(cluster.Step());
+        Assert.IsType<UpdateMetadata>(cluster.Active.Sent[Three].Request);
+        cluster.Break(cluster.Active, Three, lost: true);
+        while (!cluster.Active.Sent.ContainsKey(Three)) Assert.True(cluster.Step() || cluster.Retry());
+        Assert.IsType<UpdateMetadata>(cluster.Active.Sent[Three].Request);
+    }
 
     [Fact, Trait("Rule", "CTRL-SEND-1")]
     public void The_controller_sends_a_decision_after_the_ensemble_has_stored_it()

@@ -98,6 +98,8 @@ public class ControllerWalkTests
             .SelectMany(n => n.Replicas.Where(r => r.Value.Leader == n.Id).Select(r => (n, r.Key, r.Value))).ToArray();
         if (led.Length == 0) return;
         var (node, id, known) = led[dice.Next(led.Length)];
+        // A restarted broker leads nothing until a controller tells it to.
+        if (node.Led[id].Process != node.Process) return;
         if (cluster.StateOf(id.Topic, id.Partition) is not { } state || state.LeaderEpoch != known.LeaderEpoch
             || known.Version != state.Version) return;
         var other = new BrokerId(1 + dice.Next(3));
