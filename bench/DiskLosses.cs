@@ -10,7 +10,7 @@ using OurProducer = Reference.Clients.Kafka.Producer;
 
 namespace Reference.Bench;
 
-/// <summary>The part of a server's disk that is missing when the server starts again.</summary>
+/// <summary>Says which data a server loses from its disk before it restarts.</summary>
 public enum DiskLoss
 {
     /// <summary>Everything in the data folder.</summary>
@@ -22,7 +22,7 @@ public enum DiskLoss
     /// <summary>One segment of a partition.</summary>
     Segment,
 
-    /// <summary>The last third of a segment.</summary>
+    /// <summary>The last third of a log segment is missing.</summary>
     Third,
 
     /// <summary>The file <c>log-ledger</c>, which earlier versions of the broker didn't write.</summary>
@@ -37,7 +37,7 @@ public enum DiskLoss
 /// <param name="cluster">A running cluster.</param>
 public sealed class DiskLosses(LocalCluster cluster)
 {
-    /// <summary>How many records the cluster receives in each round.</summary>
+    /// <summary>How many records the benchmark sends to the cluster each time that it tests a damaged disk.</summary>
     public const int Records = 200;
 
     private const string Topic = "disks";

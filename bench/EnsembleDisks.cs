@@ -49,7 +49,8 @@ public static class EnsembleDisks
         File.WriteAllText(Path.Combine(data, "myid"), string.Create(CultureInfo.InvariantCulture, $"{server.Id}\n"));
     }
 
-    /// <summary>Sends all writes to the same znode, so that the znode's version shows the number of writes.</summary>
+    /// <summary>Changes the data of one znode many times, so that the znode's version shows the number of
+    /// writes.</summary>
     private static async Task<int> WriteAsync(LocalCluster cluster, int written)
     {
         await using var client = await ClientAsync(cluster);

@@ -99,8 +99,8 @@ public static class GroupTakeovers
             _process.BeginErrorReadLine();
         }
 
-        /// <summary>Returns the partitions from which the member has recently read a record. The argument
-        /// <paramref name="within"/> is the longest time since this read, in milliseconds.</summary>
+        /// <summary>Returns the partitions from which this consumer has read a record in the last
+        /// <paramref name="within"/> milliseconds.</summary>
         public HashSet<int> Reads(int within) =>
             [.. _read.Where(r => Environment.TickCount64 - r.Value < within).Select(r => r.Key)];
 

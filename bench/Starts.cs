@@ -16,8 +16,8 @@ public static class Starts
 {
     private const int LongestOffsetMs = 1500;
 
-    /// <summary>How long the benchmark waits for a server. The limit is longer than <c>initLimit</c>, so that the
-    /// results show how long a delayed start takes.</summary>
+    /// <summary>How long the benchmark waits for a server to start. This time is longer than <c>initLimit</c>, so that
+    /// the benchmark can also measure slow starts.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>Starts several ensembles, one after the other. Returns the exit code 1 if a server took longer than the

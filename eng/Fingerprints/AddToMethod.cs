@@ -4,7 +4,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Reference.Fingerprints;
 
-/// <summary>A source file with the method <c>AddTo</c> of one type.</summary>
+/// <summary>Generates the source code of a type's <c>AddTo</c> method, which adds the type's fields to a
+/// fingerprint.</summary>
 internal sealed class AddToMethod
 {
     private static readonly DiagnosticDescriptor Problem = new("FINGERPRINT", "A fingerprint can't be generated", "{0}",
@@ -85,7 +86,8 @@ internal sealed class AddToMethod
     private static ulong NumberOf(INamedTypeSymbol type) =>
         type.ToDisplayString().Aggregate(0xCBF29CE484222325, (hash, c) => unchecked((hash ^ c) * 0x100000001B3));
 
-    /// <summary>Writes the statements that add one value of a field.</summary>
+    /// <summary>Generates the statements that add a field's value, or a part of this value, to the
+    /// fingerprint.</summary>
     private void Add(Field field, ITypeSymbol type, string value)
     {
         if (type.SpecialType is SpecialType.System_Boolean or SpecialType.System_String or SpecialType.System_UInt64
@@ -110,8 +112,8 @@ internal sealed class AddToMethod
     private static ITypeSymbol NotNull(ITypeSymbol type) => type.IsValueType ? ((INamedTypeSymbol)type).TypeArguments[0]
         : type.WithNullableAnnotation(NullableAnnotation.NotAnnotated);
 
-    /// <summary>Writes the statements that add the elements of a collection, and then their number. Only collections
-    /// with the same order in every run are possible.</summary>
+    /// <summary>Generates code that adds a collection's elements and then its size to a fingerprint. A collection is
+    /// supported only if its elements have the same order in every run.</summary>
     private void AddAll(Field field, ITypeSymbol type, string value)
     {
         var elements = type is IArrayTypeSymbol array ? [array.ElementType]

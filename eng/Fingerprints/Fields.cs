@@ -9,8 +9,8 @@ internal sealed class Field(ISymbol symbol, ITypeSymbol type, ImmutableArray<str
 
     public ITypeSymbol Type { get; } = type;
 
-    /// <summary>The parts of the value that <c>[NotInFingerprint]</c> leaves out. Null stands for the whole
-    /// value.</summary>
+    /// <summary>The parts of this field that the attribute <c>[NotInFingerprint]</c> excludes from the hash. A null
+    /// entry excludes the whole field.</summary>
     public ImmutableArray<string?> Omitted { get; } = omitted;
 }
 

@@ -4,8 +4,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Reference.Fingerprints;
 
-/// <summary>Writes the method <c>AddTo</c> of each type that implements <c>IFingerprinted</c> and doesn't have this
-/// method. The method adds every field, so that nobody can forget one.</summary>
+/// <summary>Generates the method <c>AddTo</c> for each type that implements <c>IFingerprinted</c> but lacks this
+/// method. The generated method adds every field to the fingerprint, so that no field can be forgotten.</summary>
 [Generator]
 public sealed class FingerprintGenerator : IIncrementalGenerator
 {
@@ -33,8 +33,8 @@ public sealed class FingerprintGenerator : IIncrementalGenerator
         return ($"{type.ToDisplayString().Replace('<', '{').Replace('>', '}')}.g.cs", method.Code, method.Errors);
     }
 
-    /// <summary>Returns whether the type has a fingerprint, but neither the type nor a base class has a method for
-    /// it.</summary>
+    /// <summary>Returns whether the generator must write the method <c>AddTo</c> for a type. Such a type implements
+    /// <c>IFingerprinted</c>, but neither defines nor inherits the method.</summary>
     private static bool NeedsMethod(INamedTypeSymbol type)
     {
         if (!type.AllInterfaces.Any(Fields.IsFingerprinted)) return false;

@@ -56,18 +56,18 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
             : RunEvent.OfTrail(Trail, move.Owner + 1, number);
 }
 
-/// <summary>Reports an exception of a state machine as a broken invariant.</summary>
+/// <summary>Reports a broken invariant when a state machine throws an exception.</summary>
 public static class Thrown
 {
     /// <summary>The name of the invariant that is broken when a state machine throws an exception.</summary>
     public const string Claim = "TOTAL";
 
-    /// <summary>Returns whether a wrong rule in a state machine can be the cause of this exception. Any other exception
-    /// stops the check.</summary>
+    /// <summary>Returns whether a state machine could have thrown this kind of exception because one of its rules is
+    /// wrong. Any other kind of exception aborts the simulation.</summary>
     public static bool IsByCore(Exception e) => e is InvalidOperationException or NullReferenceException
         or ArgumentException or IndexOutOfRangeException or KeyNotFoundException or InsufficientExecutionStackException;
 
-    /// <summary>Describes an exception of a state machine as a broken invariant.</summary>
+    /// <summary>Converts an exception that a state machine has thrown into a report of a broken invariant.</summary>
     public static Broken Of(Exception e) =>
         new(Claim, "a core accepts every input in every state that it can reach",
             $"the core threw an exception: {e.Message}");

@@ -11,8 +11,8 @@ public interface IModel<TState>
     /// happened.</summary>
     IReadOnlyList<string> Kinds { get; }
 
-    /// <summary>The names of situations that must each occur in at least one run, such as "a leader is elected".
-    /// Otherwise, the check is too weak.</summary>
+    /// <summary>The names of situations that must each occur in at least one run, such as "a leader is elected". If one
+    /// of them never occurs, the model tests too little.</summary>
     /// <remarks>In <see cref="Successors{TState}.Add"/>, bit i of <c>reached</c> stands for situation i.</remarks>
     IReadOnlyList<string> Goals => [];
 
@@ -46,8 +46,8 @@ public interface IModel<TState>
         return false;
     }
 
-    /// <summary>Returns whether the node that took the last step must also take the next step. The explorer doesn't
-    /// store such a state.</summary>
+    /// <summary>Returns whether a state is intermediate, which means that the node that took the last step must also
+    /// take the next one. The explorer doesn't store intermediate states.</summary>
     /// <remarks>See <see cref="Successors{TState}.Pass"/>.</remarks>
     bool IsPassing(in TState state) => false;
 }
@@ -64,8 +64,8 @@ public abstract class Successors<TState>
     /// for situation i.</param>
     public abstract void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0);
 
-    /// <summary>Reports the state after a step that no other node can notice. The same node must then take the next
-    /// step, so the explorer stores fewer states.</summary>
+    /// <summary>Gives the explorer the state after a node's step that no other node can notice. The explorer lets the
+    /// same node take the next step, and so has fewer states to store.</summary>
     /// <remarks>The explorer checks such a state and continues from it at once, but neither counts nor stores it. Runs
     /// in which another node moves first aren't lost. The explorer finds them where this node takes the same step
     /// later.</remarks>

@@ -25,8 +25,8 @@ public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
     /// <summary>The names of the kinds of event in your simulation. The names of faults begin with '!'.</summary>
     static abstract IReadOnlyList<string> Kinds { get; }
 
-    /// <summary>The names of situations that must each occur in at least one run, such as "a leader is elected".
-    /// Otherwise, the check is too weak.</summary>
+    /// <summary>The names of situations that must each occur in at least one run, such as "a leader is elected". If one
+    /// of them never occurs, the simulation tests too little.</summary>
     static abstract IReadOnlyList<string> Goals { get; }
 
     /// <summary>Finds all events that can happen in the present state, and adds these events to the given
@@ -51,8 +51,8 @@ public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
     [NotInFingerprint("text for people")]
     IReadOnlyList<string> Trail { get; }
 
-    /// <summary>Whether the node that took the last step must also take the next step. The explorer doesn't store such
-    /// a state.</summary>
+    /// <summary>Whether this is an intermediate state, in which the node that took the last step must also take the
+    /// next one. The explorer doesn't store intermediate states.</summary>
     /// <remarks>See <see cref="Successors{TState}.Pass"/>.</remarks>
     bool IsPassing => false;
 

@@ -10,15 +10,16 @@ public sealed class Part<T>(T value, int number, ulong hash) where T : IFingerpr
 
     public T Value => value;
 
-    /// <summary>A number that identifies this part. Two parts of the same type have the same number only if they are
-    /// equal.</summary>
+    /// <summary>A number that identifies this part of a simulation's state. Two parts of the same type have the same
+    /// number only if they are equal.</summary>
     /// <remarks>The numbers depend on the order in which parts were first seen.</remarks>
     public int Number => number;
 
     /// <summary>The fingerprint of the value.</summary>
     public ulong Hash => hash;
 
-    /// <summary>For each given renaming of the nodes, returns the hash that this part has after the renaming.</summary>
+    /// <summary>Renames the nodes in this value in each of the given ways, and returns the hash of each
+    /// result.</summary>
     /// <remarks>The first result is cached, so all calls must pass the same renamings.</remarks>
     public ulong[] Images<TRenaming>(ImmutableArray<TRenaming> renamings, Func<TRenaming, T, T> rename, ulong seed) =>
         Volatile.Read(ref _images) ?? (_images = [.. renamings.Select(r => Fingerprint.Of(rename(r, value), seed))]);
@@ -33,7 +34,8 @@ public sealed class Interned<T>(ulong seed) where T : IFingerprinted
 
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Returns the stored object for a value. A new value is added to the table.</summary>
+    /// <summary>Returns the shared object that represents all values equal to the given one. Creates this object if it
+    /// doesn't exist yet.</summary>
     public Part<T> Of(T value)
     {
         var hash = Fingerprint.Of(value, seed);

@@ -19,8 +19,8 @@ public abstract record Packet : IFingerprinted
     /// <summary>The only instance of <see cref="Down"/>.</summary>
     public static readonly Packet IsDown = new Down();
 
-    /// <summary>Adds this packet to a fingerprint. For a message, only the message itself is added, because its
-    /// fingerprint differs from those of all other packets.</summary>
+    /// <summary>Adds this packet to a fingerprint. If the packet carries a message, only the message is added, which is
+    /// enough to tell this packet from all others.</summary>
     public void AddTo(ref Fingerprint f)
     {
         if (this is Carries carries) carries.Message.AddTo(ref f);
@@ -94,8 +94,8 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
         return wasThere ? link.Ended(other) : link;
     }
 
-    /// <summary>Returns the packets that still arrive at one end when all messages to this end are lost. Only the news
-    /// that the connection has opened can still arrive.</summary>
+    /// <summary>Drops all messages on their way to one end of the connection, and returns the remaining packets. Only
+    /// the notification that the connection has opened can remain.</summary>
     private Sequence<Packet> Lost(int end) => !IsOpen(end) && Queue(end).Count > 0 && Queue(end)[0] is Packet.Up
         ? [Packet.IsUp] : [];
 

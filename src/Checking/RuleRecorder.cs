@@ -14,16 +14,16 @@ public sealed class RuleLog
     /// separated by spaces.</summary>
     public void Note(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
 
-    /// <summary>Counts one call of a method that carries out rules, and adds the rules to
-    /// <see cref="Steps"/>.</summary>
+    /// <summary>Records that a state machine has applied the given protocol rules. Counts this use of the rules, and
+    /// adds them to <see cref="Steps"/>.</summary>
     public void NoteStep(string rules)
     {
         Note(rules);
         if (!_steps.Contains(rules)) _steps.Add(rules);
     }
 
-    /// <summary>The rules of all methods that returned a new state and effects. The rules are in the order in which
-    /// they were first applied.</summary>
+    /// <summary>The protocol rules that the state machine has applied, in the order of their first use. A rule is
+    /// listed only if its method returns a step (a new state and effects).</summary>
     public ImmutableArray<string> Steps => [.. _steps.SelectMany(s => s.Split(' ')).Distinct()];
 
     /// <summary>For each rule, the number of times that it was applied.</summary>
@@ -50,7 +50,8 @@ public static class RuleRecorder
                 .Distinct().ToImmutableArray())).Where(m => !m.Rules.IsEmpty)
             .OrderBy(m => m.Method.Name, StringComparer.Ordinal);
 
-    /// <summary>Returns a copy of a state machine. The copy records in the given log which rules it applies.</summary>
+    /// <summary>Returns a copy of a state machine. Whenever the copy applies a protocol rule, it adds the rule to the
+    /// given log.</summary>
     public static TCore Over<TCore>(TCore core, RuleLog log) where TCore : class
     {
         Type recorder;
@@ -60,8 +61,8 @@ public static class RuleRecorder
         return copy;
     }
 
-    /// <summary>Converts a state machine with a wrong rule into the correct state machine, with the same
-    /// settings.</summary>
+    /// <summary>Takes a state machine in which a rule is wrong on purpose, and returns a correct state machine with the
+    /// same settings.</summary>
     public static TCore TrueOf<TCore>(TCore core) where TCore : class =>
         (TCore)Copy(core, Rules.CoreOf(core.GetType()));
 

@@ -15,8 +15,8 @@ public sealed class Rules
     /// <summary>The rules of a simulation in which every state machine is correct.</summary>
     public static Rules True { get; } = new(ImmutableDictionary<Type, Type>.Empty);
 
-    /// <summary>Replaces one state machine by the given subclass, in which a rule is wrong. All other state machines
-    /// stay as they are.</summary>
+    /// <summary>Makes the simulation use the given subclass of a state machine. The subclass contains a deliberate bug.
+    /// All other state machines stay as they are.</summary>
     public Rules With(Type player) => new(_players.SetItem(CoreOf(player), player), _log);
 
     /// <summary>Makes all state machines record in the given log which rules they apply.</summary>
@@ -33,7 +33,8 @@ public sealed class Rules
         return _log is null ? core : RuleRecorder.Over(core, _log);
     }
 
-    /// <summary>Returns the class of the correct state machine from which the given class derives.</summary>
+    /// <summary>Returns the original class of a state machine, given a subclass such as one that contains a deliberate
+    /// bug.</summary>
     /// <remarks>Returns <paramref name="player"/> itself if it is the original. A state machine has no other base
     /// class.</remarks>
     public static Type CoreOf(Type player)

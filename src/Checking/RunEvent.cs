@@ -15,7 +15,7 @@ public enum RunEventKind
     /// <summary>A fault, for example a crash or a broken connection.</summary>
     Fault,
 
-    /// <summary>A step in which a wrong rule made a difference: the correct state machine would have done something
+    /// <summary>A step in which a deliberate bug took effect: the correct state machine would have done something
     /// else.</summary>
     Difference,
 }
@@ -58,6 +58,7 @@ public interface INarrator<TSelf>
     /// object is the simulation after the event.</summary>
     IEnumerable<RunEvent> Tell(TSelf before, Move move, int number);
 
-    /// <summary>Facts that show why the invariant is broken. Two facts that contradict each other are best.</summary>
+    /// <summary>Facts that show why the invariant is broken. If possible, return two facts that contradict each
+    /// other.</summary>
     ImmutableArray<string> Facts { get; }
 }

@@ -1,6 +1,7 @@
 namespace Reference.Checking;
 
-/// <summary>A simulation of any type. All rules are correct, or one rule is wrong on purpose.</summary>
+/// <summary>Wraps a simulation, so that callers can run it without knowing its type. One protocol rule in the
+/// simulation may be wrong on purpose.</summary>
 public abstract class Stage
 {
     /// <summary>The name of the simulation.</summary>

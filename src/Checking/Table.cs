@@ -22,7 +22,8 @@ public sealed class Table<T>(ulong seed) where T : class, IFingerprinted
     /// <remarks>Hashes don't depend on the order in which values were added.</remarks>
     public ulong HashOf(int number) => _hashes[number >> ChunkBits]![number & ((1 << ChunkBits) - 1)];
 
-    /// <summary>Returns the number of a value in this table. A new value is added, and gets the next number.</summary>
+    /// <summary>Returns the number under which this table stores a value. If the value isn't in the table yet, it is
+    /// added under the next free number.</summary>
     public int Of(T value)
     {
         var hash = Fingerprint.Of(value, seed);

@@ -37,13 +37,13 @@ public sealed partial record ClientHistory : IFingerprinted
     public ImmutableSortedDictionary<ConnectionId, SessionId> Connections { get; init; } =
         ImmutableSortedDictionary<ConnectionId, SessionId>.Empty;
 
-    /// <summary>The requests that haven't taken effect yet. A write takes effect with its transaction, and a read takes
-    /// effect with its response.</summary>
+    /// <summary>The client requests that haven't taken effect yet. A write takes effect when a server first applies its
+    /// transaction. A read takes effect when the server responds.</summary>
     public ImmutableSortedDictionary<(ConnectionId Connection, int Xid), Asked> Open { get; init; } =
         ImmutableSortedDictionary<(ConnectionId, int), Asked>.Empty;
 
-    /// <summary>The writes that have a transaction but no response yet. Each entry contains the response that the
-    /// client should get.</summary>
+    /// <summary>The write requests that have taken effect, but haven't been answered yet. Each entry contains the
+    /// response that the client should get.</summary>
     public ImmutableSortedDictionary<(ConnectionId Connection, int Xid),
         (long Floor, long Place, Outcome Outcome)> Done { get; init; } =
         ImmutableSortedDictionary<(ConnectionId, int), (long, long, Outcome)>.Empty;
@@ -110,8 +110,8 @@ public sealed partial record ClientHistory : IFingerprinted
     private ClientHistory Asks(ConnectionId connection, int xid, SessionId session, Request request) =>
         this with { Open = Open.SetItem((connection, xid), new(session, request, Shown)) };
 
-    /// <summary>When the first server applies a transaction, this method carries out the same request in a simple model
-    /// of the service, and compares the results.</summary>
+    /// <summary>Checks a transaction the first time that any server applies it. This method carries out the client's
+    /// request in a simple model of ZooKeeper, and compares the model's result with the server's result.</summary>
     private ClientHistory TakesPlace(Delivered d, ServerState after)
     {
         var (last, before) = (Places.Keys.Last(), Places.Values.Last());

@@ -102,7 +102,7 @@ public sealed partial class Node : IFingerprinted
         new(Data, _dataHash, acl, Czxid, Mzxid, Pzxid, CtimeMs, MtimeMs, Version, aversion, Creations, EphemeralOwner,
             Children);
 
-    /// <summary>Adds a child to this znode, and returns the new version of the znode.</summary>
+    /// <summary>Returns a copy of this znode with one more child.</summary>
     internal Node WithChild(string name, long zxid) =>
         new(Data, _dataHash, Acl, Czxid, Mzxid, zxid, CtimeMs, MtimeMs, Version, Aversion, Creations + 1,
             EphemeralOwner, Children.Add(name));

@@ -96,7 +96,8 @@ internal sealed class PathMap
             : branch.Without(place, shift > 0);
     }
 
-    /// <summary>An inner node of the map. It has sixteen places for entries and further branches.</summary>
+    /// <summary>An inner node of the tree that stores the map. The node has sixteen places, each of which can hold
+    /// entries or another branch.</summary>
     /// <remarks>Only used places are stored. A place has an entry, another branch, or an array of entries with equal
     /// hashes.</remarks>
     private sealed class Branch(int places, object[] held)
@@ -119,8 +120,8 @@ internal sealed class PathMap
             return new(places | 1 << place, grown);
         }
 
-        /// <summary>Empties one place of this branch. Returns the new branch, or null if the branch has become
-        /// empty.</summary>
+        /// <summary>Returns a copy of this branch without the child at the given place, or null if the branch has no
+        /// other child.</summary>
         /// <remarks>If only entries of one hash are left, they replace the branch, except at the root.</remarks>
         public object? Without(int place, bool mayCollapse)
         {

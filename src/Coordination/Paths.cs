@@ -39,8 +39,8 @@ public static class Paths
         return true;
     }
 
-    /// <summary>Returns whether the first name in the rest of a path is <c>.</c> or <c>..</c>. No znode can have such a
-    /// name.</summary>
+    /// <summary>Returns whether the given part of a path starts with the name <c>.</c> or <c>..</c>. No znode can have
+    /// such a name.</summary>
     private static bool IsRelative(ReadOnlySpan<char> rest)
     {
         var slash = rest.IndexOf('/');

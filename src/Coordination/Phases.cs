@@ -27,7 +27,7 @@ public enum RoleTrigger
     /// <summary>The server no longer leads, or has lost its leader.</summary>
     LostEpoch,
 
-    /// <summary>The server has replaced its state with a snapshot. This event doesn't change the role.</summary>
+    /// <summary>The server has replaced its state with a snapshot. The server's role stays the same.</summary>
     TookSnapshot,
 }
 

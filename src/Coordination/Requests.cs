@@ -41,7 +41,7 @@ public sealed partial record DeleteRequest(string Path, int Version) : WriteRequ
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"delete {Path} v{Version}");
 }
 
-/// <summary>Deletes a container if the container has no children.</summary>
+/// <summary>Deletes a container znode if it has no children.</summary>
 public sealed partial record DeleteContainerRequest(string Path) : WriteRequest
 {
     /// <inheritdoc/>

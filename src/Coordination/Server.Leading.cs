@@ -34,8 +34,8 @@ public partial class Server
         !IsOpen(l.Proposed, session) ? ErrorCode.SessionExpired : IsElsewhere(l, from, session) ? ErrorCode.SessionMoved
             : ErrorCode.Ok;
 
-    /// <summary>Returns whether a session is still open. After the leader has proposed to end a session, the session
-    /// counts as closed.</summary>
+    /// <summary>Returns whether a session is still open. The leader treats a session as closed as soon as it has
+    /// proposed the transaction that ends the session.</summary>
     [Rule("COORD-SESSION-2")]
     protected virtual bool IsOpen(ServiceState proposed, SessionId session) => proposed.Sessions.ContainsKey(session);
 
@@ -106,8 +106,8 @@ public partial class Server
         return step;
     }
 
-    /// <summary>The leader proposes a transaction that ends a silent session. All servers then end this session at the
-    /// same point in the order of transactions.</summary>
+    /// <summary>The leader proposes a transaction that ends a session whose client has been silent for too long. All
+    /// servers then end this session at the same point in the order of transactions.</summary>
     [Rule("COORD-SESSION-5")]
     protected virtual Step Expire(ServerState s, SessionId session, Moment at)
     {
@@ -144,7 +144,7 @@ public partial class Server
         l.Due.ContainsKey(session)
             ? l with { Due = l.Due.SetItem(session, Deadline(l.Proposed.Sessions[session].TimeoutMs, at)) } : l;
 
-    /// <summary>Returns when a session expires if its client sends nothing more. The timeout is extended by one
-    /// heartbeat interval, because reports from other servers can be late.</summary>
+    /// <summary>Returns when a session expires if its client sends nothing more. The leader adds one heartbeat interval
+    /// to the timeout, because other servers report their clients' activity with a delay.</summary>
     private long Deadline(int timeoutMs, Moment at) => at.NowMs + timeoutMs + settings.HeartbeatMs;
 }

@@ -9,8 +9,8 @@ public partial class Server
 {
     // Clients choose their next step by the error that they get. So the order of the checks in these methods matters.
 
-    /// <summary>The leader checks a write against the state after all earlier writes. All servers can then apply the
-    /// write without checking it again.</summary>
+    /// <summary>The leader checks whether a write will be valid once all earlier writes are applied. All servers can
+    /// then apply the write without checking it again.</summary>
     [Rule("COORD-PREP-2")]
     private Judged Judge(ServerState s, Leadership l, Header header, ImmutableArray<Identity> callers,
         WriteRequest request) =>
@@ -49,8 +49,8 @@ public partial class Server
     [Rule("COORD-PREP-3")]
     protected virtual ServiceState StateAfterFailedMulti(ServiceState before, ServiceState partly) => before;
 
-    /// <summary>Returns the operation that all servers apply for a write. If the leader refuses the write, the
-    /// operation is a <see cref="Fail"/> with the reason.</summary>
+    /// <summary>The leader turns a client's write request into an operation, which all servers will apply. If the
+    /// leader refuses the request, the operation is a <see cref="Fail"/> with the reason.</summary>
     private Operation Prepare(ServiceState by, SessionId caller, ImmutableArray<Identity> callers,
         WriteRequest request) => request switch
     {
@@ -170,8 +170,8 @@ public partial class Server
         by.Sessions.ContainsKey(session) ? Refused(ErrorCode.SessionExpired)
             : new CreateSession(r.TimeoutMs, r.Password);
 
-    /// <summary>Returns the operation for a write that the leader refuses. All servers apply this operation, but it
-    /// changes nothing.</summary>
+    /// <summary>Creates the operation that the leader proposes when it refuses a client's write. All servers apply this
+    /// operation, but it changes nothing.</summary>
     [Rule("COORD-PREP-9")]
     private static Fail Refused(ErrorCode error) => new(error, -1);
 

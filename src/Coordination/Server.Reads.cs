@@ -145,8 +145,8 @@ public partial class Server
         : Kinds(type).Any(kind => s.Watches.Has(kind, path, c.Id)) ? DoneResult.Instance
         : new ErrorResult(ErrorCode.NoWatcher);
 
-    /// <summary>Returns the kinds of watches that belong to this type. The types Data and Children also include
-    /// permanent watches.</summary>
+    /// <summary>Returns the kinds of watches that a client selects with the given <c>WatcherType</c>. The types
+    /// <c>Data</c> and <c>Children</c> also select persistent watches.</summary>
     private static ImmutableArray<WatchKind> Kinds(WatcherType type) => type switch
     {
         WatcherType.Data => [WatchKind.Data, WatchKind.Persistent, WatchKind.Recursive],

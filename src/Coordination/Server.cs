@@ -89,7 +89,7 @@ public partial class Server(Settings settings)
         return new(inactive, [.. s.Connections.Keys.Select(c => new Close(c, "this server left the epoch"))]);
     }
 
-    /// <summary>Replaces the state of the service with a snapshot.</summary>
+    /// <summary>Replaces this server's znodes and sessions with those in a snapshot.</summary>
     [Rule("COORD-APPLY-2")]
     protected virtual Step OnRestored(ServerState s, Restored i) =>
         new(s with { Role = Roles.After(s.Role, RoleTrigger.TookSnapshot), Committed = i.Service, LastApplied = null },

@@ -37,13 +37,13 @@ public sealed partial record ServiceHistory : IFingerprinted
     public ImmutableSortedDictionary<ConnectionId, Conversation> Conversations { get; init; } =
         ImmutableSortedDictionary<ConnectionId, Conversation>.Empty;
 
-    /// <summary>For each session, its last confirmed connection, and the greatest zxid that the client has
-    /// seen.</summary>
+    /// <summary>For each session, the last connection on which a server accepted the session, and the greatest zxid
+    /// that the client has seen.</summary>
     public ImmutableSortedDictionary<SessionId, (ConnectionId Connection, long Zxid)> Sight { get; init; } =
         ImmutableSortedDictionary<SessionId, (ConnectionId, long)>.Empty;
 
-    /// <summary>The id of a session whose client has read older data than before. The value is 0 if there is no such
-    /// session.</summary>
+    /// <summary>The id of a session in which a read returned older data than the client had already seen. The value is
+    /// 0 if there is no such session.</summary>
     public SessionId WentBack { get; init; }
 
     /// <summary>For each leader and session, the time when the leader last heard from the client, on the leader's own

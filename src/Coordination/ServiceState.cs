@@ -112,7 +112,7 @@ public sealed partial class ServiceState : IFingerprinted
         new(new(tree, Sessions, _sessionsHash, zxid), [new(type, path, sequential)],
             [tree.Find(path)?.Stat ?? default]);
 
-    /// <summary>Returns the result of an operation on a znode that causes no watch events.</summary>
+    /// <summary>Returns the result of an operation that changes a znode without triggering any watch.</summary>
     private Applied Unwatched(string path, Tree tree, long zxid) =>
         new(new(tree, Sessions, _sessionsHash, zxid), [], [tree.Find(path)?.Stat ?? default]);
 

@@ -70,8 +70,8 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Thi
             && service.Sessions.Keys.All(Sessions.Contains);
     }
 
-    /// <summary>Carries out a client's write in this model. The write's transaction has the zxid
-    /// <c>place</c>.</summary>
+    /// <summary>Applies a client's write to this model of the ZooKeeper service. The parameter <c>place</c> is the zxid
+    /// of the write's transaction.</summary>
     public (Specification After, Outcome Outcome) Do(SessionId session, WriteRequest request, long place)
     {
         if (request is OpenSessionRequest) return (this with { Sessions = Sessions.Add(session) }, Outcome.Done);
@@ -97,7 +97,7 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Thi
         new(Things.RemoveRange(Things.Where(t => t.Value.Owner == session).Select(t => t.Key)),
             Sessions.Remove(session));
 
-    /// <summary>Returns the result that a read should have.</summary>
+    /// <summary>Returns the result that a correct server would give for a read request.</summary>
     public Outcome Read(Request request) => request switch
     {
         GetDataRequest r => Things.TryGetValue(r.Path, out var thing)

@@ -83,7 +83,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         }
     }
 
-    /// <summary>Tells the loop which storage and which client port to use.</summary>
+    /// <summary>Gives the server's event loop access to the storage on disk and to the port for clients.</summary>
     public void Attach(EnsembleStorage storage, ClientPort clients) => (_storage, _clients) = (storage, clients);
 
     /// <summary>Runs until <see cref="Stop"/> is called.</summary>
@@ -103,7 +103,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     /// <inheritdoc cref="IClientPortBackend.AssertInside"/>
     public void AssertInside() => _loop.AssertInside();
 
-    /// <summary>Tells the loop how many writes have reached the disk since the last call.</summary>
+    /// <summary>Tells the server's event loop how many writes have reached the disk since the last call.</summary>
     public void OnPersisted(int count) => _loop.Inbox.Post(new(null, new Persisted(count)));
 
     /// <summary>Tells the loop that there is a new connection to another server.</summary>

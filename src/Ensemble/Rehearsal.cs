@@ -12,8 +12,8 @@ public static class Rehearsal
 {
     private const int MostSteps = 5_000;
 
-    /// <summary>Runs the simulated election and change of leader. This takes some tenths of a second, and doesn't
-    /// affect the real server.</summary>
+    /// <summary>Simulates an election and a change of leader. This takes a few tenths of a second, and doesn't affect
+    /// the real server.</summary>
     /// <returns>The number of leaders that were established. It should be 2.</returns>
     public static int Run() => new Play().Run();
 

@@ -20,8 +20,8 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
     /// <summary>The records in one response can take at most one quarter of the memory that is still free.</summary>
     private const int Share = 4;
 
-    /// <summary>One quarter of the memory is reserved for followers, and for responses without records, such as
-    /// metadata.</summary>
+    /// <summary>One quarter of the memory limit is reserved for responses to followers and for responses without
+    /// records, such as metadata.</summary>
     private const int Reserve = 4;
 
     private const long BetweenLooksMs = 50;

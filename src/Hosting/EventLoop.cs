@@ -74,7 +74,7 @@ public sealed class LoopScope(string loop)
     private void Refuse() => throw new InvalidOperationException(
         $"only the loop of {loop} may do this. Other code must give the loop an item, or read a published snapshot");
 
-    /// <summary>Marks code that runs inside a loop. The marked code ends when this object is disposed.</summary>
+    /// <summary>Marks the current thread as running inside an event loop, until this object is disposed.</summary>
     /// <param name="outer">The loop whose item this thread handled before, or null.</param>
     public readonly struct Section(LoopScope? outer) : IDisposable
     {

@@ -80,8 +80,8 @@ public sealed class FrameReader(IConnection connection, int maximumLength, int c
         _start = _end = 0;
     }
 
-    /// <summary>Returns the size to which the buffer can grow now. The size depends on the bytes that have arrived,
-    /// because a client can announce a long frame and never send it.</summary>
+    /// <summary>Returns the size to which the buffer may grow now. This limit depends on how many bytes have actually
+    /// arrived, because a client could announce a long frame and never send it.</summary>
     private int Credible(int count)
     {
         long had = _end - _start;

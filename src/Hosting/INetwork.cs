@@ -69,6 +69,7 @@ public sealed class ConnectionRefusedException(string host, int port)
 /// <summary>Reports that a server can't open a port, because another process already listens on it.</summary>
 public sealed class AddressInUseException(IPEndPoint endpoint) : IOException($"{endpoint} is in use by another process")
 {
-    /// <summary>The address and port that another process uses.</summary>
+    /// <summary>The address and port that the server couldn't open, because another process already listens
+    /// there.</summary>
     public IPEndPoint Endpoint { get; } = endpoint;
 }

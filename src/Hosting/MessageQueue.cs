@@ -49,8 +49,8 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
         taker.SetResult();
     }
 
-    /// <summary>Adds an item and wakes the loop, even if the queue is full. Use this method for the server's own
-    /// events, such as alarms.</summary>
+    /// <summary>Adds an item even if the queue is full, and wakes the event loop that reads the queue. Use this method
+    /// for the server's own events, such as alarms.</summary>
     /// <returns>False if the queue is closed, so that the loop never gets the item.</returns>
     public bool Post(T item)
     {

@@ -66,13 +66,13 @@ public sealed class Properties
     public string Required(string key, string meaning) =>
         Value(key) ?? throw new UserError($"{_source}: {key} is missing: {meaning}");
 
-    /// <summary>Returns the value of a key as a whole number. Throws an error if the number is too small or too
-    /// large.</summary>
+    /// <summary>Returns the value of a setting as a whole number. Throws an exception if the number is outside the
+    /// given range.</summary>
     public int Int(string key, int otherwise, int least = 0, int most = int.MaxValue) =>
         (int)Long(key, otherwise, least, most);
 
-    /// <summary>Returns the value of a key as a whole number. Throws an error if the number is too small or too
-    /// large.</summary>
+    /// <summary>Returns the value of a setting as a whole number. Throws an exception if the number is outside the
+    /// given range.</summary>
     public long Long(string key, long otherwise, long least = 0, long most = long.MaxValue)
     {
         if (Value(key) is not { } value) return otherwise;
@@ -82,7 +82,8 @@ public sealed class Properties
         throw Wrong(key, value, $"a whole number {bounds}");
     }
 
-    /// <summary>Returns the value of a key, which must be <c>true</c> or <c>false</c>.</summary>
+    /// <summary>Reads a boolean setting from the configuration. The only valid values are <c>true</c> and
+    /// <c>false</c>.</summary>
     public bool Bool(string key, bool otherwise) => Value(key) switch
     {
         null => otherwise,
@@ -91,12 +92,12 @@ public sealed class Properties
         var value => throw Wrong(key, value, "true or false"),
     };
 
-    /// <summary>Returns the value of a key, which must be one of the allowed words.</summary>
+    /// <summary>Reads a setting from the configuration. The setting's value must be one of the allowed words.</summary>
     public string OneOf(string key, string otherwise, params string[] allowed) =>
         Value(key) is not { } value ? otherwise : allowed.Contains(value, StringComparer.Ordinal) ? value
             : throw Wrong(key, value, "one of " + string.Join(", ", allowed));
 
-    /// <summary>Returns the value of a key as a list. In the file, commas separate the items.</summary>
+    /// <summary>Reads a setting whose value is a comma-separated list, and returns the items.</summary>
     public IReadOnlyList<string> List(string key, string otherwise) =>
         Text(key, otherwise).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 

@@ -9,7 +9,7 @@ public sealed class PunctualTimer(IClock clock)
     private readonly PriorityQueue<TaskCompletionSource, long> _delays = new();
     private Thread? _thread;
 
-    /// <summary>The number of delays that haven't ended yet.</summary>
+    /// <summary>The number of calls to <c>Delay</c> that are still waiting.</summary>
     internal int Count
     {
         get

@@ -11,7 +11,7 @@ public sealed class NotInFingerprintAttribute(string reason) : Attribute
 {
     public string Reason { get; } = reason;
 
-    /// <summary>The part of the field that isn't hashed, for example <c>Key</c> for the keys of a dictionary. Null if
-    /// nothing in the field is hashed.</summary>
+    /// <summary>Names the part of the field that the fingerprint leaves out, for example <c>Key</c> for the keys of a
+    /// dictionary. Null if the fingerprint leaves out the whole field.</summary>
     public string? Part { get; init; }
 }

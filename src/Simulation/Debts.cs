@@ -19,7 +19,7 @@ internal sealed class Debts(SimWorld world, int asideOneIn)
     /// <summary>Drops all events that a dead process hasn't received yet.</summary>
     public void Forget(Life life) => _owed.RemoveAll(d => d.Life == life);
 
-    /// <summary>Delivers one event. Returns false if no event is waiting.</summary>
+    /// <summary>Delivers one pending event to a simulated process. Returns false if no event is pending.</summary>
     public bool PayOne()
     {
         if (_owed.Count == 0) return false;

@@ -12,7 +12,7 @@ internal sealed record DiskChange(DiskChange.What Kind, string Path, int File, s
 {
     internal enum What { Create, Rename, Delete, Write, SetLength }
 
-    /// <summary>Whether the change survives a loss of power.</summary>
+    /// <summary>Whether this change to the simulated disk survives a loss of power.</summary>
     public bool IsDurable { get; set; }
 
     /// <summary>Whether the change concerns a file's name, and not its content.</summary>
@@ -23,10 +23,10 @@ internal sealed record DiskChange(DiskChange.What Kind, string Path, int File, s
 /// after a loss of power.</summary>
 internal sealed class DiskImage
 {
-    /// <summary>Maps the name of each file to the file's number.</summary>
+    /// <summary>Maps each file name to a number that identifies the file, like an inode number.</summary>
     public SortedDictionary<string, int> Names { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Maps the number of each file to the file's content.</summary>
+    /// <summary>The content of each file. The key is a number that identifies the file, like an inode number.</summary>
     public Dictionary<int, Content> Files { get; } = [];
 
     public DiskImage Copy()

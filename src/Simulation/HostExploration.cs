@@ -12,14 +12,14 @@ public sealed record HostReport(string World, string Strategy, long Iterations, 
     ImmutableSortedSet<string> Uncontrolled, ImmutableSortedDictionary<string, long> Reached, string? Bug,
     string? Trace);
 
-/// <summary>Runs real ensemble servers in a simulation. The testing tool Coyote controls the order of their
-/// steps.</summary>
+/// <summary>Runs the production code of several ensemble servers in a simulation. The testing tool Coyote controls the
+/// order of their steps.</summary>
 public static class HostExploration
 {
     private const int LongestSchedule = 100_000;
 
-    /// <summary>The number of steps at the start of a run in which Coyote can delay any operation. After these steps,
-    /// all operations take turns, so that the servers can recover.</summary>
+    /// <summary>The testing tool Coyote can delay any operation for this many steps at the start of a run. After these
+    /// steps, all operations take turns, so that the servers can recover.</summary>
     private const int LongestUnfairness = 4_000;
 
     /// <summary>Whether the testing tool Coyote has rewritten the code of the servers and of this simulation. Coyote

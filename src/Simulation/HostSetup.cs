@@ -1,6 +1,7 @@
 namespace Reference.Simulation;
 
-/// <summary>Describes a simulated ensemble of real servers, and the faults that may happen.</summary>
+/// <summary>The settings of a simulation that runs the production code of the ensemble server. They say which faults
+/// may happen.</summary>
 /// <param name="Name">The name of the simulation.</param>
 /// <param name="Servers">The number of servers.</param>
 /// <param name="Writes">The number of writes that the client sends.</param>
@@ -13,23 +14,23 @@ public sealed record HostSetup(string Name, int Servers, int Writes, int Crashes
     /// <summary>How the simulated disks behave.</summary>
     public DiskKind Disk { get; init; }
 
-    /// <summary>The maximum number of servers that lose their disk. No server loses its disk before all servers are
-    /// allowed to vote in elections.</summary>
+    /// <summary>The maximum number of servers that lose their disk in one run. The simulation erases a disk only when
+    /// all servers have the right to vote in elections.</summary>
     public int LostDisks { get; init; }
 
     /// <summary>Whether the testing tool Coyote can interrupt the servers' code at every lock. Such runs find more
     /// bugs, but take ten times as many steps.</summary>
     public bool Locks { get; init; }
 
-    /// <summary>If this value is 20, about one in 20 events is handled in a separate task. If the value is 1, every
-    /// event gets a separate task.</summary>
+    /// <summary>Controls how often the simulation handles an event in a separate task. The value 20 means about one in
+    /// 20 events, and the value 1 means every event.</summary>
     public int AsideOneIn { get; init; } = 1;
 
     /// <summary>If true, the run checks an invariant that is false on purpose: "no write is ever acknowledged". The run
     /// must then report an error.</summary>
     public bool Canary { get; init; }
 
-    /// <summary>All simulated ensembles of real servers.</summary>
+    /// <summary>The settings of all simulations that run the production code of the ensemble server.</summary>
     public static ImmutableArray<HostSetup> All { get; } =
     [
         new("hosts", Servers: 3, Writes: 6, Crashes: 2, Breaks: 1, Stops: 1, EarlyRings: 2) { AsideOneIn = 20,

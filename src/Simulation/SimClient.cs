@@ -17,7 +17,8 @@ internal sealed class SimClient(SimWorld world, Life life, IClock clock, int wri
     /// broke.</summary>
     public bool IsDone { get; private set; }
 
-    /// <summary>Sends all writes. After a broken connection, the client continues with another server.</summary>
+    /// <summary>Sends all writes of this simulated client. If the connection breaks, the client connects to a random
+    /// server and continues.</summary>
     public async Task RunAsync()
     {
         while (_next < writes)

@@ -14,7 +14,8 @@ public enum DiskKind
     /// setting <c>forceSync=no</c> has the same effect.</summary>
     FlushesEarly,
 
-    /// <summary>Only the leader's disk reports too early that a flush of the log is done.</summary>
+    /// <summary>The leader's disk reports a flush of the log as finished before it really is. The other servers' disks
+    /// work correctly.</summary>
     LeaderFlushesEarly,
 
     /// <summary>The disk ignores truncations of the log. Records that a server has removed reappear after a
@@ -215,8 +216,8 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
         }
     }
 
-    /// <summary>Returns whether the disk ignores a write, because the write begins with a truncation of the
-    /// log.</summary>
+    /// <summary>Returns whether this simulated disk drops a write. A disk of the kind <c>ForgetsTruncation</c> drops
+    /// each write whose first record truncates the log.</summary>
     private bool Loses(ReadOnlySpan<byte> bytes) => kind == DiskKind.ForgetsTruncation && bytes.Length >= 32
         && bytes[27] == (byte)LogRecordKind.Truncate && bytes[24..27].IndexOfAnyExcept((byte)0) < 0;
 }

@@ -16,8 +16,8 @@ public enum Alarm
     /// <c>initLimit</c>.</summary>
     Discovery,
 
-    /// <summary>The deadline by which the followers must have copied the leader's history. The alarm rings after the
-    /// time <c>initLimit</c>.</summary>
+    /// <summary>This alarm rings after the time <c>initLimit</c>. By then, the followers must have copied the leader's
+    /// history.</summary>
     Synchronization,
 
     /// <summary>When this alarm rings, a leader pings its followers. The alarm rings after half of

@@ -47,30 +47,30 @@ public sealed partial record SetAlarm(Alarm Alarm) : Effect
     public override string ToString() => $"SetAlarm {Alarm}";
 }
 
-/// <summary>Passes the next committed transaction to the server's service, which applies the transaction.</summary>
+/// <summary>Tells the server to apply the next committed transaction to its znodes and sessions.</summary>
 public sealed partial record Deliver(Zxid Zxid, Payload Txn) : Effect
 {
     /// <inheritdoc/>
     public override string ToString() => $"Deliver {Zxid}";
 }
 
-/// <summary>Replaces the state of a follower's service with the leader's snapshot.</summary>
+/// <summary>A follower replaces its znodes and sessions with the contents of the leader's snapshot.</summary>
 public sealed partial record Restore(Zxid Zxid, Payload Content) : Effect
 {
     /// <inheritdoc/>
     public override string ToString() => $"Restore {Zxid} {Content}";
 }
 
-/// <summary>Writes a snapshot of the service to disk in the background. When the snapshot is on disk, the server gets
-/// the input <see cref="SnapshotTaken"/>.</summary>
+/// <summary>Writes a snapshot of the server's znodes and sessions to disk in the background. When the snapshot is on
+/// disk, the server gets the input <see cref="SnapshotTaken"/>.</summary>
 public sealed partial record TakeSnapshot(Zxid Zxid) : Effect
 {
     /// <inheritdoc/>
     public override string ToString() => $"TakeSnapshot {Zxid}";
 }
 
-/// <summary>Allows the service to serve clients. The service has now applied every transaction that earlier leaders
-/// committed.</summary>
+/// <summary>Tells the service that uses ZAB to start serving clients. The service has now applied every transaction
+/// that earlier leaders committed.</summary>
 public sealed partial record Activate(int Epoch, NodeId Leader) : Effect
 {
     /// <inheritdoc/>
@@ -78,8 +78,8 @@ public sealed partial record Activate(int Epoch, NodeId Leader) : Effect
         string.Create(CultureInfo.InvariantCulture, $"Activate epoch {Epoch} leader {Leader}");
 }
 
-/// <summary>Stops the service, because this server no longer leads or has lost its leader. A transaction that isn't
-/// committed yet can be committed later, or can be lost.</summary>
+/// <summary>Tells the service that uses ZAB to stop, because this server no longer leads or has lost its leader. A
+/// transaction that isn't committed yet can be committed later, or can be lost.</summary>
 public sealed partial record Depose(string Why) : Effect
 {
     /// <inheritdoc/>

@@ -2,13 +2,13 @@ namespace Reference.Zab;
 
 public sealed partial record EnsembleHistory
 {
-    /// <summary>The services on all servers apply the same transactions in the same order.</summary>
+    /// <summary>All servers apply the same transactions in the same order.</summary>
     [Rule("ZAB-INV-7")]
     public static readonly Invariant<EnsembleHistory> AllDeliverTheSameLog = new("ZAB-INV-7",
         "all services apply the same transactions in the same order", e =>
             e.Deliveries.All(d => d.Position >= 0 && d.Position < e.Log.Count && e.Log[d.Position] == d.Entry));
 
-    /// <summary>A service applies a transaction only if no later election can remove this transaction.</summary>
+    /// <summary>A server applies a transaction only if no later election can remove this transaction.</summary>
     [Rule("ZAB-INV-8")]
     public static readonly Invariant<EnsembleHistory> DeliveredWasCommitted = new("ZAB-INV-8",
         "when a service is the first to apply a transaction, a quorum has it on disk and has entered the epoch that "
@@ -117,8 +117,8 @@ public sealed partial record EnsembleHistory
         return index >= 0 && history.Entries[index] == entry;
     }
 
-    /// <summary>Returns whether a condition is true for the disks of a quorum. If a server has lost its disk, the last
-    /// known content of that disk counts.</summary>
+    /// <summary>Returns whether a quorum of servers have disks that meet a condition. If a server has lost its disk,
+    /// the condition is tested on the last known content of that disk.</summary>
     private bool Quorum(Func<Durable, bool> holds) =>
         Kernel.Quorum.Holds(Disks.Where(d => d.Value.HasVote && holds(d.Value)).Concat(Lost.Where(l => holds(l.Value)))
             .Select(d => d.Key), Members);

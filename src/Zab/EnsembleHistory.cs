@@ -1,6 +1,6 @@
 namespace Reference.Zab;
 
-/// <summary>A transaction that a server's service applied in the latest step.</summary>
+/// <summary>A committed transaction that a server applied in its latest step.</summary>
 /// <param name="Position">The place of the transaction in the log of all services. It is -1 if the service has
 /// something that this log lacks.</param>
 /// <param name="Entry">The transaction, with its zxid.</param>
@@ -24,11 +24,11 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<NodeId, Durable> Lost { get; init; } =
         ImmutableSortedDictionary<NodeId, Durable>.Empty;
 
-    /// <summary>All transactions that at least one server's service has applied, in the order in which they were
+    /// <summary>All transactions that at least one server has applied, in the order in which they were
     /// applied.</summary>
     public Sequence<Entry> Log { get; init; } = [];
 
-    /// <summary>For each server, the number of transactions that its service has applied.</summary>
+    /// <summary>The number of committed transactions that each server has applied.</summary>
     /// <remarks>The number is -1 if the service has loaded a snapshot whose last transaction isn't in
     /// <see cref="Log"/>.</remarks>
     public ImmutableSortedDictionary<NodeId, int> Applied { get; init; } = ImmutableSortedDictionary<NodeId, int>.Empty;
@@ -49,7 +49,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>> Established { get; init; } =
         ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>>.Empty;
 
-    /// <summary>For each present leader, the history with which the leader's epoch began.</summary>
+    /// <summary>For each current leader, the history that this leader had when its epoch began.</summary>
     public ImmutableSortedDictionary<(int Epoch, NodeId Leader), History> InitialHistories { get; init; } =
         ImmutableSortedDictionary<(int Epoch, NodeId Leader), History>.Empty;
 
@@ -65,7 +65,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
     [NotInFingerprint("the invariants read this field only directly after the step")]
     public (NodeId Node, NodeState Before, Input Input, Step Step)? Latest { get; init; }
 
-    /// <summary>The transactions that a server's service applied in the latest step.</summary>
+    /// <summary>The transactions that a server applied in the latest step of the run.</summary>
     [NotInFingerprint("the invariants read this field only directly after the step")]
     public ImmutableArray<Delivery> Deliveries { get; init; } = [];
 
@@ -135,7 +135,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
             : this with { Promises = Promises.SetItem((epoch, leader), promises) };
     }
 
-    /// <summary>Forgets the initial history and the promises of a leader whose term has ended.</summary>
+    /// <summary>When a server stops leading, this method forgets which servers had promised to follow it, and with
+    /// which history its epoch began.</summary>
     private EnsembleHistory TermEnded(NodeId node) => this with
     {
         Promises = Promises.RemoveRange(Promises.Keys.Where(p => p.Leader == node)),

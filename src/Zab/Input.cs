@@ -35,8 +35,8 @@ public sealed partial record Received(NodeId From, Message Message) : Input
     public override string ToString() => $"Received {From}→ {Message}";
 }
 
-/// <summary>The server's oldest unfinished writes are now on disk. <c>Count</c> is the number of these
-/// writes.</summary>
+/// <summary>The disk has completed one or more of the server's writes, in the order in which the server started them.
+/// <c>Count</c> says how many.</summary>
 public sealed partial record Persisted(int Count) : Input
 {
     /// <inheritdoc/>
@@ -50,8 +50,8 @@ public sealed partial record AlarmRang(Alarm Alarm) : Input
     public override string ToString() => $"AlarmRang {Alarm}";
 }
 
-/// <summary>The service asks its server to replicate a new transaction. A server that isn't an established leader
-/// ignores the request.</summary>
+/// <summary>The service that uses ZAB asks this server to replicate a new transaction. A server that isn't an
+/// established leader ignores the request.</summary>
 public sealed partial record Proposed(Payload Txn) : Input
 {
     /// <inheritdoc/>

@@ -36,8 +36,7 @@ public sealed partial record NodeState
             return true;
         });
 
-    /// <summary>A server's service applies a transaction only after the server has learned that the transaction is
-    /// committed.</summary>
+    /// <summary>A server applies a transaction only after it has learned that the transaction is committed.</summary>
     [Rule("ZAB-INV-3")]
     public static readonly Invariant<NodeState> DeliveredIsKnownCommitted = new("ZAB-INV-3",
         "snapshot ≤ delivered ≤ committed ≤ end of the history",

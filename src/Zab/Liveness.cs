@@ -36,8 +36,8 @@ public static class Liveness
 /// long enough to exchange messages.</param>
 public sealed record Departure(NodeState Who, ImmutableArray<NodeId> Others);
 
-/// <summary>The time that a server has spent without a quorum or without a living leader, and the longest time that is
-/// allowed.</summary>
+/// <summary>Says how long a server has been without a quorum or without a live leader, and how long this situation is
+/// allowed to last.</summary>
 /// <param name="Ticks">The time that has passed on the server's own clock, in ticks of the simulation.</param>
 /// <param name="Period">The longest time that is allowed, in the same ticks.</param>
 public readonly record struct Spell(int Ticks, int Period);

@@ -78,7 +78,8 @@ public sealed partial record Trunc(Zxid To) : Message
     public override string ToString() => $"TRUNC {To}";
 }
 
-/// <summary>A leader sends a snapshot of its service. The snapshot replaces the follower's whole history.</summary>
+/// <summary>A leader sends a follower a snapshot of the replicated data. The snapshot replaces the follower's whole
+/// history.</summary>
 public sealed partial record Snap(Zxid Zxid, Payload Content) : Message
 {
     /// <inheritdoc/>

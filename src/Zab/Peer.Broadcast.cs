@@ -37,8 +37,8 @@ public partial class Peer
         return last.Counter < settings.LastCounter ? Zxid.Of(epoch, last.Counter + 1) : null;
     }
 
-    /// <summary>Returns whether the leader already sends new transactions to this follower. The leader must first send
-    /// its whole history.</summary>
+    /// <summary>Returns whether the leader sends new transactions to this follower. The leader starts to do so once it
+    /// has sent the existing transactions that the follower lacks.</summary>
     [Rule("ZAB-SYNC-3")]
     protected virtual bool HearsProposals(Learner learner) => learner.Stage >= LearnerStage.Synchronizing;
 
@@ -125,7 +125,8 @@ public partial class Peer
         return new Step(s with { Committed = point }, sends.DrainToImmutable()).Then(DeliverCommitted);
     }
 
-    /// <summary>A follower receives COMMIT, and passes the committed transactions to its service.</summary>
+    /// <summary>A follower receives COMMIT, and passes the committed transactions to the ZooKeeper service, which
+    /// applies them.</summary>
     [Rule("ZAB-BCAST-7")]
     protected virtual Step OnCommit(NodeState s, NodeId from, Commit m)
     {

@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
-/// <summary>Phase 1: the leader chooses an epoch, and a quorum promises to follow no leader of an earlier epoch. The
-/// leader steps down if one of these servers has a more recent history.</summary>
+/// <summary>Phase 1 of ZAB: the leader chooses an epoch, and a quorum of servers promises not to follow leaders of
+/// earlier epochs. The leader steps down if one of these servers has a more recent history than its own.</summary>
 public partial class Peer
 {
     /// <summary>A follower sends its accepted epoch to its leader.</summary>

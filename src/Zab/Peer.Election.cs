@@ -57,8 +57,8 @@ public partial class Peer
         return null;
     }
 
-    /// <summary>Returns the servers that have reported that they follow this leader. If the leader has reported that it
-    /// leads, the leader itself is included.</summary>
+    /// <summary>Returns the servers that claim to follow the given leader. The result includes the leader itself if it
+    /// claims to lead.</summary>
     protected static IEnumerable<NodeId> FollowersOf(NodeState s, NodeId leader) =>
         s.Ballots.Where(b => b.Value.Standing != Standing.Looking && b.Value.Vote.Candidate == leader)
             .Select(b => b.Key);
@@ -124,8 +124,8 @@ public partial class Peer
     private Step Weigh(NodeState s, NodeId from, Notification m) =>
         s.Phase == Phase.Election && s.Connected.Contains(from) ? OnNotification(s, from, m) : new(s, []);
 
-    /// <summary>Ends this server's term as leader or follower. If the term didn't have an epoch yet, the server
-    /// continues in the same election round.</summary>
+    /// <summary>This server stops leading or following, and returns to the election. If the server didn't have an epoch
+    /// in its role yet, it continues in the same election round.</summary>
     [Rule("ZAB-ELECT-9")]
     private Step LookAgain(NodeState s, string why) => s.Epoch == 0 ? End(s, why, s.Round) : Leave(s, why);
 

@@ -5,8 +5,8 @@ namespace Reference.Zab;
 /// <remarks>In a new ensemble, all disks are empty and nothing was lost. The servers may then vote at once.</remarks>
 public partial class Peer
 {
-    /// <summary>Returns whether this server is allowed to vote. If it isn't, its promises and acknowledgements don't
-    /// count either.</summary>
+    /// <summary>Returns whether this server is allowed to vote. A server without this right also doesn't count towards
+    /// a quorum when it acknowledges an epoch or a transaction.</summary>
     [Rule("ZAB-VOTE-1")]
     protected virtual bool HasVote(NodeState s) => s.HasVote;
 
@@ -32,8 +32,8 @@ public partial class Peer
     [Rule("ZAB-VOTE-3")]
     private Step WelcomeBack(NodeState s) => s.IsEstablished ? Welcome(s).Then(ProveQuorum) : new(s, []);
 
-    /// <summary>Helps a follower that lost data to get back its right to vote. The leader proposes an empty
-    /// transaction, and the follower can vote again after the commit.</summary>
+    /// <summary>The leader proposes an empty transaction if a follower has lost data and therefore can't vote. When
+    /// this transaction is committed, the follower can vote again.</summary>
     /// <remarks>Before the follower lost its disk, it may have promised a later epoch to another candidate. Every
     /// server that could complete the quorum of this candidate knows the new transaction, so the candidate steps
     /// down.</remarks>
@@ -42,14 +42,15 @@ public partial class Peer
         s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving })
             ? OnProposed(s, Payload.Empty) : new(s, []);
 
-    /// <summary>A follower that lost data can vote again after a new transaction is committed.</summary>
+    /// <summary>A follower that lost data regains the right to vote when its leader commits a transaction that the
+    /// follower received after NEWLEADER.</summary>
     /// <remarks>Other servers formed the quorum for this transaction.</remarks>
     [Rule("ZAB-VOTE-4")]
     protected virtual Step Rejoin(NodeState s) => s.Committed > s.Following!.Target
         ? Write(s, new GainVote()) : new(s, []);
 
-    /// <summary>The server's new right to vote is on disk. If the server is in an election, it sends its vote. If it
-    /// follows a leader, it acknowledges the transactions on its disk.</summary>
+    /// <summary>The server has recorded on disk that it is now allowed to vote. If the server is in an election, it
+    /// sends its vote. If it follows a leader, it acknowledges the transactions on its disk.</summary>
     [Rule("ZAB-VOTE-4")]
     private Step OnVoteGained(NodeState s)
     {

@@ -4,7 +4,7 @@ namespace Reference.Zab;
 /// on disk.</summary>
 public partial class Peer
 {
-    /// <summary>Adds this write to the server's state. The data isn't on disk yet.</summary>
+    /// <summary>Records in the server's state that a write to disk has started but hasn't finished yet.</summary>
     private static NodeState Issue(NodeState s, Write write) => s with
     {
         Durable = s.Durable.After(write),
@@ -16,14 +16,14 @@ public partial class Peer
     [Rule("ZAB-DISK-1")]
     protected static Step Write(NodeState s, Write write) => new(Issue(s, write), [new Persist(write)]);
 
-    /// <summary>Marks all unfinished writes as abandoned, because the server's term has ended. The writes continue, but
-    /// no message is sent when they finish.</summary>
+    /// <summary>Marks all unfinished disk writes as abandoned, because the server has stopped leading or following. The
+    /// writes continue, but the server sends no message when they finish.</summary>
     [Rule("ZAB-DISK-2")]
     protected virtual NodeState Abandon(NodeState s) =>
         s with { Outstanding = s.Outstanding with { Abandoned = s.Outstanding.Writes.Count } };
 
-    /// <summary>The oldest unfinished writes have reached the disk. This server now sends the messages that had to wait
-    /// for these writes.</summary>
+    /// <summary>The disk has completed one or more of this server's writes, oldest first. The server now sends the
+    /// messages that had to wait for these writes.</summary>
     /// <remarks>It sends nothing for the writes of a term that has ended. If several transactions reached the disk
     /// together, one acknowledgement covers them all.</remarks>
     [Rule("ZAB-DISK-1"), Rule("ZAB-DISK-2")]
@@ -57,8 +57,8 @@ public partial class Peer
         _ => step,
     };
 
-    /// <summary>The accepted epoch is on disk. A follower now confirms the epoch to its leader, and a leader sends the
-    /// epoch to its followers.</summary>
+    /// <summary>This server has finished writing its accepted epoch to disk. If the server is a follower, it confirms
+    /// the epoch to its leader. If the server leads, it sends the epoch to its followers.</summary>
     [Rule("ZAB-DISC-4"), Rule("ZAB-DISC-5")]
     protected virtual Step OnEpochAccepted(NodeState s)
     {
@@ -68,8 +68,8 @@ public partial class Peer
             .Then(n => n.Phase == Phase.Discovery ? BeginSynchronization(n) : new(n, []));
     }
 
-    /// <summary>The epoch's initial history is on disk. A follower now acknowledges NEWLEADER, and a leader counts its
-    /// own disk towards the quorum.</summary>
+    /// <summary>This server has written to disk the history with which the new epoch begins. A follower now
+    /// acknowledges NEWLEADER. A leader now counts itself towards the quorum.</summary>
     [Rule("ZAB-SYNC-9"), Rule("ZAB-SYNC-10")]
     protected virtual Step OnEpochEntered(NodeState s)
     {
@@ -87,8 +87,7 @@ public partial class Peer
         s.Leading is { } term ? AdvanceCommit(s with { Leading = term with { Position = zxid } })
             : AnswerPropose(s, zxid);
 
-    /// <summary>Takes a snapshot of the service if the service has applied transactions since the last
-    /// snapshot.</summary>
+    /// <summary>Takes a snapshot if this server has applied transactions since its last snapshot.</summary>
     [Rule("ZAB-DISK-4")]
     protected virtual Step OnSnapshotWanted(NodeState s) =>
         s.Delivered > s.Durable.History.Base ? new(s, [new TakeSnapshot(SnapshotPoint(s))])

@@ -78,8 +78,8 @@ public partial class Peer
         return m.From == s.LastZxid ? Receive(s) : Leave(s, "DIFF doesn't begin at the end of the follower's history");
     }
 
-    /// <summary>A follower removes the transactions that its leader doesn't have. If the follower's service has already
-    /// applied one of them, the follower leaves its leader instead.</summary>
+    /// <summary>A follower removes the transactions that its leader doesn't have. If the follower has already applied
+    /// one of them, it stops following this leader instead.</summary>
     [Rule("ZAB-SYNC-5")]
     protected virtual Step OnTrunc(NodeState s, NodeId from, Trunc m)
     {
@@ -93,7 +93,8 @@ public partial class Peer
     [Rule("ZAB-SYNC-5")]
     protected virtual Step Forget(NodeState s, Zxid zxid) => Write(s, new Truncate(zxid));
 
-    /// <summary>A follower replaces its history and the state of its service with the leader's snapshot.</summary>
+    /// <summary>A follower receives the leader's snapshot. The snapshot replaces the follower's history, and the state
+    /// that the follower has built by applying transactions.</summary>
     [Rule("ZAB-SYNC-6")]
     protected virtual Step OnSnap(NodeState s, NodeId from, Snap m)
     {
@@ -186,8 +187,8 @@ public partial class Peer
         return step;
     }
 
-    /// <summary>A follower learns that its leader is established. The follower's service applies the committed
-    /// transactions, and begins to serve clients.</summary>
+    /// <summary>A follower learns that its leader is established. The follower applies the committed transactions, and
+    /// begins to serve clients.</summary>
     [Rule("ZAB-SYNC-13")]
     protected virtual Step OnUpToDate(NodeState s, NodeId from, UpToDate m)
     {

@@ -80,8 +80,8 @@ public partial class Peer(PeerSettings settings)
     [Rule("ZAB-QUORUM-1")]
     protected virtual bool HasQuorum(IEnumerable<NodeId> who) => Quorum.Holds(who, Members);
 
-    /// <summary>Adds a server to a sorted list of promises or acknowledgements. The list can contain the same server
-    /// twice.</summary>
+    /// <summary>Adds a server to a sorted list of servers, such as those that have accepted the leader's epoch. The
+    /// list can contain the same server twice.</summary>
     private static ImmutableArray<NodeId> Heard(ImmutableArray<NodeId> voices, NodeId who)
     {
         var at = 0;

@@ -48,8 +48,8 @@ public static class Phases
         Table[(int)phase, (int)trigger]
             ?? throw new InvalidOperationException($"{trigger} can't happen in the phase {phase}");
 
-    /// <summary>Returns a state machine that starts in this phase. In each phase, it accepts only the events that ZAB
-    /// allows.</summary>
+    /// <summary>Returns a state machine that starts in the given phase. In each phase, the state machine accepts only
+    /// the events that ZAB allows.</summary>
     public static StateMachine<Phase, Trigger> Machine(Phase phase)
     {
         var machine = new StateMachine<Phase, Trigger>(phase);

@@ -21,7 +21,8 @@ public sealed partial record NodeState : IFingerprinted
 
     public Phase Phase { get; init; } = Phase.Election;
 
-    /// <summary>The last transaction that this server's service has applied, or has loaded from a snapshot.</summary>
+    /// <summary>The zxid of the last transaction that this server has applied to its data, or has loaded as part of a
+    /// snapshot.</summary>
     public Zxid Delivered { get; init; }
 
     /// <summary>The last transaction that this server knows to be committed.</summary>

@@ -14,15 +14,16 @@ public sealed partial record AcceptEpoch(int Epoch) : Write
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"ACCEPTEPOCH {Epoch}");
 }
 
-/// <summary>Stores that the server has copied the whole history with which this epoch began.</summary>
+/// <summary>Records on disk that the server has copied the leader's whole initial history for the given
+/// epoch.</summary>
 public sealed partial record EnterEpoch(int Epoch) : Write
 {
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"ENTEREPOCH {Epoch}");
 }
 
-/// <summary>Stores that the server is allowed to vote. A server that lost data must first copy a leader's
-/// history.</summary>
+/// <summary>Records on disk that the server is allowed to vote. A server that lost data can get this right only after
+/// it has copied a leader's history.</summary>
 public sealed partial record GainVote : Write
 {
     /// <inheritdoc/>

@@ -57,7 +57,8 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
         return new(told.ControllerId, brokers, topics.ToImmutable());
     }
 
-    /// <summary>Returns the cluster metadata with the broker addresses from a LeaderAndIsr request.</summary>
+    /// <summary>Returns a copy of this cluster metadata, updated with the broker addresses in a LeaderAndIsr
+    /// request.</summary>
     public ClusterView After(LeaderAndIsrRequest told) =>
         this
             with { Brokers = Brokers.SetItems(told.LiveLeaders.Select(l =>

@@ -63,8 +63,8 @@ public sealed class MetadataCore<TState> : ISessionListener
         foreach (var effect in step.Effects) Run(effect);
     }
 
-    /// <summary>Stops the state machine after it has processed all waiting inputs. A last action then runs on the event
-    /// loop.</summary>
+    /// <summary>Stops the state machine after it has processed all waiting inputs. Then runs the given action on the
+    /// event loop.</summary>
     public void Close(Action last) => _loop.Inbox.Close(() =>
     {
         last();

@@ -198,8 +198,9 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         _ => null,
     };
 
-    /// <summary>Translates the parts of a write into the operations of one ZooKeeper transaction. One part can become
-    /// several operations. The second array contains, for each operation, the index of its part.</summary>
+    /// <summary>Translates metadata operations into the operations of one ZooKeeper transaction. One metadata operation
+    /// can become several ZooKeeper operations. Also returns, for each ZooKeeper operation, the index of the metadata
+    /// operation from which it came.</summary>
     /// <remarks>Missing parent znodes are created first, with separate requests.</remarks>
     private async ValueTask<(ImmutableArray<Operation>, ImmutableArray<int>)> Operations(ZooKeeperClient client,
         ImmutableArray<MetadataOperation> write)
@@ -260,8 +261,8 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         }
     }
 
-    /// <summary>Returns operations that delete all descendants of a znode. If one transaction can't contain all of
-    /// them, this method deletes most descendants itself.</summary>
+    /// <summary>Returns operations that delete all descendants of a znode. If there are too many descendants for one
+    /// transaction, this method first deletes most of them in separate transactions.</summary>
     /// <param name="checks">Checks at the start of each write, which fail if another broker is the controller
     /// now.</param>
     private static async Task<ImmutableArray<DeleteOperation>> RemoveBelow(ZooKeeperClient client, string path,

@@ -9,7 +9,7 @@ public sealed class Budget(int requests, long bytes)
     private long _bytes;
     private TaskCompletionSource? _room;
 
-    /// <summary>Whether no request is being processed.</summary>
+    /// <summary>Whether the connection has no unfinished requests.</summary>
     public bool IsUnused
     {
         get
@@ -29,7 +29,7 @@ public sealed class Budget(int requests, long bytes)
         }
     }
 
-    /// <summary>Counts a new request and its size in bytes.</summary>
+    /// <summary>Counts a new request and its size in bytes towards the connection's limits.</summary>
     public void Take(int size)
     {
         lock (_gate)
@@ -39,7 +39,8 @@ public sealed class Budget(int requests, long bytes)
         }
     }
 
-    /// <summary>Removes a completed request and its size from the count.</summary>
+    /// <summary>Records that a request of the given size has finished, so that it no longer counts towards the
+    /// connection's limits.</summary>
     public void Give(int size)
     {
         TaskCompletionSource? room = null;

@@ -24,8 +24,8 @@ public sealed class KafkaServer(
     IClock clock,
     ILogger log) : IDisposable
 {
-    /// <summary>How many times the server looks for idle connections within the maximal idle time of a
-    /// connection.</summary>
+    /// <summary>The server checks for idle connections this many times during each period of
+    /// <c>connections.max.idle.ms</c>.</summary>
     private const int LooksPerLimit = 10;
 
     private readonly object _gate = new();

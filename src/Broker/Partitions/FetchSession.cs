@@ -47,7 +47,7 @@ public sealed class FetchSession(int id, bool isFollowers, long nowMs)
 
     public int Id => id;
 
-    /// <summary>The session epoch that the client's next request must contain.</summary>
+    /// <summary>The client's next request in this fetch session must contain this epoch.</summary>
     public int NextEpoch { get; private set; } = 1;
 
     public bool IsFollowers => isFollowers;

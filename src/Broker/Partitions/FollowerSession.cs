@@ -60,8 +60,8 @@ public sealed class FollowerSession
     /// <summary>Ends the fetch session, so that the next request starts a new session.</summary>
     public void Forget() => _epoch = 0;
 
-    /// <summary>Returns whether two orders lead to the same fetch request. The high watermark doesn't matter, because
-    /// requests don't contain it.</summary>
+    /// <summary>Returns whether two <c>FetchOrder</c> values result in the same fetch request. Their high watermarks
+    /// may differ, because fetch requests don't contain a high watermark.</summary>
     private static bool IsSame(FetchOrder known, FetchOrder wanted) =>
         known with { HighWatermark = wanted.HighWatermark } == wanted;
 

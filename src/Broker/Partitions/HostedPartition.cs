@@ -52,7 +52,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     /// <summary>Fetch requests of followers and consumers that wait for more records.</summary>
     public List<PendingFetch> WaitingFetches { get; } = [];
 
-    /// <summary>The broker's own reads of this partition, which wait until the records are committed.</summary>
+    /// <summary>The broker sometimes reads this partition for its own use. This list contains the reads that are
+    /// waiting for records to be committed.</summary>
     public List<CommittedRead> WaitingReads { get; } = [];
 
     /// <summary>DeleteRecords requests that wait until all in-sync replicas have deleted the records.</summary>
@@ -142,8 +143,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         host.Touch(this);
     }
 
-    /// <summary>Continues the waiting reads whose records are now committed. If this broker no longer leads the
-    /// partition, the reads end.</summary>
+    /// <summary>Resumes each read that was waiting for records to be committed, if they are committed now. If this
+    /// broker no longer leads the partition, all waiting reads end.</summary>
     public void LookAtReads()
     {
         if (WaitingReads.Count == 0) return;
@@ -178,8 +179,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         log.Settings.Compacts && State.Phase is ReplicaPhase.Leading or ReplicaPhase.Fetching
             ? log.BeginCompaction(State.HighWatermark, host.Clock.WallMs) : null;
 
-    /// <summary>Replaces old segments of the log with the compacted ones. If the disk had no room for them, the log
-    /// stays as it was, and the next round of compactions tries again.</summary>
+    /// <summary>Replaces old segments of the log with their compacted copies. If the disk had no room for the copies,
+    /// the log stays unchanged, and the broker tries to compact it again later.</summary>
     [Rule("LIMIT-DISK-2")]
     public void EndCompaction(CompactionResult? result)
     {

@@ -14,8 +14,8 @@ public sealed partial class HostedPartitions
 {
     private const long Latest = -1, Earliest = -2;
 
-    /// <summary>The replica ids in the requests of normal consumers and of debugging tools. Only followers send a real
-    /// broker id.</summary>
+    /// <summary>The special values that normal consumers and debugging tools send as their replica id. Only followers
+    /// send a real broker id.</summary>
     internal const int Consumer = -1, DebuggingConsumer = -2;
 
     private const short FirstVersionWithOffsetNotAvailable = 5;
@@ -139,8 +139,8 @@ public sealed partial class HostedPartitions
         }
     }
 
-    /// <summary>Runs a last piece of work, and ends the event loop. From then on, only the caller uses the
-    /// logs.</summary>
+    /// <summary>Runs the given action on the event loop, and then stops the loop. From then on, only the caller
+    /// accesses the partition logs.</summary>
     private async Task EndAsync(Action last)
     {
         await _closing.CancelAsync().ConfigureAwait(false);

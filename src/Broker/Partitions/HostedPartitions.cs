@@ -255,7 +255,8 @@ public sealed partial class HostedPartitions : IPartitions
         return _partitions[id] = new(this, id, log, new(state, Replica.Take, _observers(id, state)));
     }
 
-    /// <summary>Changes the settings of a log, and publishes them for the threads that check batches.</summary>
+    /// <summary>Changes the settings of a log. Also makes the new settings visible to the threads that validate record
+    /// batches.</summary>
     private void ChangeSettings(PartitionId id, PartitionLog log, TopicSettings topic)
     {
         log.Settings = LogSettings.Of(topic);
@@ -293,8 +294,8 @@ public sealed partial class HostedPartitions : IPartitions
         foreach (var partition in wanted) partition.Take(new AlarmRang((ReplicaAlarm)alarm, Clock.NowMs));
     }
 
-    /// <summary>Compacts all logs that need compaction, one after the other. After a pause, the next round
-    /// begins.</summary>
+    /// <summary>Compacts all logs that need compaction, one after the other. After a pause, the broker checks all logs
+    /// again.</summary>
     private void Compact(Queue<HostedPartition> round)
     {
         while (round.TryDequeue(out var partition))
@@ -369,8 +370,8 @@ public sealed partial class HostedPartitions : IPartitions
         if (!_loop.Inbox.Post(work)) work.Cancel();
     }
 
-    /// <summary>The purposes for which the event loop sets a timer. The first three belong to the replicas' state
-    /// machines.</summary>
+    /// <summary>The kinds of timer that the event loop sets. The replicas' state machines request the timers
+    /// <c>LagCheck</c>, <c>Retry</c> and <c>Checkpoint</c>.</summary>
     private enum HostAlarm
     {
         LagCheck = ReplicaAlarm.LagCheck,

@@ -92,8 +92,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         _isWatched = true;
     }
 
-    /// <summary>Closes the connection if the leader hasn't responded for more than 30 seconds. Otherwise, the
-    /// connection could stay open after a power failure of the leader's machine.</summary>
+    /// <summary>Closes the connection if the leader hasn't responded for more than 30 seconds. Without this timeout,
+    /// the connection could stay open after the leader's machine has lost power.</summary>
     private async Task WatchAsync()
     {
         try

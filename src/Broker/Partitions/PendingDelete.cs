@@ -34,8 +34,8 @@ public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest re
         if (!IsOver) host.Wait(this, Math.Max(request.TimeoutMs, 0));
     }
 
-    /// <summary>Checks whether all in-sync replicas have deleted the records. Responds to the client when all
-    /// partitions have a result.</summary>
+    /// <summary>Checks whether all in-sync replicas have deleted the records that the client asked to delete. Responds
+    /// to the client when the deletion has succeeded or failed for every partition.</summary>
     [Rule("REPL-READ-4")]
     public void Look()
     {

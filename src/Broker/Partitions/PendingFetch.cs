@@ -56,8 +56,8 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     /// <inheritdoc/>
     public override void Cancel() => _done.SetCanceled();
 
-    /// <summary>Reports the follower's progress to each partition. A follower that requests an offset already has all
-    /// earlier records.</summary>
+    /// <summary>Tells each partition in a follower's fetch request how much of the log the follower has copied. A
+    /// follower that requests an offset already has all earlier records.</summary>
     private void TellWhatItHas()
     {
         var brokerEpoch = long.TryParse(request.RackId, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)

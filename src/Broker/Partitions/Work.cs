@@ -6,8 +6,8 @@ public abstract class Work
 {
     public abstract void Run();
 
-    /// <summary>Called instead of <see cref="Run"/> if the partitions are closed. If a client waits for a response,
-    /// this method must cancel the response. Otherwise, the client would wait for ever.</summary>
+    /// <summary>Called instead of <see cref="Run"/> if the broker has already closed its partitions. If a client waits
+    /// for a response, this method must cancel the response, or the client would wait forever.</summary>
     public virtual void Cancel()
     {
         // Most work has no response.
@@ -70,7 +70,7 @@ public sealed class Waits
         queue.Enqueue((who, nowMs + ms));
     }
 
-    /// <summary>Notifies all requests that have timed out.</summary>
+    /// <summary>Calls <c>Expire</c> on each waiting request whose timeout has passed.</summary>
     public void Expire(long nowMs)
     {
         foreach (var (ms, queue) in _queues.ToArray())

@@ -86,7 +86,7 @@ public sealed record BrokerSettings
     /// (<c>connections.max.idle.ms</c>).</summary>
     public long ConnectionsMaxIdleMs { get; init; } = 600_000;
 
-    /// <summary>The maximal memory in bytes for all requests and responses together
+    /// <summary>How many bytes of memory the broker may use for all requests and responses together
     /// (<c>queued.max.bytes</c>).</summary>
     /// <remarks>The limit includes requests that are still arriving and responses that clients haven't read
     /// yet.</remarks>
@@ -138,7 +138,7 @@ public sealed record BrokerSettings
     /// ("LogAppendTime"). The setting is <c>log.message.timestamp.type</c>.</summary>
     public string LogMessageTimestampType { get; init; } = "CreateTime";
 
-    /// <summary>The maximal difference in milliseconds between a producer's timestamp and the leader's clock
+    /// <summary>The largest allowed difference between a producer's timestamp and the leader's clock, in milliseconds
     /// (<c>log.message.timestamp.difference.max.ms</c>).</summary>
     public long LogMessageTimestampDifferenceMaxMs { get; init; } = long.MaxValue;
 
@@ -162,7 +162,7 @@ public sealed record BrokerSettings
 
     public long OffsetsRetentionCheckIntervalMs { get; init; } = 600_000;
 
-    /// <summary>The maximal time for storing a consumer's committed offsets, in milliseconds
+    /// <summary>How long the broker may take to store a consumer's committed offsets, in milliseconds
     /// (<c>offsets.commit.timeout.ms</c>).</summary>
     public int OffsetsCommitTimeoutMs { get; init; } = 5000;
 

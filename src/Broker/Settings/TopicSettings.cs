@@ -27,7 +27,7 @@ public sealed record TopicSettings
     /// (<c>message.timestamp.type</c>).</summary>
     public required bool LogAppendTime { get; init; }
 
-    /// <summary>The maximal difference in milliseconds between a producer's timestamp and the leader's clock
+    /// <summary>The largest allowed difference between a producer's timestamp and the leader's clock, in milliseconds
     /// (<c>message.timestamp.difference.max.ms</c>).</summary>
     public required long TimestampDifferenceMaxMs { get; init; }
 

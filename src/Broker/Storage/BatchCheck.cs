@@ -7,7 +7,7 @@ public static class BatchCheck
 {
     private const int LeastExpansionLimit = 64 * 1024 * 1024;
 
-    /// <summary>Returns the maximal size of a batch's records after decompression, in bytes.</summary>
+    /// <summary>Returns the largest allowed size of a batch's records after decompression, in bytes.</summary>
     [Rule("LOG-BATCH-3")]
     public static int ExpansionLimit(LogSettings topic) =>
         (int)Math.Clamp(8L * topic.MaxMessageBytes, LeastExpansionLimit, Array.MaxLength);

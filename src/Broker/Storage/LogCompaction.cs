@@ -228,7 +228,7 @@ public sealed class LogCompaction(
             Length += bytes.Length;
         }
 
-        /// <summary>Flushes the new file to disk and returns its path.</summary>
+        /// <summary>Flushes the file with the compacted records to disk, and returns its path.</summary>
         public string Keep()
         {
             _file.Flush();

@@ -134,8 +134,8 @@ public sealed class LogFolder
     private bool HasLost(PartitionLog log, LedgerEntry before) =>
         TailKept ? log.EndOffset < before.End || log.SegmentCount < before.Segments : log.EndOffset < before.Durable;
 
-    /// <summary>Saves the machine's boot id in the log directory. If the boot id is still the same after a crash of the
-    /// broker, no records were lost.</summary>
+    /// <summary>Saves the machine's boot id in the log directory. After the broker crashes, an unchanged boot id shows
+    /// that the machine kept running, so no records were lost.</summary>
     /// <remarks>The controller must first know which records were lost earlier.</remarks>
     public void MarkTailKept()
     {

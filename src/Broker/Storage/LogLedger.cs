@@ -33,8 +33,8 @@ public sealed class LogLedger : IDisposable
     /// <summary>The entries of all partitions.</summary>
     public IReadOnlyDictionary<PartitionId, LedgerEntry> Entries => _entries;
 
-    /// <summary>Returns whether the file <c>log-ledger</c> exists and is undamaged. Otherwise, the broker must ask
-    /// ZooKeeper which partitions it stores.</summary>
+    /// <summary>Returns whether the file <c>log-ledger</c> exists and is undamaged. Without this file, the broker must
+    /// read its list of partitions from ZooKeeper.</summary>
     public static bool IsThere(IDisk disk)
     {
         using var ledger = Read(disk);
@@ -118,10 +118,11 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
 {
     private const int DurableAt = 21, SegmentsAt = 42;
 
-    /// <summary>The length of the numbers at the beginning of each line, in bytes.</summary>
+    /// <summary>The number of bytes that <c>End</c>, <c>Durable</c> and <c>Segments</c> take at the beginning of each
+    /// line of the file <c>log-ledger</c>.</summary>
     public const int Size = 52;
 
-    /// <summary>The position of the line in the file <c>log-ledger</c>.</summary>
+    /// <summary>The position of this entry's line in the file <c>log-ledger</c>.</summary>
     public long Position => position;
 
     /// <summary>The end offset of the partition's log.</summary>
@@ -130,8 +131,7 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
     /// <summary>The offset up to which the partition's log has been flushed to disk.</summary>
     public long Durable { get; private set; } = durable;
 
-    /// <summary>The minimal number of segments in the log. If the log has fewer segments, a segment file is
-    /// missing.</summary>
+    /// <summary>The log must have at least this many segments. If it has fewer, a segment file is missing.</summary>
     public int Segments { get; private set; } = segments;
 
     /// <summary>Reads an entry from a line of the file. Returns null if the line is damaged.</summary>
@@ -142,7 +142,8 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
         && int.TryParse(line[SegmentsAt..Size], NumberStyles.None, CultureInfo.InvariantCulture, out var segments)
             ? new(file, position, end, durable, segments) : null;
 
-    /// <summary>Writes the numbers of an entry to the beginning of a line.</summary>
+    /// <summary>Writes a log's end offset, flushed offset and number of segments at the beginning of a line for the
+    /// file <c>log-ledger</c>.</summary>
     public static void Format(Span<byte> line, long end, long durable, int segments)
     {
         line[DurableAt - 1] = line[SegmentsAt - 1] = (byte)' ';
@@ -151,7 +152,7 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
         Utf8Formatter.TryFormat(segments, line[SegmentsAt..], out _, new('D', Size - SegmentsAt));
     }
 
-    /// <summary>Updates the entry after the length of the log has changed.</summary>
+    /// <summary>Updates a log's entry in the file <c>log-ledger</c> after the length of the log has changed.</summary>
     public void Set(long end, long durable, int segments)
     {
         if (end == End && durable == Durable && segments == Segments) return;

@@ -24,7 +24,7 @@ public sealed record LogSettings
     /// (<c>message.timestamp.type</c>).</summary>
     public bool LogAppendTime { get; init; }
 
-    /// <summary>The maximal difference in milliseconds between a producer's timestamp and the leader's clock
+    /// <summary>The largest allowed difference between a producer's timestamp and the leader's clock, in milliseconds
     /// (<c>message.timestamp.difference.max.ms</c>).</summary>
     public long TimestampDifferenceMaxMs { get; init; } = long.MaxValue;
 

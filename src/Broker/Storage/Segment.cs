@@ -41,8 +41,8 @@ public sealed class Segment : IDisposable
     /// <summary>The largest timestamp of the segment's records, or −1 if no record has a timestamp.</summary>
     public long MaxTimestamp { get; private set; } = -1;
 
-    /// <summary>The time from which retention counts the segment's age. This is the largest timestamp, or the file's
-    /// last change if the records have no timestamps.</summary>
+    /// <summary>The time from which the segment's age is measured for retention. This is the largest timestamp of the
+    /// records, or the file's modification time if the records have no timestamps.</summary>
     public long AgedFromMs => MaxTimestamp >= 0 || Size == 0 ? MaxTimestamp : Log.ModifiedMs;
 
     /// <summary>The largest timestamp in the segment's first batch, or −1 if the timestamp is unknown. The setting

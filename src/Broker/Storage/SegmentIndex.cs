@@ -28,7 +28,7 @@ public sealed class OffsetIndex(IFile file, long baseOffset) : SegmentIndex(file
         return BinaryPrimitives.ReadInt32BigEndian(entry[4..]);
     }
 
-    /// <summary>Removes all entries for the given offset and for later offsets.</summary>
+    /// <summary>Removes all index entries at or after the given offset.</summary>
     public void Truncate(long offset) => Keep(LastNotAbove(offset - 1 - baseOffset) + 1);
 
     /// <summary>Returns whether the index matches a log file of the given size. If not, the index is damaged.</summary>
@@ -49,8 +49,8 @@ public sealed class OffsetIndex(IFile file, long baseOffset) : SegmentIndex(file
 /// record up to this offset has a larger timestamp.</remarks>
 public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, entrySize: 12)
 {
-    /// <summary>The largest timestamp in the index, with the last offset of its batch. If the index is empty, the
-    /// timestamp is −1.</summary>
+    /// <summary>The largest timestamp in the index, and the last offset of the batch that has this timestamp. If the
+    /// index is empty, the timestamp is −1.</summary>
     public (long Timestamp, long Offset) Last => Count == 0 ? (-1, baseOffset) : At(Count - 1);
 
     /// <summary>Adds an entry if the timestamp is larger than all earlier timestamps in the index.</summary>
@@ -63,7 +63,8 @@ public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, 
         Add(entry);
     }
 
-    /// <summary>Returns the offset from which a search for the given time can start.</summary>
+    /// <summary>Returns the offset at which to start searching the segment for records with the given
+    /// timestamp.</summary>
     public long OffsetBefore(long timestamp)
     {
         var at = LastNotAbove(timestamp - 1);

@@ -57,8 +57,8 @@ public static class SegmentRecovery
         return false;
     }
 
-    /// <summary>Reports that the end of a segment is missing. For any other damage, throws an exception, which stops
-    /// the broker.</summary>
+    /// <summary>Handles a damaged segment. If only the end of the file is missing, this method logs an error. For any
+    /// other damage, it throws an exception, which stops the broker.</summary>
     /// <remarks>The file stays unchanged until the file <c>log-ledger</c> records the loss.</remarks>
     [Rule("LOG-LEDGER-2")]
     private static bool Cut(Segment segment, BatchScanner scanner, ILogger log)

@@ -7,10 +7,11 @@ namespace Reference.Checking.Examples;
 /// <remarks>Source: G. L. Peterson, "Myths about the mutual exclusion problem" (1981).</remarks>
 public sealed class Peterson(bool isPolite = true) : IModel<Peterson.State>
 {
-    /// <summary>The steps of a process on its way to the lock.</summary>
+    /// <summary>Says how far a process has got in acquiring the lock.</summary>
     public enum At { Outside, Halfway, Waiting, Inside }
 
-    /// <summary>Where both processes are, whether each of them wants the lock, and whose turn it is.</summary>
+    /// <summary>A state of Peterson's lock algorithm for two processes. It says which step each process has reached,
+    /// which processes want the lock, and whose turn it is.</summary>
     public readonly record struct State(At First, At Second, bool FirstWants, bool SecondWants, int Turn)
     {
         /// <summary>Where a process is.</summary>
@@ -19,7 +20,8 @@ public sealed class Peterson(bool isPolite = true) : IModel<Peterson.State>
         /// <summary>Returns whether a process has said that it wants the lock.</summary>
         public bool Wants(int who) => who == 0 ? FirstWants : SecondWants;
 
-        /// <summary>Returns this state with one process changed.</summary>
+        /// <summary>Returns a copy of this state with new values for one of the two processes in Peterson's
+        /// algorithm.</summary>
         public State With(int who, At at, bool wants) =>
             who == 0 ? this with { First = at, FirstWants = wants } : this with { Second = at, SecondWants = wants };
     }

@@ -275,8 +275,8 @@ public sealed class GroupReader : IAsyncDisposable
 
     private Task<KafkaConnection> Coordinator() => _coordination.ConnectionTo(_coordinator);
 
-    /// <summary>Starts and stops reading partitions after a rebalance. A poll calls this method before and after it
-    /// fetches records, because the partitions must not change in between.</summary>
+    /// <summary>Starts and stops reading partitions after a rebalance. The consumer's partitions must not change during
+    /// a fetch, so each poll calls this method before and after it fetches records.</summary>
     private async Task RunOrders()
     {
         while (TryNext() is { } order)

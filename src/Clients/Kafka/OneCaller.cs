@@ -1,13 +1,13 @@
 namespace Reference.Clients.Kafka;
 
-/// <summary>Refuses a call while another call is running. Two calls at the same time could return the same records
-/// twice.</summary>
+/// <summary>Prevents concurrent calls to a consumer by refusing the second call. Two concurrent calls could return the
+/// same records twice.</summary>
 /// <param name="what">The name of the object, for the error message.</param>
 internal sealed class OneCaller(string what)
 {
     private int _running;
 
-    /// <summary>Begins a call, which ends when the result is disposed.</summary>
+    /// <summary>Marks the start of a call to a consumer. Dispose the returned object when the call ends.</summary>
     /// <exception cref="InvalidOperationException">Another call is running.</exception>
     public Turn Begin() => Interlocked.Exchange(ref _running, 1) == 0 ? new(this)
         : throw new InvalidOperationException($"{what} allows only one call at a time. Wait until the first has ended");

@@ -236,8 +236,9 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         }
     }
 
-    /// <summary>Asks a broker for a producer id if a partition has none. This happens at the start, and after a failed
-    /// batch, which leaves a gap in the sequence numbers.</summary>
+    /// <summary>Asks a broker for a new producer id if the producer has no id for one of its partitions. The producer
+    /// needs a new id when it starts. It also needs one after a batch has failed, because the failure leaves a gap in
+    /// the sequence numbers.</summary>
     private async Task NumberQueues()
     {
         PartitionQueue[] unnumbered;

@@ -8,7 +8,7 @@ public abstract class Call(Opcode opcode, string? path)
 {
     public Opcode Opcode { get; } = opcode;
 
-    /// <summary>The path that the caller gave, for use in error messages.</summary>
+    /// <summary>The znode path as the application specified it. Error messages show this path.</summary>
     public string? Path { get; } = path;
 
     /// <summary>The number that identifies the request on its connection.</summary>

@@ -334,8 +334,8 @@ public sealed partial class ZooKeeperClient
         call.Fail(ErrorOf(State));
     }
 
-    /// <summary>Plans a flush, which sends all requests in the output buffer. The flush waits a moment, so that other
-    /// threads can add requests. The caller must hold the lock.</summary>
+    /// <summary>Schedules a task that sends all requests in the output buffer. The task waits a moment, so that other
+    /// threads can add requests. The caller must hold the client's lock.</summary>
     private void FlushSoon(ServerLink link)
     {
         if (link.FlushDue) return;

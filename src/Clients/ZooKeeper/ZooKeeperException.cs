@@ -69,7 +69,7 @@ public class ZooKeeperException(ZooKeeperError error, string what, string? path)
 {
     public ZooKeeperError Error { get; } = error;
 
-    /// <summary>The path that the caller gave, or null if the request has no path.</summary>
+    /// <summary>The znode path in the failed request, or null if the request has no path.</summary>
     public string? Path { get; } = path;
 
     /// <summary>Whether the request may have been carried out despite the error.</summary>

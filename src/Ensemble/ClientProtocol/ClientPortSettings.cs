@@ -11,12 +11,12 @@ public sealed record ClientPortSettings
     /// <summary>The address where clients connect.</summary>
     public IPEndPoint Address => Ensemble.ClientAddress;
 
-    /// <summary>The maximal number of requests from one client that wait for a reply. At this limit, the server reads
-    /// no more requests from the client until it has sent some replies.</summary>
+    /// <summary>How many unanswered requests one client is allowed to have. At this limit, the server reads no more
+    /// requests from the client until it has sent some replies.</summary>
     public int MaxOutstanding { get; init; } = 1000;
 
-    /// <summary>The maximal number of replies and watch events that a client leaves unread. If there are more, the
-    /// server closes the client's connection.</summary>
+    /// <summary>How many replies and watch events a client is allowed to leave unread. If there are more, the server
+    /// closes the client's connection.</summary>
     public int MaxUnread { get; init; } = 100_000;
 
     /// <summary>Before the server closes a connection, it gives the client this many milliseconds to read the last

@@ -48,8 +48,8 @@ public static class RequestReading
         }
     }
 
-    /// <summary>The flags of znodes that are deleted after some time. This server doesn't support such
-    /// znodes.</summary>
+    /// <summary>The flags with which a client asks to create a znode with a time to live (TTL). This server doesn't
+    /// support such znodes.</summary>
     private const int TtlFlag = 5, SequentialTtlFlag = 6;
 
     private static readonly PingRequest Ping = new();

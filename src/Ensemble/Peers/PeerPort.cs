@@ -43,7 +43,7 @@ public sealed class PeerPort : IDisposable
         if (_members.Count > 1) _listener = network.Listen(new(AddressOf(host), port));
     }
 
-    /// <summary>Opens and accepts connections to other servers until the port is disposed.</summary>
+    /// <summary>Connects to other servers and accepts connections from them, until this object is disposed.</summary>
     public async Task RunAsync()
     {
         var dials = _members.Where(m => m < _self).Select(DialAsync).ToArray();
@@ -171,8 +171,8 @@ public sealed class PeerPort : IDisposable
     private FrameReader NewReader(IConnection connection) =>
         new(connection, Math.Max(4 * 1024 * 1024, 2 * _settings.JuteMaxBuffer), ReadAhead);
 
-    /// <summary>When this object is disposed, it removes the callback that would close a connection together with the
-    /// port. It doesn't wait if the callback is already running.</summary>
+    /// <summary>Holds a callback that closes a connection when the port closes. Disposing this object unregisters the
+    /// callback, and doesn't wait if the callback is already running.</summary>
     private readonly struct EndingWithPort(CancellationTokenRegistration registration) : IDisposable
     {
         public void Dispose() => registration.Unregister();

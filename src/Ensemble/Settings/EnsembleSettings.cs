@@ -52,8 +52,8 @@ public sealed record EnsembleSettings
     /// <summary>The maximal size of a frame from a client, in bytes (<c>jute.maxbuffer</c>).</summary>
     public int JuteMaxBuffer { get; init; } = 0xfffff;
 
-    /// <summary>The maximal memory in bytes for the incomplete requests and the unread responses of all clients
-    /// together (<c>queuedMaxBytes</c>).</summary>
+    /// <summary>How many bytes of memory the server may use for all clients together (<c>queuedMaxBytes</c>). The limit
+    /// covers requests that are still arriving and responses that clients haven't read yet.</summary>
     public long QueuedMaxBytes { get; init; } = ClientMemory.DefaultLimit;
 
     /// <summary>The shortest session timeout that the server grants, in milliseconds.</summary>

@@ -133,8 +133,8 @@ public sealed class EnsembleStorage : IDisposable
         _ => throw new InvalidOperationException($"there is no code for the write {write}"),
     };
 
-    /// <summary>Saves on disk that this server now has a vote in elections. If the file of the current epoch is
-    /// missing, this method creates it first.</summary>
+    /// <summary>Records on disk that this server is now allowed to vote in elections. If the file that stores the
+    /// current epoch is missing, this method creates it first.</summary>
     private async Task GainVoteAsync()
     {
         if (!_disk.Exists(StorageNames.CurrentEpoch))

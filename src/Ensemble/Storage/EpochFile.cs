@@ -35,8 +35,8 @@ public static class EpochFile
     public static Task WriteAsync(IDisk disk, string path, int epoch, bool hasVote = true) =>
         AtomicFile.WriteAsync(disk, path, BytesOf(epoch, hasVote));
 
-    /// <summary>Replaces the epoch in its file, and blocks the thread until the new epoch is on disk. Call this method
-    /// only while the server starts.</summary>
+    /// <summary>Overwrites a file with the given epoch, and blocks the thread until the epoch is on disk. Call this
+    /// method only while the server starts.</summary>
     public static void Write(IDisk disk, string path, int epoch, bool hasVote = true) =>
         AtomicFile.Write(disk, path, BytesOf(epoch, hasVote));
 

@@ -68,8 +68,8 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
     public static CorruptFileException Corrupt(IDisk disk, string name, long offset, string what) =>
         new(Path.Combine(disk.Root, name), offset, what, Remedy);
 
-    /// <summary>Returns whether a valid record from a later sync follows the invalid bytes in a log. If so, these bytes
-    /// are damaged, and not just an incomplete write.</summary>
+    /// <summary>Looks past the invalid bytes in a log, and returns whether a later flush to disk wrote a valid record
+    /// there. If so, the log is damaged, because an interrupted write can't explain the invalid bytes.</summary>
     private static bool IsVouchedFor(byte[] bytes, int at, int used)
     {
         for (var offset = at + LogFormat.Alignment; offset < used; offset += LogFormat.Alignment)

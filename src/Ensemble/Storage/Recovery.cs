@@ -13,8 +13,8 @@ public sealed record Recovered(Durable Durable, ReadOnlyMemory<byte>? Snapshot, 
 /// <summary>Restores the state of an ensemble server from its newest snapshot and its log.</summary>
 public static class Recovery
 {
-    /// <summary>Restores the server's state from its data folder. If data is missing, the server renames the remaining
-    /// files, and starts without a vote in elections.</summary>
+    /// <summary>Restores the server's state from its data folder. If data is missing, the server sets the remaining
+    /// files aside under new names, and starts without the right to vote in elections.</summary>
     /// <exception cref="CorruptFileException">A file is damaged.</exception>
     [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
     public static Recovered Run(IDisk disk, ILogger log)
@@ -145,8 +145,8 @@ public static class Recovery
         }
     }
 
-    /// <summary>Returns the state that ZAB needs after a restart. A server without data has possibly lost its data, so
-    /// this server has no vote in elections yet. In a new ensemble, the file <c>initialize</c> gives the server a
+    /// <summary>Returns the state that ZAB needs after a restart. A server that finds no data may have lost it, and
+    /// therefore isn't allowed to vote yet. In a new ensemble, the file <c>initialize</c> allows such a server to
     /// vote.</summary>
     private static Durable DurableOf(IDisk disk, (int Epoch, bool HasVote)? accepted, int? current, History history)
     {
@@ -170,8 +170,9 @@ public static class Recovery
         return new(found.Epoch, current ?? 0, history) { HasVote = found.HasVote };
     }
 
-    /// <summary>Renames all remaining files instead of deleting them, because they could be the last copy of the data.
-    /// The server then starts with an empty folder and without a vote in elections.</summary>
+    /// <summary>Renames the files of a data folder that has lost data. The files aren't deleted, because they could
+    /// hold the last copy of some data. The server then starts with no data, and isn't allowed to vote in
+    /// elections.</summary>
     /// <remarks>The folder still contains an accepted epoch, which is above 0. Otherwise the other servers would take
     /// this server for a new one.</remarks>
     private static string SetAside(IDisk disk)

@@ -59,7 +59,8 @@ public sealed class SnapshotFile : IDisposable
         await _file.FlushAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Gives the completed file its final name, and makes this name durable.</summary>
+    /// <summary>Renames the finished snapshot file to its final name, and makes sure that the new name survives a
+    /// crash.</summary>
     public void Publish()
     {
         _disk.Rename(Temporary, _name);

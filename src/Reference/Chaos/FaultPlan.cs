@@ -25,8 +25,8 @@ public sealed record Fault(int Process, FaultKind Kind, int AfterMs, int LastsMs
 /// servers that are still recovering.</param>
 public sealed record Attack(ImmutableArray<Fault> Faults, int RestMs)
 {
-    /// <summary>Whether most ensemble servers and most brokers keep running during the attack. The cluster should then
-    /// continue to serve clients.</summary>
+    /// <summary>Whether a majority of the ensemble servers and a majority of the brokers keep running despite the
+    /// injected faults. If so, the cluster should continue to serve clients.</summary>
     public bool IsSurvivable =>
         Faults.Count(f => f.Process < FaultPlan.PerKind) <= 1 && Faults.Count(f => f.Process >= FaultPlan.PerKind) <= 1;
 }
@@ -39,12 +39,12 @@ public static class FaultPlan
 
     private const int AtOnceMs = 0, SpreadMs = 1500, LongestMs = 8000;
 
-    /// <summary>How many ensemble servers and how many brokers an attack hits. The weight of each combination is its
-    /// probability in percent.</summary>
+    /// <summary>The possible numbers of ensemble servers and of brokers that one group of faults affects. The weight of
+    /// each combination is its probability in percent.</summary>
     private static readonly (int Servers, int Brokers, int Weight)[] Sizes =
         [(0, 1, 28), (1, 0, 22), (1, 1, 22), (0, 2, 6), (0, 3, 4), (2, 0, 6), (3, 0, 3), (2, 2, 3), (3, 3, 6)];
 
-    /// <summary>Returns an endless sequence of random attacks on the cluster's processes.</summary>
+    /// <summary>Returns an endless sequence of random faults to inject into the cluster's processes.</summary>
     public static IEnumerable<Attack> Draw(int seed)
     {
         var random = new Random(seed);

@@ -46,8 +46,8 @@ public sealed class Judge
     /// <summary>Reports a part of the cluster that still doesn't work after the last fault.</summary>
     public void NotHealed(string what) => _findings.Add(Broken.NotHealed, what);
 
-    /// <summary>Finishes one check of all records. After several checks, <see cref="Summary"/> shows the smallest
-    /// number of records that one of them has found.</summary>
+    /// <summary>Finishes one pass of reading back all records. If there are several passes, <see cref="Summary"/> shows
+    /// the count from the pass that found the fewest records.</summary>
     public void ReadBack(RecordReading reading)
     {
         reading.End();

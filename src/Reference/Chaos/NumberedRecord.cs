@@ -43,8 +43,8 @@ public static class NumberedRecord
         producer.Keys == 0 ? null
             : Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"key {KeyIndex(producer, number)}"));
 
-    /// <summary>Reads the producer's id and the record's number from a value. Returns false if the value doesn't
-    /// contain them.</summary>
+    /// <summary>Reads the producer's id and the record's number from the value of a test record. Returns false if the
+    /// value doesn't contain them.</summary>
     public static bool TryRead(ReadOnlySpan<byte> value, out int producer, out int number)
     {
         number = 0;

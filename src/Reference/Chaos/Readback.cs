@@ -51,7 +51,8 @@ public static class Readback
         judge.ReadBack(reading);
     }
 
-    /// <summary>Reads all znodes that the test has written from one server of the ensemble, and checks them.</summary>
+    /// <summary>Asks one server of the ensemble for every znode that the test has written, and checks the
+    /// results.</summary>
     public static async Task ZnodesAsync(string server, string address, IReadOnlyList<string> parents, Judge judge)
     {
         var paths = judge.Znodes.Written;

@@ -114,15 +114,15 @@ public sealed class RecordJudge
         }
     }
 
-    /// <summary>Returns the highest number of a producer's acknowledged records, plus one. Returns 0 if no record was
-    /// acknowledged.</summary>
+    /// <summary>Returns the record number that follows the producer's highest acknowledged record. Returns 0 if no
+    /// record was acknowledged.</summary>
     internal int CountOf(int producer)
     {
         lock (_gate) return _places[producer].Count;
     }
 
-    /// <summary>If a consumer has read a different record at this offset, returns the name of that record. Otherwise,
-    /// returns null.</summary>
+    /// <summary>Checks whether a consumer has read a record other than the given one at the given offset. Returns the
+    /// name of the other record, or null if there is none.</summary>
     internal string? ConsumedOther(string topic, int partition, long offset, int producer, int number)
     {
         lock (_gate)

@@ -18,8 +18,8 @@ public sealed class RecordReading
         _seen = [.. judge.Producers.Select(p => new Seen(judge.CountOf(p.Id)))];
     }
 
-    /// <summary>The number of acknowledged records that were found. A record that compaction has removed counts as
-    /// found if a later record has the same key.</summary>
+    /// <summary>The number of acknowledged records that were found when the logs were read back. If compaction has
+    /// removed a record, a later record with the same key counts in its place.</summary>
     /// <remarks>The number is complete after <see cref="End"/>.</remarks>
     public long Found { get; private set; }
 
@@ -44,7 +44,8 @@ public sealed class RecordReading
         Take(producer, number, partition, offset, at);
     }
 
-    /// <summary>Ends the check, and reports the acknowledged records that are missing.</summary>
+    /// <summary>Reports the acknowledged records that are missing. Call this method after all records have been read
+    /// back.</summary>
     public void End()
     {
         foreach (var (producer, seen) in _judge.Producers.Zip(_seen))
@@ -100,14 +101,15 @@ public sealed class RecordReading
         producer.Topic == topic && value.SequenceEqual(NumberedRecord.Value(producer.Id, number))
             && key.SequenceEqual(NumberedRecord.Key(producer, number));
 
-    /// <summary>The records of one producer that have been read so far.</summary>
+    /// <summary>Remembers which records of one producer the test has read back so far.</summary>
     private sealed class Seen(int acknowledged)
     {
         public BitArray AtPlace { get; } = new(acknowledged);
 
         public NumberSet Numbers { get; } = new();
 
-        /// <summary>The highest record number in each partition so far.</summary>
+        /// <summary>A test producer numbers its records. For each partition, this is the highest of these numbers that
+        /// has been read back so far.</summary>
         public Dictionary<int, int> Greatest { get; } = [];
     }
 

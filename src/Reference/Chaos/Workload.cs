@@ -55,11 +55,13 @@ public sealed class Workload(Func<ClusterClient> connect, string ensemble, short
     public ImmutableArray<ZnodeWriter> Znodes { get; } =
         [.. Enumerable.Range(1, ZnodeWriters).Select(id => new ZnodeWriter(id, ensemble, seed + id, judge.Znodes))];
 
-    /// <summary>The znodes whose lists of children are checked after the last fault.</summary>
+    /// <summary>The paths of the znodes whose children the command <c>chaos</c> checks after it has injected the last
+    /// fault.</summary>
     public IEnumerable<string> Parents =>
         Znodes.SelectMany(w => new[] { w.Sequential, w.Ephemeral }).Append(TopicChanger.Topics);
 
-    /// <summary>Creates the first znodes, and starts all clients. Faults begin only after this call.</summary>
+    /// <summary>Creates the znodes that the test clients need, and starts all clients. The command <c>chaos</c> injects
+    /// faults only after this call.</summary>
     public async Task StartAsync()
     {
         foreach (var writer in Znodes) await writer.PrepareAsync();

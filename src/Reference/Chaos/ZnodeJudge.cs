@@ -38,8 +38,8 @@ public sealed class ZnodeJudge(Findings findings)
         Interlocked.Increment(ref _acknowledged);
     }
 
-    /// <summary>Checks the version of a znode that a client has read during the faults. After a session has read or
-    /// written a version, it must never read an older version.</summary>
+    /// <summary>Checks the znode version that a client has read while faults were being injected. After a session has
+    /// read or written a version, it must never read an older version.</summary>
     public void Read(long session, string path, int version)
     {
         lock (_gate)
@@ -72,8 +72,8 @@ public sealed class ZnodeJudge(Findings findings)
         Interlocked.Increment(ref _acknowledged);
     }
 
-    /// <summary>Stops checking whether a znode exists, because its deletion got no response or its session has
-    /// ended.</summary>
+    /// <summary>Stops expecting that a znode exists. Call this method if a request to delete the znode got no response,
+    /// or if the session that owned the znode has ended.</summary>
     public void Forget(string path)
     {
         lock (_gate) _created.Remove(path);

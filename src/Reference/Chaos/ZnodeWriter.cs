@@ -41,7 +41,8 @@ public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge ju
         return client;
     }
 
-    /// <summary>Creates the first znodes. Faults begin only after this call.</summary>
+    /// <summary>Creates the znodes that this client needs at the start of the test. The test injects no faults until
+    /// these znodes exist.</summary>
     public async Task PrepareAsync()
     {
         foreach (var path in new[] { Root, $"{Root}/{id}", Sequential, Ephemeral }) await Make(path, Blob.None);

@@ -51,8 +51,8 @@ public sealed class BrokerWatch : IDisposable
         return observers;
     }
 
-    /// <summary>Writes the trace to its file after each step of the controller or of the broker's registration. The
-    /// steps of replicas are written in batches instead.</summary>
+    /// <summary>Flushes the trace file after each step of a state machine. The broker does this for the controller and
+    /// for its own registration. The steps of replicas are written in batches instead.</summary>
     private sealed class Flushing<TState, TInput, TEffect>(TraceWriter trace) : IStepObserver<TState, TInput, TEffect>
     {
         public void Stepped(TState before, TInput input, in Step<TState, TEffect> step) => trace.Flush();

@@ -104,8 +104,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         }
     }
 
-    /// <summary>Measures the longest time without an acknowledgement while most servers were running. The time is
-    /// printed, but no check uses it.</summary>
+    /// <summary>Measures the longest time in which the cluster acknowledged no write although most servers were
+    /// running. The time is printed, but no check uses it.</summary>
     private async Task Listen(CancellationToken over)
     {
         var (records, znodes) =

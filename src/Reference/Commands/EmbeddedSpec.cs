@@ -26,8 +26,8 @@ public static class EmbeddedSpec
         .SelectMany(page => SpecRule.Read(page.File, page.Lines))
         .ToImmutableSortedDictionary(rule => rule.Id, rule => rule, SpecRule.ById);
 
-    /// <summary>Returns the rules that can be broken without any simulated run going wrong. Each rule comes with the
-    /// reason.</summary>
+    /// <summary>Returns the protocol rules that can be broken without causing an error in any simulated run. Each rule
+    /// comes with an explanation of why no error shows.</summary>
     public static ImmutableSortedDictionary<string, string> Gaps() =>
         Worlds.Breaking.Gaps.Read(Pages().Where(page => page.File == "spec/gaps.md").SelectMany(page => page.Lines));
 }

@@ -9,11 +9,11 @@ public sealed class Silence(Func<long> acknowledged)
     private TimeSpan _since;
     private bool _isExcused;
 
-    /// <summary>The longest time without an acknowledgement so far.</summary>
+    /// <summary>The longest period so far in which the cluster acknowledged no write.</summary>
     public TimeSpan Longest { get; private set; }
 
-    /// <summary>Checks whether new acknowledgements have arrived since the last call. Times in which too many servers
-    /// are down don't count.</summary>
+    /// <summary>Checks whether the cluster has acknowledged new writes since the last call, and updates the longest
+    /// wait for an acknowledgement. Ignores periods in which too many servers are down.</summary>
     public void Look(TimeSpan now, bool shouldServe)
     {
         var count = acknowledged();

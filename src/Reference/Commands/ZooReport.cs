@@ -21,7 +21,8 @@ public sealed class ZooReport(bool tells, string? folder)
     private readonly List<(ZooBug ZooBug, bool Died)> _canaries = [];
     private readonly List<(ZooBug ZooBug, HuntResult Result)> _watched = [];
 
-    /// <summary>Whether the searches found every bug and every false invariant, without any false alarm.</summary>
+    /// <summary>Whether the command <c>zoo</c> found every known bug and every deliberately false invariant, and
+    /// reported no error in correct code.</summary>
     public bool IsGood => _hunted.All(h => h.IsKilled) && _spared.All(s => s.Result.Found is null)
         && _canaries.All(c => c.Died) && _watched.All(w => w.Result.Found is null);
 
@@ -44,7 +45,8 @@ public sealed class ZooReport(bool tells, string? folder)
         if (shrunk is not null && tells) Story.Tell(bug.Stage, shrunk, Console.Out);
     }
 
-    /// <summary>Tests a harmless change to the protocol. The search must not find any broken invariant.</summary>
+    /// <summary>Searches for bugs in a version of the protocol that has a harmless change. The search must not find any
+    /// broken invariant.</summary>
     public void Spare(ZooBug control)
     {
         var result = control.Hunt(1, new(1_000, 400_000));
@@ -56,7 +58,8 @@ public sealed class ZooReport(bool tells, string? folder)
                 + $"strict");
     }
 
-    /// <summary>Tests whether the search notices an invariant that is false on purpose.</summary>
+    /// <summary>Adds a deliberately false invariant to a bug's simulation, and tests whether the search for bugs
+    /// reports this invariant.</summary>
     public void Sing(ZooBug bug)
     {
         var died = bug.Canary().Found?.Broken == Canaries.Dead;
@@ -66,8 +69,8 @@ public sealed class ZooReport(bool tells, string? folder)
                 + $"results there mean nothing");
     }
 
-    /// <summary>Searches the correct protocols for broken invariants, ten times as long as for a bug. The search must
-    /// find none.</summary>
+    /// <summary>Runs the simulations of the given bugs with the correct rules, which must break no invariant. The
+    /// search limits are ten times those of the usual search for a bug.</summary>
     public void Watch(IReadOnlyCollection<ZooBug> bugs)
     {
         foreach (var bug in bugs.Where(a => a.Engine == ZooBug.ByExplorer)) Watch(bug);

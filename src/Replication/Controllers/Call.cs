@@ -26,7 +26,7 @@ public sealed partial record TopicsCall(
     ImmutableSortedDictionary<string, int> Waiting,
     ImmutableArray<string> Order) : Call
 {
-    /// <summary>Returns a new request. None of its topics has a result yet.</summary>
+    /// <summary>Creates a request about the given topics. None of the topics has a result yet.</summary>
     public static TopicsCall Of(TopicWish wish, IEnumerable<string> topics) => new(
         wish, ImmutableSortedDictionary.Create<string, TopicResult>(StringComparer.Ordinal),
             ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal), [.. topics.Distinct()]);
@@ -36,7 +36,8 @@ public sealed partial record TopicsCall(
     public TopicsCall End(TopicResult result) =>
         this with { Done = Done.SetItem(result.Topic, result), Waiting = Waiting.Remove(result.Topic) };
 
-    /// <summary>Makes the client's request wait until the given topic has a result.</summary>
+    /// <summary>Adds a topic that the controller must finish creating, extending or deleting before it responds to the
+    /// client.</summary>
     public TopicsCall Await(string topic, int partitions) => this with { Waiting = Waiting.SetItem(topic, partitions) };
 }
 

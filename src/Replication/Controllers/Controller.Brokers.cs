@@ -89,8 +89,9 @@ public partial class Controller
             with { Doubtful = view.Doubtful.Add(broker.Id), Lost = hasLost ? view.Lost.Add(broker.Id) : view.Lost };
     }
 
-    /// <summary>After a broker that lost records has left every ISR, the controller deletes the note about the loss
-    /// from the broker's registration. The broker can then lead and follow partitions again.</summary>
+    /// <summary>A broker that may have lost records says so in its registration. When this broker has left every ISR,
+    /// the controller removes the warning from the registration. The broker can then lead and follow partitions
+    /// again.</summary>
     [Rule("CTRL-REBOOT-2")]
     protected virtual Step SettleTails(ControllerState s) =>
         s.Brokers.Values.Where(b => MustLeave(b) && IsSettled(s, b.Id)).Aggregate(

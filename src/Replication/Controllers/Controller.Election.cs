@@ -49,8 +49,8 @@ public partial class Controller
         return Done(heard with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SeatTaken) });
     }
 
-    /// <summary>Returns whether the controller epoch is the greatest possible number, so that no broker can raise it.
-    /// Only an operator can have written this number.</summary>
+    /// <summary>Returns whether the controller epoch is <c>int.MaxValue</c>, which no broker can raise. The epoch gets
+    /// this high only if an operator sets it by hand.</summary>
     [Rule("CTRL-SEAT-6")]
     protected virtual bool IsLastTerm(MetadataNode? term) => term?.Value is ControllerTerm { Epoch: int.MaxValue };
 

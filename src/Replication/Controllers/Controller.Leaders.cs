@@ -144,8 +144,8 @@ public partial class Controller
         return BrokerSet.Of(isr.Where(r => r == leader || (IsLive(s, r) && !s.Leaving.Contains(r))));
     }
 
-    /// <summary>Returns the eligible leader replicas (ELR) for the next leader. Replicas that leave the ISR join the
-    /// ELR if the new ISR is smaller than <c>min.insync.replicas</c>.</summary>
+    /// <summary>Returns the eligible leader replicas for a partition's next state. A replica that leaves the ISR stays
+    /// eligible to lead if the new ISR is smaller than <c>min.insync.replicas</c>.</summary>
     [Rule("CTRL-ELR-1")]
     protected virtual BrokerSet ElrUnder(ControllerState s, PartitionId id, BrokerId leader, BrokerSet isr,
         BrokerSet elr, BrokerSet nextIsr)
@@ -180,8 +180,9 @@ public partial class Controller
                     with { State = change.State, Busy = false }) }, change.Partition));
     }));
 
-    /// <summary>The ensemble has refused to write several partition states, because one of them had changed in
-    /// ZooKeeper. The controller reads the changed state, and then decides again.</summary>
+    /// <summary>The controller tried to write several partition states, but the write failed because one of them had
+    /// changed in ZooKeeper. The controller reads the changed state, and then chooses the partitions' leaders
+    /// again.</summary>
     private static Step OnLeadersRefused(ControllerState s, ChangeLeaders m, int culprit)
     {
         var partitions = s.Partitions.ToBuilder();

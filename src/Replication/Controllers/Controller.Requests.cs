@@ -45,14 +45,14 @@ public partial class Controller
         view.Replicas.Aggregate(view, (view, replica) => s.Brokers.TryGetValue(replica, out var broker)
             ? Examine(id, view, broker) : view);
 
-    /// <summary>Returns whether the leader's broker registered after the partition state was written. The broker may
-    /// have restarted, so the partition needs a new leader epoch.</summary>
+    /// <summary>Returns whether a partition's leader registered in ZooKeeper after the partition state was written. If
+    /// so, the leader may have restarted, and the partition needs a new leader epoch.</summary>
     [Rule("CTRL-LOAD-3")]
     protected virtual bool HasBeenAway(RegisteredBroker leader, PartitionView view) =>
         leader.Epoch.Value > view.WrittenIn;
 
-    /// <summary>Returns the first requests to a broker. These requests contain the complete metadata, and commands for
-    /// the replicas that the broker stores.</summary>
+    /// <summary>Creates the requests that the controller sends when it first contacts a broker. They contain the
+    /// complete metadata, and commands for the broker's replicas.</summary>
     private Outbox FirstWords(ControllerState s, RegisteredBroker broker)
     {
         var outbox = new Outbox(broker.Epoch) { BrokersChanged = true, IsUntold = true };
@@ -68,8 +68,8 @@ public partial class Controller
         return outbox;
     }
 
-    /// <summary>Returns whether the broker leads the partition in a leader epoch that is about to end. Such a broker
-    /// gets its first command only in the next leader epoch.</summary>
+    /// <summary>Returns whether the broker is the partition's leader in a leader epoch that is about to end. If so, the
+    /// controller waits for the next leader epoch before it sends this broker a command about the partition.</summary>
     [Rule("CTRL-BROKER-4")]
     protected virtual bool WasElectedBefore(RegisteredBroker broker, PartitionView view) =>
         view.State!.Leader == broker.Id && (view.Refresh || view.Busy);
@@ -158,8 +158,8 @@ public partial class Controller
     [Rule("CTRL-META-3")]
     protected virtual bool MayInform(ControllerState s) => s.Brokers.ContainsKey(settings.Me);
 
-    /// <summary>Returns whether the controller can command the broker to lead or follow partitions. A broker that has
-    /// lost records must first leave every ISR.</summary>
+    /// <summary>Returns whether the controller is allowed to make the broker a leader or a follower. If the broker has
+    /// lost records, the controller must first remove it from every ISR.</summary>
     [Rule("CTRL-REBOOT-2")]
     protected virtual bool MayServe(RegisteredBroker broker) => !MustLeave(broker);
 
@@ -199,7 +199,7 @@ public partial class Controller
         Done(Post(s, broker, outbox => outbox with { Resting = false }));
 
     /// <summary>A broker has reported that it can't use the log of a replica. The controller removes this replica from
-    /// the ISR and the ELR, unless both would then be empty.</summary>
+    /// the ISR and from the eligible leader replicas, unless both sets would then be empty.</summary>
     [Rule("CTRL-REBOOT-3")]
     protected virtual ControllerState OnServed(ControllerState s, Answered m)
     {

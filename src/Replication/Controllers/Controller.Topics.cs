@@ -38,8 +38,8 @@ public partial class Controller
         return step.Then(s => Read(s, unread));
     }
 
-    /// <summary>The controller has read a topic's znode, and now manages the topic's new partitions. This controller,
-    /// an earlier controller or an admin tool has created these partitions.</summary>
+    /// <summary>The controller has read a topic's znode, and starts to manage the partitions that it didn't know yet.
+    /// They may have been created by this controller, an earlier controller or an admin tool.</summary>
     [Rule("CTRL-TOPIC-3")]
     protected virtual Step OnTopicRead(ControllerState s, string name, MetadataNode? node)
     {
@@ -122,8 +122,8 @@ public partial class Controller
             : new CreateEntry(MetadataKey.TopicSettings(topic.Topic), topic.Settings),
     ]);
 
-    /// <summary>The ensemble has refused to create a topic. If the only reason is that old settings for this topic name
-    /// exist, the controller replaces these settings and tries again.</summary>
+    /// <summary>The controller's attempt to create a topic in ZooKeeper has failed. If leftover settings for this topic
+    /// name caused the failure, the controller tries again and overwrites them.</summary>
     private Step OnTopicRefused(ControllerState s, CreateTopic m, Wrote answer)
     {
         var aboutSettings = answer.Culprit == Fence(s).Length + 1;

@@ -67,8 +67,8 @@ public partial class Controller(ControllerSettings settings)
             : new(s with { Awaited = s.Awaited + 1 }, keys[0].IsFolder ? WatchAndRead(new(keys), new List(keys[0]))
                 : WatchAndRead(new(keys), new Read(keys)));
 
-    /// <summary>Returns two effects: first the watch, then the read. In the opposite order, the controller could miss a
-    /// change between the read and the watch.</summary>
+    /// <summary>Returns the effects that first set a watch on a znode and then read the znode. If the controller read
+    /// first, it could miss a change that happens before the watch is set.</summary>
     [Rule("CTRL-STORE-1")]
     protected virtual ImmutableArray<Effect> WatchAndRead(Watch watch, Effect read) => [watch, read];
 

@@ -20,8 +20,9 @@ public sealed partial record ControllerSeen(int ControllerEpoch, int Correlation
 /// <remarks>The host first checks the whole request, and then the command for each partition.</remarks>
 public class ControllerFence
 {
-    /// <summary>Checks whether a broker must obey a request from a controller. Returns <see cref="ErrorCode.None"/> or
-    /// an error, and the last request that the broker has obeyed.</summary>
+    /// <summary>Checks whether a broker must obey a request from a controller. The first result is an error, or
+    /// <see cref="ErrorCode.None"/> if the broker must obey. The second result identifies the last request that the
+    /// broker has obeyed.</summary>
     /// <param name="seen">The broker's memory of earlier requests.</param>
     /// <param name="request">The request.</param>
     /// <param name="correlation">The correlation id in the request's header.</param>

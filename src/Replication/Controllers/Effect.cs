@@ -4,8 +4,8 @@ namespace Reference.Replication.Controllers;
 /// broker carries out these actions in the given order.</summary>
 public abstract partial record Effect : IFingerprinted;
 
-/// <summary>The broker sets a watch on each znode, even if the znode doesn't exist yet. The next change arrives as the
-/// input <see cref="Changed"/>.</summary>
+/// <summary>The broker sets a watch on each of the given znodes, even if the znode doesn't exist yet. When the znode
+/// next changes, the state machine receives <see cref="Changed"/>.</summary>
 /// <remarks>A watch on a folder reports new and deleted children. The host may set watches together with the next read
 /// or list.</remarks>
 public sealed partial record Watch(ImmutableArray<MetadataKey> Keys) : Effect
@@ -14,8 +14,8 @@ public sealed partial record Watch(ImmutableArray<MetadataKey> Keys) : Effect
     public override string ToString() => $"watch {string.Join(' ', Keys)}";
 }
 
-/// <summary>The broker reads znodes from the ensemble. Their contents arrive as the input
-/// <see cref="Found"/>.</summary>
+/// <summary>The broker reads znodes from the ensemble, and passes their contents to the state machine in a
+/// <see cref="Found"/> input.</summary>
 public sealed partial record Read(ImmutableArray<MetadataKey> Keys) : Effect
 {
     /// <inheritdoc/>
@@ -106,7 +106,8 @@ public sealed partial record CannotElect : Effect
     public override string ToString() => "no broker can raise the controller epoch";
 }
 
-/// <summary>This broker is now the controller, and has read all metadata. The broker reports this in its log.</summary>
+/// <summary>This broker is now the controller, and has read all metadata. The broker logs a message that says
+/// so.</summary>
 public sealed partial record Activate(int ControllerEpoch) : Effect
 {
     /// <inheritdoc/>

@@ -38,16 +38,16 @@ public sealed partial record Changed(MetadataKey Key) : Input
     public override string ToString() => $"changed {Key}";
 }
 
-/// <summary>The names of a znode's children have arrived, as the effect <see cref="List"/> requested. The names are in
-/// any order, and the list is empty if the znode doesn't exist.</summary>
+/// <summary>The result of a <see cref="List"/> effect: the names of a znode's children, in no particular order. There
+/// are no names if the znode doesn't exist.</summary>
 public sealed partial record Listed(MetadataKey Folder, ImmutableArray<string> Names) : Input
 {
     /// <inheritdoc/>
     public override string ToString() => $"listed {Folder}: {string.Join(' ', Names)}";
 }
 
-/// <summary>The znodes that the effect <see cref="Read"/> requested have arrived, in the same order as in the
-/// request.</summary>
+/// <summary>The ensemble has responded to a <see cref="Read"/>. The response lists the znodes in the order in which
+/// they were requested.</summary>
 public sealed partial record Found(ImmutableArray<MetadataEntry> Entries) : Input
 {
     /// <inheritdoc/>

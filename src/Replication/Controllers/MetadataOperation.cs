@@ -4,7 +4,8 @@ namespace Reference.Replication.Controllers;
 /// none.</summary>
 public abstract partial record MetadataOperation(MetadataKey Key) : IFingerprinted
 {
-    /// <summary>An operation that names this version accepts any version of the znode.</summary>
+    /// <summary>Pass this value as the expected version if an operation should accept any version of the
+    /// znode.</summary>
     public const int AnyVersion = -1;
 }
 

@@ -43,8 +43,8 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
         return (after, new(after.Zxid), changed.ToImmutable());
     }
 
-    /// <summary>Returns the znode's parent if the controller lists the parent's children. Otherwise, returns
-    /// null.</summary>
+    /// <summary>Returns a znode's parent if the parent is a folder that the controller lists, such as the folder of all
+    /// topics. Otherwise, returns null.</summary>
     public static MetadataKey? FolderOf(MetadataKey key) => key.Kind switch
     {
         MetadataKind.Broker => MetadataKey.Brokers,

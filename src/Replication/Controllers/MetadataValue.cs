@@ -58,8 +58,8 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores the list in the extra key <c>lost</c>.</remarks>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
-    /// <summary>Whether the broker can lead and follow partitions. A broker that has lost records must first leave
-    /// every ISR.</summary>
+    /// <summary>Whether the broker is allowed to lead and follow partitions. A broker that has lost records isn't
+    /// allowed to do so until it has left every ISR.</summary>
     public bool IsSettled => TailKept && Lost.IsNone;
 
     /// <inheritdoc/>
@@ -89,8 +89,8 @@ public sealed partial record TopicOverrides(ImmutableSortedDictionary<string, st
     public override string ToString() => $"settings {{{string.Join(", ", Values.Select(v => $"{v.Key}={v.Value}"))}}}";
 }
 
-/// <summary>The content of a partition's znode <c>state</c>. The version inside <paramref name="State"/> isn't written
-/// to the znode.</summary>
+/// <summary>The content of a partition's <c>state</c> znode. <paramref name="State"/> also has a version number, which
+/// isn't written into the znode's data.</summary>
 public sealed partial record PartitionEntry(PartitionState State) : MetadataValue
 {
     /// <inheritdoc/>

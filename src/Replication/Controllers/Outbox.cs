@@ -49,8 +49,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public Outbox Acknowledged() =>
         this with { UnderWay = null, IsUntold = IsUntold && UnderWay is not UpdateMetadata };
 
-    /// <summary>Puts the content of a failed request back into the outbox. If the outbox already has a newer command of
-    /// the same kind for a partition, the old command is dropped.</summary>
+    /// <summary>Puts the commands of a failed request back into the outbox, so that the controller sends them again. A
+    /// command is dropped if the outbox has a newer one of the same kind for the same partition.</summary>
     public Outbox Unsaid() => UnderWay switch
     {
         StopReplica stop =>
@@ -86,8 +86,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
             _ => false,
         };
 
-    /// <summary>Returns the new command for a partition. If this command replaces an unsent command that marks the
-    /// partition as new, the new command gets the same mark.</summary>
+    /// <summary>Prepares a command that may replace an unsent command for the same partition. If <c>IsNew</c> is set in
+    /// the unsent command, it is also set in the returned command.</summary>
     private PartitionOrder Newer(PartitionOrder order) =>
         Orders.TryGetValue(order.Partition, out var older) && older.IsNew ? order with { IsNew = true } : order;
 }

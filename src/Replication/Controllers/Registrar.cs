@@ -92,14 +92,14 @@ public class Registrar(RegistrarSettings settings)
     [Rule("CTRL-REG-2")]
     protected virtual bool IsOwn(RegistrarState s, MetadataNode node) => node.Owner == s.Session;
 
-    /// <summary>Returns whether an earlier session of this broker created the registration. In this case, the
-    /// registration names this broker's data folder.</summary>
+    /// <summary>Returns whether this broker created the given registration in an earlier session. The broker recognizes
+    /// such a registration because it names the broker's own data folder.</summary>
     [Rule("CTRL-REG-3")]
     protected virtual bool IsFormer(BrokerRegistration registration) =>
         settings.Directory.Length > 0 && registration.Directory == settings.Directory;
 
-    /// <summary>Deletes this broker's registration from an earlier session. Otherwise, the broker would have to wait
-    /// until that session ends.</summary>
+    /// <summary>Deletes the registration that this broker created in an earlier session. Without this deletion, the
+    /// broker couldn't register again until the earlier session ends.</summary>
     [Rule("CTRL-REG-3")]
     protected virtual Step ClearFormer(RegistrarState s, MetadataNode node) =>
         new(s with { Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.FormerFound) },

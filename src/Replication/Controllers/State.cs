@@ -39,8 +39,8 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// and from the eligible leader replicas (ELR).</summary>
     public BrokerSet Doubtful { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The replicas whose disk has lost even flushed records. Only an unclean leader election can choose such
-    /// a replica.</summary>
+    /// <summary>The replicas that have lost records although these records were already flushed to disk. Only an
+    /// unclean leader election can choose such a replica.</summary>
     public BrokerSet Lost { get; init; } = BrokerSet.Empty;
 
     /// <summary>The replicas that haven't confirmed the deletion of their data yet. The set is empty unless the
@@ -84,8 +84,8 @@ public sealed partial record ControllerState : IFingerprinted
     /// <summary>The brokers that are about to stop.</summary>
     public BrokerSet Leaving { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The registered brokers that refuse connections. If this broker isn't the controller, the set can
-    /// contain only the controller.</summary>
+    /// <summary>The registered brokers that refuse connections from this broker. A broker that isn't the controller
+    /// tracks only whether the controller refuses connections.</summary>
     public BrokerSet Doubted { get; init; } = BrokerSet.Empty;
 
     public ImmutableSortedDictionary<string, TopicView> Topics { get; init; } =

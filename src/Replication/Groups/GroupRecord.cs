@@ -24,7 +24,7 @@ public sealed record GenerationRecord(string Group, StoredGeneration? Value) : G
 public sealed record StoredGeneration(string? ProtocolType, int Generation, string? Protocol, string? Leader,
     long SinceMs, ImmutableArray<StoredMember> Members);
 
-/// <summary>A member of a group, as the coordinator's log stores it. The log contains the member's subscription only
-/// for the group's current protocol.</summary>
+/// <summary>A member of a consumer group, as it is stored in the coordinator's log. A member sends one subscription for
+/// each assignment strategy, but only the subscription for the group's current strategy is stored.</summary>
 public sealed record StoredMember(string Id, string? Instance, string ClientId, string ClientHost, int SessionTimeoutMs,
     int RebalanceTimeoutMs, Opaque Subscription, Opaque Assignment);

@@ -16,12 +16,12 @@ public sealed record RecordsRead(int Epoch, ImmutableArray<GroupRecord> Records)
 /// <summary>The coordinator has read its log to the end, and all records in the log are committed.</summary>
 public sealed record LogRead(int Epoch, long NowMs) : GroupInput;
 
-/// <summary>The records of an earlier effect <see cref="Append"/> are now committed. The results of several appends
-/// arrive in the order of the appends.</summary>
+/// <summary>The coordinator's log has committed the records of an earlier <see cref="Append"/>. If several appends are
+/// in progress, their results arrive in the order in which the appends began.</summary>
 public sealed record Appended(long Append, long NowMs) : GroupInput;
 
-/// <summary>The records of an earlier effect <see cref="Append"/> couldn't be appended, or it is unknown whether they
-/// were appended.</summary>
+/// <summary>The broker failed to write the records of an <see cref="Append"/> effect to the coordinator's log, or
+/// doesn't know whether the write succeeded.</summary>
 public sealed record AppendFailed(long Append, GroupError Error, long NowMs) : GroupInput;
 
 /// <summary>The timer for the end of a member's session has fired. The coordinator then checks whether the session has

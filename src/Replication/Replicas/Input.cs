@@ -46,8 +46,8 @@ public sealed partial record ProduceReceived(long Token, int Records, Acks Acks,
         $"PRODUCE #{Token} {Records} records acks {Acks}{(Numbered is { } batch ? $" of {batch}" : "")}";
 }
 
-/// <summary>The broker has read information about idempotent producers from the leader's log. The effect
-/// <see cref="ReadProducers"/> requested this information.</summary>
+/// <summary>The result of a <see cref="ReadProducers"/> effect: the broker has read information about idempotent
+/// producers from the leader's log.</summary>
 /// <param name="Producers">The result of <see cref="Replica.ProducersIn"/> for all batches in the log.</param>
 /// <param name="Waiting">The producer's request that <see cref="ReadProducers"/> named.</param>
 public sealed partial record ProducersRead(Producers Producers, ProduceReceived Waiting) : ReplicaInput
@@ -63,8 +63,8 @@ public sealed partial record ProduceExpired(long Token) : ReplicaInput
     public override string ToString() => $"PRODUCE #{Token} expired";
 }
 
-/// <summary>All records below <paramref name="Offset"/> are now on disk. If the log is truncated during a flush, this
-/// input doesn't arrive.</summary>
+/// <summary>A flush has finished, so all records below <paramref name="Offset"/> are on disk. The broker doesn't report
+/// a flush during which the log was truncated.</summary>
 public sealed partial record Flushed(long Offset) : ReplicaInput
 {
     /// <inheritdoc/>

@@ -52,7 +52,8 @@ public readonly record struct ProducerVerdict(ReplicaError Error, ProducerBatch?
 /// the partition's log.</summary>
 public sealed partial record Producers(ImmutableSortedDictionary<long, ProducerState> States) : IFingerprinted
 {
-    /// <summary>The producers of a log that has no batch of an idempotent producer.</summary>
+    /// <summary>The empty set of producers. It describes a log that contains no batches from idempotent
+    /// producers.</summary>
     public static readonly Producers None = new(ImmutableSortedDictionary<long, ProducerState>.Empty);
 
     /// <summary>Updates the known producers with the next batch of the log. If the batch has another producer epoch,
@@ -96,8 +97,8 @@ public class ProducerRules
             : ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence);
     }
 
-    /// <summary>Handles a batch of a producer that has no batch in the log. Such a producer must start at sequence
-    /// number 0, unless the log's oldest records have been deleted.</summary>
+    /// <summary>Decides whether to accept a batch from an unknown producer, which has no earlier batches in the log.
+    /// Such a producer must start at sequence number 0, unless the log's oldest records have been deleted.</summary>
     [Rule("REPL-IDEM-4")]
     protected virtual ProducerVerdict OfUnknown(ProducerBatch batch, bool isWhole) => isWhole
         && batch.FirstSequence != 0 ? ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence) : ProducerVerdict.Append;

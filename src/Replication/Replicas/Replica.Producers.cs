@@ -12,8 +12,8 @@ public partial class Replica
     /// <param name="log">The batches of idempotent producers, in the order of the log.</param>
     public Producers ProducersIn(IEnumerable<ProducerBatch> log) => producers.Of(log);
 
-    /// <summary>The broker has read the idempotent producers from the log. The leader can now accept or refuse the
-    /// batch that waited for this information.</summary>
+    /// <summary>The broker has rebuilt the state of the idempotent producers by reading the log. The leader can now
+    /// accept or refuse the batch that was waiting for this state.</summary>
     [Rule("REPL-IDEM-6")]
     protected virtual Step OnProducersRead(ReplicaState s, ProducersRead i) =>
         OnProduceReceived(s with { Lead = s.Lead! with { Producers = i.Producers } }, i.Waiting);

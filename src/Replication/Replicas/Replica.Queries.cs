@@ -44,8 +44,8 @@ public partial class Replica
         return new(error, ReadableUpTo(s), s.HighWatermark, s.Log.Start);
     }
 
-    /// <summary>Returns which records a consumer can fetch for debugging. Such a consumer can read committed records
-    /// from any replica, not only from the leader.</summary>
+    /// <summary>Returns which records a debugging client can fetch. Unlike a normal consumer, such a client can read
+    /// committed records from any replica, not only from the leader.</summary>
     [Rule("REPL-READ-5")]
     public virtual Fetchable Inspectable(ReplicaState s, LeaderEpoch epoch, long offset)
     {

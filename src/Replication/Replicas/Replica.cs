@@ -14,7 +14,8 @@ namespace Reference.Replication.Replicas;
 /// state of its own, so one object serves all partitions of a broker.</remarks>
 public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules producers)
 {
-    /// <summary>Creates the rules of a replica, with the correct rules for idempotent producers.</summary>
+    /// <summary>Creates the state machine of a replica. It checks the batches of idempotent producers with
+    /// <c>ProducerRules.Standard</c>.</summary>
     public Replica(BrokerId me, long lagTimeMaxMs) : this(me, lagTimeMaxMs, ProducerRules.Standard) { }
 
     /// <summary>The id of the broker that stores the replica.</summary>

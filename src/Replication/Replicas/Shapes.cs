@@ -14,14 +14,14 @@ public readonly partial record struct Batch(LeaderEpoch Epoch, long BaseOffset, 
 /// those of Kafka's setting <c>acks</c>.</summary>
 public enum Acks
 {
-    /// <summary>The producer doesn't wait for any copy, and gets no response.</summary>
+    /// <summary>The producer doesn't wait for any replica to store its records, and gets no response.</summary>
     None = 0,
 
-    /// <summary>The producer waits for the leader's copy.</summary>
+    /// <summary>The producer waits only until the leader has stored the records (<c>acks=1</c>).</summary>
     Leader = 1,
 
-    /// <summary>The producer waits for the copies of all in-sync replicas. The ISR must have at least
-    /// min.insync.replicas members.</summary>
+    /// <summary>The producer waits until all in-sync replicas have its records. The ISR must have at least
+    /// <c>min.insync.replicas</c> members.</summary>
     All = -1,
 }
 
@@ -73,7 +73,7 @@ public enum ReplicaAlarm
     Checkpoint,
 }
 
-/// <summary>The topic settings that the rules of replication need.</summary>
+/// <summary>The settings of a topic that affect replication.</summary>
 /// <param name="MinInSync">The number of in-sync replicas that the leader needs to commit records
 /// (min.insync.replicas).</param>
 /// <param name="Acknowledges">The moment from which a replica reports a record as stored.</param>

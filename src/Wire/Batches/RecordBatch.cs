@@ -46,7 +46,8 @@ public readonly ref struct RecordBatch(ReadOnlySpan<byte> bytes)
 
     private readonly ReadOnlySpan<byte> _bytes = bytes;
 
-    /// <summary>The bytes that were given to the constructor. They can contain more than this batch.</summary>
+    /// <summary>The bytes that were passed to the constructor. They begin with this batch, and can continue after its
+    /// end.</summary>
     public ReadOnlySpan<byte> Bytes => _bytes;
 
     /// <summary>The size of the whole batch in bytes, according to its length field.</summary>

@@ -9,7 +9,8 @@ namespace Reference.Wire.Batches;
 /// that the same batch needs piece by piece.</remarks>
 public sealed class ZstdDecompression : Decompression
 {
-    /// <summary>The largest batch that is decompressed at once, in bytes after decompression.</summary>
+    /// <summary>A batch is decompressed in a single pass if its decompressed size is at most this number of
+    /// bytes.</summary>
     private const int OnePassBytes = 1024 * 1024;
 
     // Decompressors are reused: a new one needs about 100 KB, and more time than a small batch takes to read.
@@ -27,7 +28,7 @@ public sealed class ZstdDecompression : Decompression
         _codec = Idle.TryTake(out var idle) ? idle : new();
     }
 
-    /// <summary>Whether all records are decompressed at once.</summary>
+    /// <summary>Whether the batch is decompressed in a single pass instead of piece by piece.</summary>
     private bool IsOnePass { get; }
 
     protected override int NextBytes() => _nextBytes;

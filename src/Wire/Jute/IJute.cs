@@ -40,17 +40,17 @@ public interface IJute
 /// <summary>A record of ZooKeeper's protocol.</summary>
 public interface IRecord
 {
-    /// <summary>Lists the fields of the record in the order of the protocol. The argument reads, writes or measures
-    /// each field.</summary>
+    /// <summary>Passes each field of the record to <c>jute</c>, in the order in which the fields are sent. Depending on
+    /// its type, <c>jute</c> reads the field, writes it or measures its size.</summary>
     void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct;
 }
 
 /// <summary>An operation of a <c>multi</c> request, or the result of an operation.</summary>
 public interface IMultiItem : IRecord
 {
-    /// <summary>Whether this item only marks the end of the list.</summary>
+    /// <summary>Whether this item is the end marker of a <c>multi</c> request or response.</summary>
     bool Done { get; }
 
-    /// <summary>Turns this item into the mark at the end of the list.</summary>
+    /// <summary>Turns this item into the end marker of a <c>multi</c> request or response.</summary>
     void BecomeEnd();
 }

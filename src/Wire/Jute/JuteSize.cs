@@ -8,8 +8,8 @@ public ref struct JuteSize : IJute
 {
     private int _bytes;
 
-    /// <summary>Returns the smallest possible size of a record in bytes. With this size, <see cref="JuteReader"/>
-    /// rejects vectors that can't fit into the frame.</summary>
+    /// <summary>Returns the smallest possible size of a record in bytes. <see cref="JuteReader"/> uses this size to
+    /// reject a list that claims to have more records than the frame can hold.</summary>
     public static int Least<T>() where T : struct, IRecord => Of<T>.Least;
 
     public void Int(ref int value) => _bytes += sizeof(int);

@@ -149,7 +149,8 @@ public struct MultiHeader : IRecord
     public bool Done;
     public int Error;
 
-    /// <summary>The header that marks the end of the operations or results.</summary>
+    /// <summary>The header that ends the list of operations in a <c>multi</c> request, or the list of results in the
+    /// response.</summary>
     public static readonly MultiHeader End = new() { Type = -1, Done = true, Error = -1 };
 
     public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct

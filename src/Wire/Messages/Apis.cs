@@ -6,48 +6,48 @@ namespace Reference.Wire.Messages;
 /// in part.</summary>
 public static class Apis
 {
-    /// <summary>Brokers serve all versions since version 0. If version 0 were missing, the client library librdkafka
-    /// before 2.12 would send its records uncompressed.</summary>
+    /// <summary>Brokers support Produce from version 0 on. If they didn't offer version 0, releases of the client
+    /// library librdkafka before 2.12 would send their records uncompressed.</summary>
     public static readonly Api<ProduceRequest, ProduceResponse> Produce =
         new(ApiKey.Produce, 0, 8, Versions.Parse("9+"));
 
-    /// <summary>Versions before 4 aren't served, because they use older formats of record batches than the broker
-    /// stores.</summary>
+    /// <summary>Brokers don't support versions of Fetch before 4, because those versions use older batch formats than
+    /// the one that brokers store.</summary>
     public static readonly Api<FetchRequest, FetchResponse> Fetch = new(ApiKey.Fetch, 4, 11, Versions.Parse("12+"));
 
-    /// <summary>Version 0 isn't served, because it returns a list of offsets for each timestamp instead of one
-    /// offset.</summary>
+    /// <summary>Brokers don't support version 0 of ListOffsets, because that version returns a list of offsets for each
+    /// timestamp instead of one offset.</summary>
     public static readonly Api<ListOffsetsRequest, ListOffsetsResponse> ListOffsets =
         new(ApiKey.ListOffsets, 1, 5, Versions.Parse("6+"));
 
     public static readonly Api<MetadataRequest, MetadataResponse> Metadata =
         new(ApiKey.Metadata, 0, 8, Versions.Parse("9+"));
 
-    /// <summary>Since version 4, a request can contain extra tagged fields. Our brokers use such fields for the
-    /// eligible leader replicas and the broker epochs.</summary>
+    /// <summary>The LeaderAndIsr API. Since version 4, its requests can contain tagged fields. This implementation uses
+    /// such fields to send the eligible leader replicas and the broker epochs.</summary>
     public static readonly Api<LeaderAndIsrRequest, LeaderAndIsrResponse> LeaderAndIsr =
         new(ApiKey.LeaderAndIsr, 3, 4, Versions.Parse("4+"));
 
-    /// <summary>Only version 3 is served, because older versions lack the leader epoch of each partition
-    /// (KIP-570).</summary>
+    /// <summary>Brokers support only version 3 of StopReplica, because older versions lack the leader epoch of each
+    /// partition (KIP-570).</summary>
     public static readonly Api<StopReplicaRequest, StopReplicaResponse> StopReplica =
         new(ApiKey.StopReplica, 3, 3, Versions.Parse("2+"));
 
-    /// <summary>Since version 6, a request can contain extra tagged fields. Our brokers use such a field for the broker
-    /// epochs.</summary>
+    /// <summary>The UpdateMetadata API. Since version 6, its requests can contain tagged fields. This implementation
+    /// uses such a field to send the broker epochs.</summary>
     public static readonly Api<UpdateMetadataRequest, UpdateMetadataResponse> UpdateMetadata =
         new(ApiKey.UpdateMetadata, 5, 6, Versions.Parse("6+"));
 
     public static readonly Api<ControlledShutdownRequest, ControlledShutdownResponse> ControlledShutdown =
         new(ApiKey.ControlledShutdown, 2, 2, Versions.Parse("3+"));
 
-    /// <summary>Version 0 stores offsets in znodes. Later versions store them in the topic
-    /// <c>__consumer_offsets</c>.</summary>
+    /// <summary>The OffsetCommit API. Version 0 stores a group's offsets in znodes. Later versions store them in the
+    /// topic <c>__consumer_offsets</c>.</summary>
     public static readonly Api<OffsetCommitRequest, OffsetCommitResponse> OffsetCommit =
         new(ApiKey.OffsetCommit, 0, 7, Versions.Parse("8+"));
 
-    /// <summary>Version 0 reads offsets from znodes. Later versions read them from the topic
-    /// <c>__consumer_offsets</c>.</summary>
+    /// <summary>The API that reads a group's committed offsets. Version 0 reads them from znodes, and later versions
+    /// read them from the topic <c>__consumer_offsets</c>.</summary>
     public static readonly Api<OffsetFetchRequest, OffsetFetchResponse> OffsetFetch =
         new(ApiKey.OffsetFetch, 0, 5, Versions.Parse("6+"));
 

@@ -91,8 +91,8 @@ public sealed class DescribedConfig
     };
 }
 
-/// <summary>A value that was configured for a setting, and its source, such as the topic or the configuration file. If
-/// a setting has several values, the first value in the list takes effect.</summary>
+/// <summary>One value of a setting, and the place where it was configured, such as the topic or the configuration file.
+/// If a DescribeConfigs response lists several values for a setting, the first value is in effect.</summary>
 public sealed class ConfigSynonym
 {
     public string Name = "";

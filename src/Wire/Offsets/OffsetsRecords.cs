@@ -73,7 +73,8 @@ public static class OffsetsRecords
         return records.ToImmutable();
     }
 
-    /// <summary>Explains why the type of a record is unknown. Returns null if the type is known.</summary>
+    /// <summary>Checks whether a record of <c>__consumer_offsets</c> has a known format. Returns null if it does, and a
+    /// description of the problem otherwise.</summary>
     public static string? UnknownType(byte[]? key, byte[]? value)
     {
         if (key is null) return "a record without a key";

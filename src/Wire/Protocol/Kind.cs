@@ -59,28 +59,30 @@ public static class Kinds
             : throw new MalformedRequestException("a byte array is null where a value is required"),
         form => (w, v) => w.Records(new(v), form.Flexible));
 
-    /// <summary>Record batches, or null. The batches stay in the memory of the frame, and aren't copied.</summary>
+    /// <summary>The type of a field that holds record batches and can be null. When such a field is read, the batches
+    /// stay in the received frame and aren't copied.</summary>
     public static readonly Kind<Records> RecordBatches =
         new(Length(4), form => (ref r) => r.Records(form.Flexible), form => (w, v) => w.Records(v, form.Flexible),
             MayBeNull: true);
 
-    /// <summary>Parses the versions in which a field can be null. In all other versions, the field must have a
-    /// value.</summary>
+    /// <summary>Parses a range of API versions in which a field can be null. In all other versions, the field must have
+    /// a value.</summary>
     public static Versions NullableIn(string versions) => Versions.Parse(versions);
 
-    /// <summary>An array that is never null.</summary>
+    /// <summary>The type of a field that holds an array and is never null.</summary>
     public static Kind<V[]> Array<V>(Kind<V> element) => new(Length(4),
         form => ArrayReader(element, form with { Nullable = false })!,
         form => ArrayWriter(element, form with { Nullable = false })!);
 
-    /// <summary>An array, or null if the field allows null.</summary>
+    /// <summary>Returns the encoding of a field whose value is either an array or null.</summary>
     public static Kind<V[]?> NullableArray<V>(Kind<V> element) =>
         new(Length(4), form => ArrayReader(element, form), form => ArrayWriter(element, form), MayBeNull: true);
 
-    /// <summary>An array of structures that is never null.</summary>
+    /// <summary>The type of a field that holds an array of structures and is never null.</summary>
     public static Kind<T[]> Array<T>(Layout<T> layout) where T : class, new() => Array(Structure(layout));
 
-    /// <summary>An array of structures, or null if the field allows null.</summary>
+    /// <summary>The type of a field that holds an array of structures. The array can be null in API versions that allow
+    /// this.</summary>
     public static Kind<T[]?> NullableArray<T>(Layout<T> layout) where T : class, new() =>
         NullableArray(Structure(layout));
 

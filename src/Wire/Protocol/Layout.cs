@@ -113,7 +113,7 @@ public sealed class Codec<T> where T : class, new()
         Bytes = fields.Sum(f => f.Bytes) + (flexible ? 1 : 0);
     }
 
-    /// <summary>The smallest size of the structure in bytes.</summary>
+    /// <summary>The minimum number of bytes that this structure takes when it is encoded.</summary>
     internal int Bytes { get; }
 
     /// <summary>Reads one structure.</summary>

@@ -28,7 +28,7 @@ public abstract class Message : IDisposable
     }
 }
 
-/// <summary>A message that describes its own fields.</summary>
+/// <summary>A message of Kafka's protocol whose class provides a list of the message's fields.</summary>
 public interface IMessage<T> where T : Message, IMessage<T>, new()
 {
     /// <summary>The fields of the message, in the order in which they are sent.</summary>

@@ -33,7 +33,7 @@ public readonly struct Records
 
     public bool IsNull => !_present;
 
-    /// <summary>The batches, or empty memory if they are in a file.</summary>
+    /// <summary>The bytes of the record batches. Empty if the batches are in a file instead of in memory.</summary>
     public ReadOnlyMemory<byte> Memory { get; }
 
     /// <summary>The file that holds the batches, or null if they are in memory.</summary>

@@ -52,7 +52,7 @@ public ref struct WireReader
         throw new MalformedRequestException($"a varint at byte {_at} is longer than 32 bits");
     }
 
-    /// <summary>Reads a UTF-8 string, or null.</summary>
+    /// <summary>Reads a UTF-8 string. Returns null if the message marks the string as null.</summary>
     public string? String(bool compact)
     {
         var length = compact ? CompactLength() : Int16();
@@ -66,8 +66,8 @@ public ref struct WireReader
         }
     }
 
-    /// <summary>Reads record batches, or null. The batches stay in the memory of the frame, and aren't
-    /// copied.</summary>
+    /// <summary>Reads a field that holds record batches and can be null. The batches stay in the received frame and
+    /// aren't copied.</summary>
     public Records Records(bool compact)
     {
         var length = compact ? CompactLength() : Int32();

@@ -10,8 +10,8 @@ namespace Reference.Wire.Protocol;
 /// <remarks><see cref="WireReader"/> describes the bytes. A writer isn't thread-safe.</remarks>
 public sealed class WireWriter : IDisposable
 {
-    /// <summary>Records up to this size are copied, because a copy costs less than another write to the
-    /// connection.</summary>
+    /// <summary>Record batches of up to this many bytes are copied into the writer's buffer. Copying them costs less
+    /// than sending them with a separate write.</summary>
     private const int CopyBytes = 4096;
 
     /// <summary>If the writer's buffer is larger than this number of bytes, <see cref="Clear"/> replaces it with a
@@ -25,7 +25,8 @@ public sealed class WireWriter : IDisposable
     private long _sliceBytes;
     private long _frameSliceBytes;
 
-    /// <summary>The number of bytes to send, including records that aren't copied.</summary>
+    /// <summary>The number of bytes to send, including large record batches that stay outside the writer's
+    /// buffer.</summary>
     public long Length => _length + _sliceBytes;
 
     /// <summary>The number of bytes in the writer's own buffer. Records that aren't copied into this buffer don't
@@ -85,7 +86,8 @@ public sealed class WireWriter : IDisposable
         else Int32(count);
     }
 
-    /// <summary>Writes record batches, or null. Large batches aren't copied into the writer's buffer.</summary>
+    /// <summary>Writes a field that contains record batches. The field can be null. Large batches aren't copied into
+    /// the writer's buffer.</summary>
     public void Records(Records records, bool compact)
     {
         Count(records.IsNull ? -1 : records.Length, compact);

@@ -83,8 +83,8 @@ public sealed class TraceCodec
 
     private delegate object PlainReader(ref MessagePackReader reader);
 
-    /// <summary>Encodes the types that MessagePack supports itself, and a few types that reflection can't
-    /// create.</summary>
+    /// <summary>Encodes MessagePack's built-in types, and a few types whose values can't be created by
+    /// reflection.</summary>
     private sealed class Plain(PlainWriter write, PlainReader read) : Shape
     {
         private static readonly Dictionary<Type, Plain> All = new()

@@ -19,16 +19,16 @@ public sealed record TracedCore<TState, TInput, TEffect>(
     where TInput : class
     where TEffect : class
 {
-    /// <summary>The number of steps between two hashes of the whole state in a trace. Such a hash takes long to
-    /// compute.</summary>
+    /// <summary>The number of steps after which a trace stores the next hash of the whole state. Hashing the whole
+    /// state after every step would take too long.</summary>
     /// <remarks>A replay checks the invariants of a single state after the same steps.</remarks>
     private const int WholeEvery = 256;
 
     /// <summary>Returns whether the trace contains a hash of the whole state after this step.</summary>
     internal static bool IsWhole(long number) => number % WholeEvery == 0;
 
-    /// <summary>Returns the hash that represents a state in the trace. Most hashes leave out the parts of the state
-    /// that grow without limit.</summary>
+    /// <summary>Returns the hash of a state, which the trace stores instead of the state itself. For most steps, the
+    /// hash leaves out the parts of the state that can grow without limit.</summary>
     internal ulong HashOf(TState state, long number) => IsWhole(number) ? Fingerprint.Of(state) : Sketch(state);
 
     /// <summary>Returns the hash that represents the effects of a step in the trace. Effects without a fingerprint are
@@ -56,6 +56,7 @@ public interface ITracedCore
     /// <summary>The name that identifies this kind of state machine in a trace.</summary>
     string Kind { get; }
 
-    /// <summary>Creates a state machine for a replay, from the values that the trace stores about its start.</summary>
+    /// <summary>Creates a state machine that can replay a trace. The starting values for the state machine come from
+    /// the trace.</summary>
     internal IReplayedCore Replay(string name, IReadOnlyList<object> header);
 }

@@ -9,21 +9,21 @@ namespace Reference.Wire.Traces;
 /// <summary>All kinds of state machines whose steps can be recorded and replayed.</summary>
 public static class TracedCores
 {
-    /// <summary>The state machine of atomic broadcast. A trace stores the state machine's <see cref="PeerSettings"/>
-    /// and initial <see cref="Durable"/> for the replay.</summary>
+    /// <summary>Describes how to trace and replay ZAB's state machine. A trace stores the server's settings
+    /// (<see cref="PeerSettings"/>) and the initial data on its disk (<see cref="Durable"/>).</summary>
     public static readonly TracedCore<NodeState, Zab.Input, Zab.Effect> Broadcast = new("broadcast",
         header => (Peer.Recover((Durable)header[1]), new Peer((PeerSettings)header[0]).Take),
         Sketch, NodeState.Invariants, NodeState.StepInvariants);
 
-    /// <summary>The state machine of the coordination service. A trace stores the state machine's
-    /// <see cref="Settings"/> and initial <see cref="ServiceState"/> for the replay.</summary>
+    /// <summary>Describes how to trace and replay the state machine of the coordination service. A trace stores the
+    /// server's <see cref="Settings"/> and its initial <see cref="ServiceState"/>.</summary>
     public static readonly TracedCore<ServerState, Coordination.Input, Coordination.Effect> Service = new("service",
         header =>
             (new Server((Settings)header[0]).Begin((ServiceState)header[1]), new Server((Settings)header[0]).Take),
         Sketch, Invariants.OfServers, Invariants.OfSteps);
 
-    /// <summary>The state machine of one partition's replica. A trace stores the state machine's
-    /// <see cref="ReplicaIdentity"/> and initial <see cref="ReplicaState"/> for the replay.</summary>
+    /// <summary>Describes how to trace and replay the state machine of a partition's replica. The trace stores the
+    /// <see cref="ReplicaIdentity"/> and the initial <see cref="ReplicaState"/>, which a replay needs.</summary>
     public static readonly TracedCore<ReplicaState, ReplicaInput, ReplicaEffect> OneReplica = new("replica",
         header =>
             ((ReplicaState)header[1],
@@ -37,8 +37,9 @@ public static class TracedCores
         header => (ControllerState.Initial, new Controller((ControllerSettings)header[0]).Take),
         state => Fingerprint.Of(state), ControllerState.Invariants, ControllerState.StepInvariants);
 
-    /// <summary>The state machine that registers a broker in the ensemble. A trace stores the state machine's
-    /// <see cref="RegistrarSettings"/> and initial <see cref="RegistrarState"/> for the replay.</summary>
+    /// <summary>Describes how to trace and replay the state machine that registers a broker in the ensemble. The trace
+    /// stores the <see cref="RegistrarSettings"/> and the initial <see cref="RegistrarState"/>, which a replay
+    /// needs.</summary>
     public static readonly TracedCore<RegistrarState, Replication.Controllers.Input,
         Replication.Controllers.Effect> Registration = new("registrar",
         header => ((RegistrarState)header[1], new Registrar((RegistrarSettings)header[0]).Take),

@@ -15,8 +15,8 @@ namespace Reference.Worlds.Breaking;
 /// if the results agree.</remarks>
 public sealed record Comparison(string World, string Mutant, Exploration Reduced, Exploration Whole, string? Difference)
 {
-    /// <summary>Explores an incorrect state machine twice: with and without the simplifications that save time. Both
-    /// explorations must find the same broken invariants.</summary>
+    /// <summary>Explores a deliberately incorrect state machine twice: once with the explorer's time-saving
+    /// simplifications, and once without them. The two explorations must find the same broken invariants.</summary>
     /// <remarks>An exploration ends at the first broken invariant, and simplifications may change which invariant is
     /// first. So an invariant that only one exploration breaks is then evaluated alone in the other
     /// exploration.</remarks>
@@ -32,7 +32,8 @@ public sealed record Comparison(string World, string Mutant, Exploration Reduced
             invariant is not null && invariant != own && mutant.Explore([invariant], reduced, bounds).Fixpoint;
     }
 
-    /// <summary>Describes the results of both explorations in one line.</summary>
+    /// <summary>Describes in one line what the explorer found with its time-saving simplifications, and what it found
+    /// without them.</summary>
     public override string ToString() =>
         $"{World} {Mutant}: {Verdict(Reduced)} with reductions, {Verdict(Whole)} without"
         + (Difference is null ? "" : $": DIFFERENT, {Difference}");
@@ -62,8 +63,8 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
         select new ComparedMutant(world.Name, form.Id, (judged, reduced, bounds) =>
             Begun(() => world.Explore(Rules.True.With(form.Player), judged, reduced, bounds)));
 
-    /// <summary>Returns whether a rule belongs to the election of a leader. The small simulations have no elections, so
-    /// they never apply such a rule.</summary>
+    /// <summary>Returns whether a rule is about leader election. The small simulations that this class compares have no
+    /// elections, so they never apply such a rule.</summary>
     private static bool IsReplacedByOracle(NaiveForm form) =>
         form.Rule.StartsWith("ZAB-ELECT-", StringComparison.Ordinal);
 
@@ -91,8 +92,8 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
 public sealed record ComparedWorld(
     string Name, ImmutableArray<Type> Cores, Func<Rules, ImmutableArray<string>, bool, Bounds, Exploration> Explore)
 {
-    /// <summary>The small simulations that are explored twice for each wrong rule: with and without the simplifications
-    /// that save time.</summary>
+    /// <summary>The small simulations that test the explorer's time-saving simplifications. For each deliberately wrong
+    /// rule, a simulation is explored once with the simplifications and once without them.</summary>
     /// <remarks>Together, these simulations use every simplification.</remarks>
     public static ImmutableArray<ComparedWorld> All { get; } =
     [

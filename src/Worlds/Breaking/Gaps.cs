@@ -2,12 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>The rules that can be wrong without any test failing. The page <c>spec/gaps.md</c> gives the reason for
-/// each rule.</summary>
+/// <summary>The protocol rules that the command <c>break</c> can make wrong without finding an error in any simulated
+/// run. For each rule, the page <c>spec/gaps.md</c> explains why no error shows.</summary>
 public static partial class Gaps
 {
-    /// <summary>Reads the rules and the reasons from the lines of the page <c>spec/gaps.md</c>. Each of these lines has
-    /// the form <c>| RULE | reason |</c>.</summary>
+    /// <summary>Parses the table in <c>spec/gaps.md</c>, whose rows have the form <c>| RULE | reason |</c>. Each row
+    /// says why no simulated run shows an error when the rule is broken.</summary>
     public static ImmutableSortedDictionary<string, string> Read(IEnumerable<string> lines) => lines
         .Select(line => Row().Match(line)).Where(match => match.Success)
         .ToImmutableSortedDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value,

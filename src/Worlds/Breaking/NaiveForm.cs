@@ -15,14 +15,15 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 {
     private Type? _player;
 
-    /// <summary>The class of the state machine in which this rule is wrong. It derives from the class of the correct
-    /// state machine.</summary>
+    /// <summary>A generated subclass of the correct state machine. The subclass replaces one protocol rule with this
+    /// deliberately wrong version.</summary>
     public Type Player => _player ??= Emit();
 
-    /// <summary>The name of this mistake in saved runs, such as <c>ZAB-SYNC-9/AnswerNewLeader/nothing</c>.</summary>
+    /// <summary>The name that identifies this deliberately wrong rule in saved runs, such as
+    /// <c>ZAB-SYNC-9/AnswerNewLeader/nothing</c>.</summary>
     public string Id => $"{Rule}/{Method.Name}/{Name}";
 
-    /// <summary>Describes what the wrong rule does.</summary>
+    /// <summary>Describes in words how this deliberately wrong version of a rule behaves.</summary>
     public string About => Name switch
     {
         "nothing" => $"{Method.Name} does nothing",
@@ -33,14 +34,16 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
         _ => $"{Method.Name} returns an empty result",
     };
 
-    /// <summary>Returns all wrong versions of a rule that the checks can create automatically.</summary>
+    /// <summary>Generates versions of a protocol rule that are wrong on purpose, for example a version that does
+    /// nothing. Returns all these versions.</summary>
     /// <remarks>Methods that carry out few other rules come first.</remarks>
     public static ImmutableArray<NaiveForm> Of(string rule) =>
         [.. Cores.SelectMany(RuleRecorder.RuleMethods).Where(m => m.Rules.Contains(rule)).OrderBy(m => m.Rules.Length)
             .ThenBy(m => Emitted.IsStep(m.Method.ReturnType))
             .SelectMany(m => FormsOf(m.Method).Select(form => new NaiveForm(rule, m.Method, form)))];
 
-    /// <summary>Returns the wrong rule that has the given name, or null if there is none.</summary>
+    /// <summary>Finds a deliberately wrong version of a protocol rule by its name. Returns null if no version has this
+    /// name.</summary>
     public static NaiveForm? Named(string id) => id.Split('/') is [var rule, _, _]
         ? Of(rule).FirstOrDefault(f => f.Id == id) : null;
 

@@ -7,7 +7,7 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>Describes how a check noticed that a rule was wrong.</summary>
+/// <summary>Describes how a simulation detected a protocol rule that was made wrong on purpose.</summary>
 /// <param name="Broken">The known bug or the wrong version that replaced the rule.</param>
 /// <param name="World">The name of the simulation in which the check noticed the wrong rule.</param>
 /// <param name="Kept">The shortened run that breaks an invariant, or null.</param>
@@ -24,7 +24,7 @@ public static partial class RuleBreaking
         [.. NaiveForm.Cores.SelectMany(core => RuleRecorder.RuleMethods(core).SelectMany(m => m.Rules).Distinct()
             .OrderBy(r => r, SpecRule.ById)).Distinct()];
 
-    /// <summary>The distinct first parts of the rules' numbers, such as <c>ZAB</c> in ZAB-SYNC-9.</summary>
+    /// <summary>The distinct prefixes of the rule numbers, such as <c>ZAB</c> in ZAB-SYNC-9.</summary>
     public static ImmutableArray<string> Areas { get; } =
         [.. Breakable.Select(r => r[..r.IndexOf('-', StringComparison.Ordinal)]).Distinct()];
 
@@ -65,8 +65,8 @@ public static partial class RuleBreaking
             : [.. RuleRecorder.RuleMethods(type).Where(m => m.Method.DeclaringType!.Assembly == type.Assembly)
                 .SelectMany(m => m.Rules).Distinct()];
 
-    /// <summary>Replaces a rule by one wrong version after another, until an invariant is broken. Returns how the wrong
-    /// rule was noticed, or null if it wasn't noticed.</summary>
+    /// <summary>Tries deliberately wrong versions of a protocol rule until one of them breaks an invariant. Returns how
+    /// the checks detected the wrong version, or null if they detected none.</summary>
     /// <remarks>If no invariant is broken, the result may name a situation that runs no longer reach.</remarks>
     /// <param name="rule">The number of the rule.</param>
     /// <param name="why">The text below the rule in the specification, which may name bugs.</param>
@@ -123,8 +123,8 @@ public static partial class RuleBreaking
         new(NaiveForm.Named(stage.Mutant!)!.About, stage.World, Counterexample.Of(stage, stage.Shrink(found), "break"),
             null);
 
-    /// <summary>Returns a situation that many runs reach with the correct rules, but no run reaches with the wrong
-    /// rule. Returns null if there is none.</summary>
+    /// <summary>Returns a situation that often occurs in runs with the correct rules, but never in runs with a
+    /// deliberately wrong rule. Returns null if there is no such situation.</summary>
     private static string? Lost(SimulationResult broken, SimulationResult right) =>
         right.Reached.FirstOrDefault(g => g.Value >= 15 && broken.Reached[g.Key] == 0).Key;
 

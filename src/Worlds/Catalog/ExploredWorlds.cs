@@ -7,8 +7,8 @@ using Reference.Worlds.Services;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The settings of an exploration: the seed of the hashes, the limits, and whether to use simplifications that
-/// save time.</summary>
+/// <summary>The settings for exploring the states of a simulation. They give the seed for hashing states and the
+/// explorer's limits, and say whether to simplify the simulation to save time.</summary>
 public sealed record Request(ulong Seed, bool Reduced, Bounds Bounds);
 
 /// <summary>A simulation whose states the command <c>explore</c> can visit.</summary>
@@ -38,8 +38,8 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
             Story.Tell(new Stage<IsrWorld>(() => IsrWorld.Start(setup)) { World = name, Nodes = setup.Brokers },
                 new Finding(name, 0, violation.Moves, violation.Broken), to));
 
-    /// <summary>Describes a simulation of any type. The argument of <c>make</c> is true if the simulation must describe
-    /// its events in words.</summary>
+    /// <summary>Creates the catalog entry for a simulation that the explorer can run. The function <c>make</c> creates
+    /// the simulation, and receives true if the simulation must describe its events in words.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
         where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
@@ -47,8 +47,8 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
             Story.Tell(new Stage<TWorld>(() => make(true)) { World = name, Nodes = 1 },
                 new Finding(name, 0, violation.Moves, violation.Broken), to));
 
-    /// <summary>Describes a simulation of any type. In every state, the explorer also calls <c>judge</c>, which returns
-    /// a broken invariant or null.</summary>
+    /// <summary>Creates the catalog entry for a simulation that the explorer can run. In every state, the explorer also
+    /// calls <c>judge</c>, which returns a broken invariant or null.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<TWorld> make,
         Func<TWorld, Broken?>? judge = null) where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),

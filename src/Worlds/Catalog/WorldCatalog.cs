@@ -12,7 +12,7 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>A simulation for random runs, with the name by which commands and files refer to it.</summary>
+/// <summary>A named simulation for random runs. Commands and files refer to the simulation by its name.</summary>
 /// <param name="Name">The name of the simulation in commands and files.</param>
 /// <param name="About">Describes the simulation in one line.</param>
 /// <param name="Make">Creates the simulation. The arguments are the rules, the invariants to evaluate (all if the list
@@ -22,8 +22,8 @@ namespace Reference.Worlds.Catalog;
 public sealed record WorldEntry(string Name, string About, Func<Rules, ImmutableArray<string>, string?, Stage> Make,
     ImmutableArray<Type> Cores)
 {
-    /// <summary>Describes a simulation of any type. The parameter <c>nodes</c> is the number of nodes that a diagram of
-    /// a run shows.</summary>
+    /// <summary>Creates the catalog entry for a simulation. The parameter <c>nodes</c> says how many nodes appear in
+    /// the diagram of a run.</summary>
     public static WorldEntry Of<TWorld>(string name, string about, int nodes,
         Func<Rules, ImmutableArray<string>, TWorld> make, params ImmutableArray<Type> cores)
         where TWorld : class, IWorld<TWorld> =>

@@ -6,8 +6,8 @@ using Step =
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Makes the exploration faster. An event happens at once if its exact time makes no difference to any
-/// server.</summary>
+/// <summary>This part of the cluster simulation reduces the number of states that the explorer must visit. An event
+/// happens immediately if its exact time makes no difference to any server.</summary>
 /// <remarks>See spec/exploration.md.</remarks>
 public sealed partial record ClusterWorld
 {
@@ -32,8 +32,8 @@ public sealed partial record ClusterWorld
         return null;
     }
 
-    /// <summary>Returns whether a request reads only data that never changes. The time of such a read doesn't
-    /// matter.</summary>
+    /// <summary>Returns whether a request reads only data that never changes. Such a read has the same result whenever
+    /// it happens.</summary>
     private bool IsOfWhatStays(Effect request, Sequence<Effect> all) => request switch
     {
         Watch watch =>
@@ -52,8 +52,8 @@ public sealed partial record ClusterWorld
         _ => false,
     };
 
-    /// <summary>Removes data that only the brokers' metadata caches need. The simulated brokers have no such
-    /// caches.</summary>
+    /// <summary>Removes the cluster metadata from a controller's requests. Only the brokers' metadata caches need this
+    /// data, and simulated brokers have no such caches.</summary>
     /// <remarks>The requests themselves stay, because they delay later requests.</remarks>
     private Step Bared(Step step)
     {
@@ -78,7 +78,8 @@ public sealed partial record ClusterWorld
         _ => request,
     };
 
-    /// <summary>Returns whether a request to a broker can arrive at once, without a separate event.</summary>
+    /// <summary>Returns whether the simulation can deliver a controller's request to a broker immediately, instead of
+    /// making the delivery a separate event.</summary>
     /// <remarks>This is true for news from a known controller, and for the first command to a broker that has just
     /// started.</remarks>
     private bool NeedNotWait(RequestUnderWay r)

@@ -13,8 +13,8 @@ public sealed partial record ClusterWorld
 {
     private ClusterWorld With(int i, ClusterBroker broker) => this with { _now = _now.SetItem(i, broker) };
 
-    /// <summary>Carries out an event of the replicas. If a broker crashes, the controller on this broker crashes as
-    /// well.</summary>
+    /// <summary>Simulates an event that affects the partition's replicas, such as the crash of a broker. A crash also
+    /// stops the controller on that broker.</summary>
     private ClusterWorld? DataAfter(Move move)
     {
         if (_data.After(move) is not { } after) return null;
@@ -78,8 +78,8 @@ public sealed partial record ClusterWorld
         return (this with { _trail = Line(line) }).Stores(Stored.End(session) with { Zxid = Stored.Zxid }, gone);
     }
 
-    /// <summary>The ensemble carries out a controller's oldest request. If this request sets a watch, the ensemble also
-    /// carries out the read that follows.</summary>
+    /// <summary>The ensemble carries out a controller's oldest request. If this request sets a watch and the next
+    /// request reads a watched znode, the ensemble carries out both requests.</summary>
     private ClusterWorld Serves(int i)
     {
         var broker = Broker(i);
@@ -373,8 +373,8 @@ public sealed partial record ClusterWorld
                 Term(Stored)).Error != ErrorCode.None;
     }
 
-    /// <summary>Gives small numbers to the requests in flight. So states that differ only in these numbers become
-    /// equal.</summary>
+    /// <summary>Replaces the correlation ids of the requests in flight with small numbers. Two states that differed
+    /// only in these ids then become equal.</summary>
     /// <remarks>Brokers only compare these numbers.</remarks>
     private ClusterWorld Renumbered()
     {

@@ -258,16 +258,16 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     private ImmutableArray<string> Line(string line) => Tells ? [.. _trail, line] : [];
 }
 
-/// <summary>The data of the simulated ensemble. The hash of this data leaves out transaction numbers that have no
-/// effect.</summary>
+/// <summary>The znodes of the simulated ensemble. When the znodes are hashed, zxids that can't influence the simulation
+/// are left out.</summary>
 /// <remarks>A zxid counts only where an epoch is made from it.</remarks>
 public sealed record StoreView(
     [NotInFingerprint("only the czxid of a broker's registration becomes an epoch", Part = "Entries.Value.Czxid")]
     [NotInFingerprint("only the mzxid of a partition's state becomes an epoch", Part = "Entries.Value.Mzxid")]
     MetadataStore Store) : IFingerprinted
 {
-    /// <summary>Adds the data to a fingerprint. Of the transaction numbers (zxids), only those that serve as epochs are
-    /// added.</summary>
+    /// <summary>Adds the simulated ensemble's data to a fingerprint. The zxids of znodes are left out, unless they
+    /// serve as epochs.</summary>
     public void AddTo(ref Fingerprint f)
     {
         foreach (var (key, node) in Store.Entries)
@@ -285,8 +285,8 @@ public sealed record StoreView(
     }
 }
 
-/// <summary>The caches of one exploration. They store equal states only once, and remember the results of
-/// checks.</summary>
+/// <summary>The caches that the explorer uses while it visits the states of a simulated cluster. They store equal
+/// states only once, and remember the results of invariant checks.</summary>
 public sealed class ClusterMemory(ulong seed)
 {
     /// <summary>The seed of the fingerprints.</summary>
@@ -295,9 +295,10 @@ public sealed class ClusterMemory(ulong seed)
     /// <summary>Stores equal states of a broker only once, to save memory.</summary>
     public Interned<ClusterBroker> Brokers { get; } = new(seed);
 
-    /// <summary>Stores equal states of the ensemble's data only once, to save memory.</summary>
+    /// <summary>The states of the simulated ensemble's znodes. Equal states are stored only once, to save
+    /// memory.</summary>
     public Interned<StoreView> Stores { get; } = new(seed);
 
-    /// <summary>Remembers the results of checks that compare one broker with the ensemble's data.</summary>
+    /// <summary>Caches the results of the checks that compare a broker's state with the data in ZooKeeper.</summary>
     public Remembered<Broken?> Judged { get; } = new();
 }

@@ -48,8 +48,8 @@ public static class EnsembleWorlds
                 : judged,
         };
 
-    /// <summary>Returns the contents of a server's disk. The disk has the given epoch, and the given number of
-    /// transactions from this epoch.</summary>
+    /// <summary>Creates the contents of a simulated server's disk. The disk stores the given epoch, and the given
+    /// number of transactions from this epoch.</summary>
     public static Durable Disk(int epoch, int transactions)
     {
         var history = History.Empty;

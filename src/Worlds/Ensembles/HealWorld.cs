@@ -29,7 +29,8 @@ public sealed record HealWorld(ZabWorld Ensemble, [NotInFingerprint("the same in
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>The duration of the last recovery, in rounds. In each round, all messages in flight arrive.</summary>
+    /// <summary>How many rounds the simulated ensemble needed for its latest recovery from faults. In each round, all
+    /// messages in flight arrive.</summary>
     [NotInFingerprint("it is for people")]
     public int Rounds { get; private init; }
 

@@ -23,10 +23,12 @@ public sealed record Healed(int Rounds, int Rings, Broken? Broken, IReadOnlyList
 /// check also finds deadlocks.</remarks>
 public static class Healing
 {
-    /// <summary>The ensemble must recover within this number of election timeouts.</summary>
+    /// <summary>After all faults have stopped, the ensemble must recover within this number of election
+    /// timeouts.</summary>
     public const int Timeouts = 4;
 
-    /// <summary>The number of simulated rounds in an election timeout, if the server's clock is exact.</summary>
+    /// <summary>The length of an election timeout, in rounds of the simulation. This value is for a server whose clock
+    /// runs neither fast nor slow.</summary>
     public const int RoundsATimeout = 8;
 
     /// <summary>The ensemble must recover within this number of simulated rounds.</summary>
@@ -48,8 +50,8 @@ public static class Healing
         return (int)(times.Of(alarm) / times.Of(Alarm.ElectionSettles));
     }
 
-    /// <summary>Returns whether an alarm is only for servers that hang. A healthy ensemble must recover without such
-    /// alarms.</summary>
+    /// <summary>Returns whether an alarm is a long timeout whose only purpose is to detect an unresponsive server. A
+    /// healthy ensemble must recover without waiting for such alarms.</summary>
     private static bool IsLong(Alarm alarm) => Lengths[(int)alarm] > 1 && alarm != Alarm.Heartbeat;
 
     /// <summary>Lets an ensemble recover without further faults. Events happen in a fixed order, or in a random order
@@ -88,11 +90,12 @@ public static class Healing
                 for (var a = 0; a < Alarms; a++) _due[i * Alarms + a] = seed is null ? RoundsOf(i, a) : LeftOver(i, a);
         }
 
-        /// <summary>Returns how many rounds pass until an alarm rings, on the clock of the given server.</summary>
+        /// <summary>Returns how many rounds of the simulation pass until an alarm rings. The result depends on the
+        /// speed of the given server's clock.</summary>
         private int RoundsOf(int server, int alarm) => Lengths[alarm] * _pace[server];
 
-        /// <summary>Chooses when an old alarm rings. An old alarm is an alarm that was set before the faults
-        /// stopped.</summary>
+        /// <summary>Chooses a random time at which an alarm rings. This method is for alarms that were already set when
+        /// the simulation stopped injecting faults.</summary>
         /// <remarks>Half of the long alarms ring during the recovery, where they do most harm.</remarks>
         private int LeftOver(int server, int alarm)
         {
@@ -122,8 +125,8 @@ public static class Healing
             return new(promise.Rule, promise.Claim, $"no recovery within {Timeouts} election timeouts: {servers}");
         }
 
-        /// <summary>Returns the number of the next round in which an alarm rings. Nothing happens before this
-        /// round.</summary>
+        /// <summary>Returns the time at which the next alarm rings, counted in rounds of the simulation. Nothing
+        /// happens before this time.</summary>
         private int NextRing()
         {
             var next = Limit;
@@ -133,7 +136,8 @@ public static class Healing
             return Math.Max(next, _now + 1);
         }
 
-        /// <summary>Returns the events of the next round: everything that is in flight when the round begins.</summary>
+        /// <summary>Returns the events for the next round of the simulation. A round finishes all messages and writes
+        /// that are in flight when it begins.</summary>
         private List<Move> Round()
         {
             _round.Clear();

@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>A simulated ensemble whose servers already have a leader when a run begins. So the number of states stays
-/// small enough for the explorer.</summary>
+/// <summary>A simulated ensemble whose servers already have a leader when a run begins. Skipping the first election
+/// keeps the number of states small enough for the explorer.</summary>
 /// <param name="Ensemble">The servers and their connections.</param>
 /// <param name="TimeOuts">The number of long alarms that may still ring.</param>
 /// <param name="Rings">The number of short alarms that may still ring, for example when an electing server repeats its

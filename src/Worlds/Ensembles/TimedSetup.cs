@@ -28,7 +28,7 @@ public sealed record TimedSetup(int InitLimit, int SyncLimit, int MessageTicks, 
     /// <remarks>This includes the tick by which two clocks may differ.</remarks>
     public int RoundTrip => 2 * (MessageTicks + 1) + 1;
 
-    /// <summary>The number of ticks after which a leader has certainly received a message from a new
+    /// <summary>The maximum number of clock ticks that can pass before a leader receives a message from a new
     /// follower.</summary>
     public int HeardAfter => TicksOf(Alarm.Heartbeat) + RoundTrip;
 
@@ -42,8 +42,8 @@ public sealed record TimedSetup(int InitLimit, int SyncLimit, int MessageTicks, 
     /// <remarks>The dead leader's last message arrives, and then the leader is silent.</remarks>
     public int ServingPeriod => MessageTicks + 1 + TicksOf(Alarm.LeaderSilent);
 
-    /// <summary>The longest time for which a follower that doesn't serve clients yet may stay with a dead leader, in
-    /// ticks (ZAB-TIME-3).</summary>
+    /// <summary>How many ticks a follower may take to give up on a dead leader, if the follower doesn't serve clients
+    /// yet (ZAB-TIME-3).</summary>
     /// <remarks>Votes settle on the dead server, and its last message is a new epoch.</remarks>
     public int JoiningPeriod => MessageTicks + 1 + TicksOf(Alarm.ElectionSettles) + TicksOf(Alarm.Discovery) + DiskTicks
         + 1 + TicksOf(Alarm.Synchronization);

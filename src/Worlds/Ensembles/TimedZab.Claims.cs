@@ -70,8 +70,8 @@ public sealed partial record TimedZab
             + string.Join(", ", departure.Others));
     }
 
-    /// <summary>Checks the deadlines for leaders without a quorum (ZAB-TIME-2), and for followers of a dead leader
-    /// (ZAB-TIME-3).</summary>
+    /// <summary>Checks that a leader without a quorum steps down in time (ZAB-TIME-2), and that followers leave a dead
+    /// leader in time (ZAB-TIME-3).</summary>
     private Broken? Overdue()
     {
         var n = Clocks.Length;

@@ -4,8 +4,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>A simulated ensemble in which every server has a clock. The simulation checks that healthy leaders stay,
-/// and that followers soon leave a dead leader.</summary>
+/// <summary>A simulated ensemble in which every server has a clock. The simulation checks that a healthy leader keeps
+/// leading, and that servers soon stop following a dead leader.</summary>
 /// <remarks>Every server has a clock, and no two clocks differ by more than a tick. A clock ticks only if nothing is
 /// overdue at its server: no message, write or alarm, and no connection that can open. An alarm rings exactly when its
 /// time has come. A paused server takes no input. When the server continues, everything that is overdue happens before
@@ -204,8 +204,8 @@ public sealed partial record TimedZab(
             ? Now + 1 : Now, Trail = [$"the clock of {i + 1} ticks"] }, -1);
     }
 
-    /// <summary>Sets the time by which each new message must arrive. Forgets the times of messages that have arrived or
-    /// were lost.</summary>
+    /// <summary>Gives each newly sent message a deadline for its arrival. Removes the deadlines of messages that have
+    /// arrived or were lost.</summary>
     private TimedZab Settled(ZabWorld before, int taken)
     {
         var n = Clocks.Length;
@@ -240,7 +240,8 @@ public sealed partial record TimedZab(
 public sealed record ServerClock(int Ahead, ImmutableArray<int> Left, int Disk, bool IsPaused, int PausedFor,
     int PausesFor, int Alone)
 {
-    /// <summary>Adds the clock to the hash of a state. Times that no longer matter are left out.</summary>
+    /// <summary>Adds a server's clock to the hash of the simulation's state. Times that can't affect the rest of the
+    /// run are left out.</summary>
     /// <remarks>These are the times of alarms that aren't set and of an idle disk.</remarks>
     public void AddTo(ref Fingerprint f, int alarms, bool isIdle)
     {

@@ -22,7 +22,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// <summary>A state with its fingerprint.</summary>
     public struct State
     {
-        /// <summary>For each part of the state, the number under which this part is stored.</summary>
+        /// <summary>One number for each part of the ensemble's state, such as a server or a connection. The number
+        /// identifies the stored value of this part.</summary>
         public ZabVector Parts;
 
         /// <summary>The fingerprint of the state.</summary>
@@ -33,22 +34,23 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         public int Turn;
     }
 
-    /// <summary>A server and its index. Equal servers with different indexes are stored under different
-    /// numbers.</summary>
+    /// <summary>A simulated server together with its index in the ensemble. The index lets the explorer tell two
+    /// servers apart even if their states are equal.</summary>
     private sealed partial record Placed(ZabServer Server, int Place) : IFingerprinted;
 
     private sealed record Local(int Next, (int Peer, int Letter)[] Links, LocalStep Step, Broken? Broken, ulong Reached,
         int Sight);
 
-    /// <summary>The parts of a server's step that can change the history of the run. Some invariants need this
-    /// history.</summary>
+    /// <summary>Selects the parts of a server's step that matter for the recorded history of a simulated run. Some
+    /// invariants are checked against this history.</summary>
     /// <remarks>If a new invariant looks at another field, add that field here.</remarks>
     private sealed class Sight(
         int node,
         [NotInFingerprint("only the fields that the checker reads count")] LocalStep step)
             : IFingerprinted
     {
-        /// <summary>Adds to the fingerprint only the fields that the checker reads.</summary>
+        /// <summary>Adds a server's step to the fingerprint, but leaves out the fields that the invariant checks don't
+        /// read.</summary>
         public void AddTo(ref Fingerprint f)
         {
             var (before, input, taken) = step.Core!.Value;
@@ -212,7 +214,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// <inheritdoc/>
     public Broken? Judge(in State state) => _judge?.Invoke(World(state));
 
-    /// <summary>Converts the explorer's numbers back into a simulated ensemble.</summary>
+    /// <summary>Rebuilds a simulated ensemble from the compact numeric form in which the explorer stores its
+    /// state.</summary>
     public ZabWorld World(in State state)
     {
         var parts = state.Parts;
@@ -226,7 +229,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             budgets.Leader, budgets.TimeOuts, budgets.LostDisks);
     }
 
-    /// <summary>Converts a simulated ensemble into the numbers that the explorer stores.</summary>
+    /// <summary>Converts a simulated ensemble into the compact form that the explorer stores. In this form, a number
+    /// stands for each server, connection or other part of the state.</summary>
     public State Of(ZabWorld world)
     {
         var state = new State();
@@ -239,7 +243,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         return state;
     }
 
-    /// <summary>Returns what one part of a state adds to the hash of the whole state.</summary>
+    /// <summary>Returns the hash of one part of a state, such as a server or a link. The hash of the whole state
+    /// combines the hashes of its parts.</summary>
     private ulong HashOf(int part, int number)
     {
         var hash = part < _firstLink ? _servers.HashOf(number) : part < _observed ? _links.HashOf(number)
@@ -364,8 +369,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             return local;
         }
 
-        /// <summary>Returns whether a step can change the history of the run. Only such a step can break an invariant
-        /// about several servers.</summary>
+        /// <summary>Returns whether a server's step can change the <c>EnsembleHistory</c>, which records what has
+        /// happened in the run. Only such a step can break an invariant about several servers.</summary>
         private static bool IsNoted(LocalStep step) => step.Core is var (before, input, taken)
             && (input is not Received || taken.Ignored is null)
             && (input is Started or Persisted or SnapshotTaken or AlarmRang

@@ -23,8 +23,8 @@ public readonly record struct ZabBudgets(int Crashes, int Breaks, int Proposals,
             (packed >> 26 & 7) - 1, packed >> 22 & 15, packed >> 29 & 3);
 }
 
-/// <summary>The state of a simulated ensemble while an event changes it. With this interface, random runs and the
-/// explorer share the code of all events.</summary>
+/// <summary>Lets a simulated event read and change the state of an ensemble. Random runs and the explorer both
+/// implement this interface, so they can share the code for all events.</summary>
 public interface IZabFrame
 {
     /// <summary>The limits of the simulation.</summary>
@@ -49,15 +49,15 @@ public interface IZabFrame
     /// <summary>Delivers the next packet from one server to another.</summary>
     void Deliver(int to, int from);
 
-    /// <summary>Returns whether the next packet only makes its receiver write to disk. No other server notices such a
-    /// step.</summary>
+    /// <summary>Returns whether a server will do nothing but write to disk when it receives the next packet. No other
+    /// server notices such a step.</summary>
     bool OnlyWrites(int to, int from);
 
     /// <summary>Carries out an event that concerns only one server.</summary>
     void Do(int i, LocalMove move, int number);
 
-    /// <summary>Remembers whether a server takes part in the present round. In each round, the simulation names one
-    /// leader.</summary>
+    /// <summary>Records whether a server takes part in the current round. A new round begins each time that the
+    /// simulation appoints a leader.</summary>
     void Joins(int i, bool joined);
 
     /// <summary>Carries out an event on the connection between two servers.</summary>
@@ -85,8 +85,8 @@ public enum LinkMove
 /// <summary>Lists the events that can happen in a simulated ensemble, and carries them out.</summary>
 public static class ZabMoves
 {
-    /// <summary><c>Deliver</c> and the other constants in this list are the kinds of event. Each constant is an index
-    /// into <c>Kinds</c>.</summary>
+    /// <summary>The kinds of event that can happen in a simulated ensemble. Each constant is an index into
+    /// <c>Kinds</c>.</summary>
     public const int Deliver = 0, Persist = 1, Connect = 2, Propose = 3, Ring = 4, TimeOut = 5, Crash = 6, Restart = 7,
         Break = 8, Snap = 9, SnapDone = 10, Name = 11, Follow = 12;
 
@@ -104,7 +104,8 @@ public static class ZabMoves
 
     private const int LongestQueue = 12;
 
-    /// <summary>Returns the index of the limit that ends the run in this state, or null if the run continues.</summary>
+    /// <summary>Checks whether the simulated run has passed one of its limits and must end. Returns the limit's index
+    /// in <c>Limits</c>, or null if the run continues.</summary>
     /// <remarks>A run ends when a server has passed the last round or epoch.</remarks>
     public static int? LimitOf<TFrame>(ref TFrame f) where TFrame : struct, IZabFrame
     {
@@ -170,8 +171,8 @@ public static class ZabMoves
         }
     }
 
-    /// <summary>Returns whether this simulation leaves out broken connections, because a timeout has the same
-    /// effect.</summary>
+    /// <summary>Returns whether the simulation runs without elections and skips redundant events. For example, such a
+    /// simulation never breaks a connection, because a timeout has the same effect.</summary>
     private static bool IsOracle(ZabSetup setup) => setup is { Grain: Grain.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)
@@ -228,8 +229,8 @@ public static class ZabMoves
         if (server.Synced is not null) moves.Add(new(Crash, i, 1, server.Pending.Count + 1));
     }
 
-    /// <summary>Adds the events that replace an election: a server becomes leader, or joins the present
-    /// leader.</summary>
+    /// <summary>Lists the possible events for a server in a simulation that skips elections. The server can be
+    /// appointed leader, or it can join the current leader.</summary>
     /// <remarks>A server takes part in each round only once.</remarks>
     private static void AddNaming<TFrame>(ref TFrame f, ZabServer server, int i, List<Move> moves)
         where TFrame : struct, IZabFrame
@@ -379,7 +380,8 @@ public static class ZabMoves
     private static bool Follows(ZabServer server, int leader) =>
         server.State is { Following: not null } state && state.Vote.Candidate.Value == leader + 1;
 
-    /// <summary>Makes a server stop leading or following, so that the server can take part in the next round.</summary>
+    /// <summary>Makes a server stop leading or following, so that the server can take part in the next election
+    /// round.</summary>
     private static void Leaves<TFrame>(ref TFrame f, int i) where TFrame : struct, IZabFrame
     {
         if (f.Server(i) is not { State.Phase: not Phase.Election, TimeOut: { } timeOut }) return;
@@ -387,7 +389,8 @@ public static class ZabMoves
         Settle(ref f);
     }
 
-    /// <summary>Returns whether the next packet to a server can arrive at once, without a separate event.</summary>
+    /// <summary>Returns whether the simulation can deliver a server's next packet immediately, instead of making the
+    /// delivery a separate event.</summary>
     private static bool IsSettled<TFrame>(ref TFrame f, int node, int peer) where TFrame : struct, IZabFrame
     {
         if (f.Server(node).State is not { } state) return false;

@@ -37,7 +37,7 @@ public enum LocalMove
     /// <summary>The server crashes, and loses all data on its disk.</summary>
     Lose,
 
-    /// <summary>The simulation names a leader without an election.</summary>
+    /// <summary>The simulation appoints a leader without an election.</summary>
     /// <remarks>The number is the index of the leader.</remarks>
     Named,
 }
@@ -69,15 +69,15 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
     int Alarms, Sequence<Entry> Service, (Zxid Zxid, Sequence<Entry> Content)? Snapshot, bool Joined = false)
     : IFingerprinted
 {
-    /// <summary>The transactions that would remain on the disk after a loss of power. Null if the server has synced
-    /// everything that it read.</summary>
+    /// <summary>The transactions that would remain on the disk after a loss of power. Null if all data that the server
+    /// read at its start has been synced to disk.</summary>
     /// <remarks>Data that the server read from the page cache may not be on the disk yet.</remarks>
     public History? Synced { get; init; }
 
     /// <summary>Creates a server that is stopped, with the given contents on its disk.</summary>
     public static ZabServer With(Durable disk) => new(null, disk, [], [], 0, [], null);
 
-    /// <summary>Returns what an event at this server changes.</summary>
+    /// <summary>Simulates an event at this server, and returns the resulting changes.</summary>
     public LocalStep After(ZabSetup setup, int i, LocalMove move, int number = 0)
     {
         switch (move)
@@ -153,8 +153,8 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
         return new(server, (before, input, step), links.DrainToImmutable());
     }
 
-    /// <summary>The timeout that can expire in the server's present phase, or null. Each phase has a timeout of its
-    /// own.</summary>
+    /// <summary>The timeout that can expire in the server's present phase. Each phase has a different timeout. Null if
+    /// no timeout can expire now.</summary>
     /// <remarks>This is for simulations that don't record which alarms are set.</remarks>
     public Alarm? TimeOut => State switch
     {
@@ -167,7 +167,8 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
         _ => Alarm.LeaderSilent,
     };
 
-    /// <summary>Removes details from a server's state that would only give the explorer more states to visit.</summary>
+    /// <summary>Removes unimportant details from a server's state, so that the explorer has fewer states to
+    /// visit.</summary>
     /// <remarks>For example, a leader forgets which followers it has heard, so it may step down at any check.</remarks>
     private static NodeState Abstract(Grain grain, NodeState s)
     {
@@ -186,8 +187,8 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
         _ => true,
     };
 
-    /// <summary>Gives the server votes that elect the given leader. Simulations without elections use these votes
-    /// instead of a real election.</summary>
+    /// <summary>Returns the server's state as if the server had received enough votes to elect the given leader. Some
+    /// simulations use this method to skip the election.</summary>
     /// <remarks>All servers vote for <paramref name="leader"/>, which says that it leads.</remarks>
     private NodeState Stuffed(int leader)
     {
@@ -215,7 +216,7 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
                     ? Standing.Leading : Standing.Following)),
     };
 
-    /// <summary>Returns the server after one more write has reached its disk.</summary>
+    /// <summary>Applies one write to a simulated server's disk, and returns the updated server.</summary>
     /// <remarks>A transaction that the snapshot already contains is skipped, as after a real restart.</remarks>
     private static ZabServer Written(ZabServer server, Write write) => write switch
     {

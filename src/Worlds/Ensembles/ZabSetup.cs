@@ -21,7 +21,7 @@ public enum Grain
     /// more.</summary>
     Election,
 
-    /// <summary>The simulation runs everything except the election, and names the leaders itself.</summary>
+    /// <summary>The simulation runs all phases of ZAB except the election, and appoints the leaders itself.</summary>
     Oracle,
 }
 
@@ -45,7 +45,7 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// power may remove some of this data.</summary>
     public bool SyncsWhatItReads { get; init; } = true;
 
-    /// <summary>The number of rounds in which the servers may choose a leader. The run doesn't continue after the last
+    /// <summary>The maximum number of election rounds in one simulated run. The run ends after the last
     /// round.</summary>
     public int Rounds { get; init; } = int.MaxValue;
 
@@ -76,8 +76,8 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// epoch has no numbers left.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
-    /// <summary>Whether a server can join an earlier leader that still leads, instead of the newest leader. This
-    /// setting has an effect only in simulations without elections.</summary>
+    /// <summary>Whether a server can follow a leader that has been replaced but hasn't stepped down yet. This setting
+    /// has an effect only in simulations without elections.</summary>
     public bool AnyLeader { get; init; }
 
     /// <summary>Returns whether the invariant with the given number is checked.</summary>

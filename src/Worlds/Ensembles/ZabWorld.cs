@@ -30,8 +30,8 @@ public sealed partial record ZabWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>The history of the run after each step of the last event. This property is only used to describe the
-    /// event in words.</summary>
+    /// <summary>A copy of the run's history for each server step that the last simulated event caused. These copies are
+    /// used only to describe the event in words.</summary>
     [NotInFingerprint("it is for people")]
     public ImmutableArray<EnsembleHistory> Seen { get; private init; } = [];
 
@@ -136,11 +136,11 @@ public sealed partial record ZabWorld(
         return reached;
     }
 
-    /// <summary>The bit in <c>Reached</c> that says that a crash has removed unfinished writes.</summary>
+    /// <summary>This bit is set in <c>Reached</c> if a server has lost unfinished writes in a crash.</summary>
     public static ulong LostWrites => 1ul << EnsembleHistory.Goals.Length;
 
-    /// <summary>Removes the parts of a run's history that no invariant needs any more. So the explorer finds fewer
-    /// different states.</summary>
+    /// <summary>Removes the parts of a run's history that no invariant needs any more. This reduces the number of
+    /// different states that the explorer must visit.</summary>
     /// <remarks>Random runs keep the whole history. Without elections, the checker needs no history of elections. When
     /// a quorum has a later epoch on disk, the checker forgets which servers led the earlier epochs. No server can be
     /// promised or established in these epochs any more, unless another invariant is broken first.</remarks>
@@ -157,7 +157,8 @@ public sealed partial record ZabWorld(
         };
     }
 
-    /// <summary>The parts of a simulated ensemble while an event changes them.</summary>
+    /// <summary>A mutable copy of a simulated ensemble. The simulation changes this copy while it carries out one
+    /// event.</summary>
     private struct Frame(ZabWorld origin) : IZabFrame
     {
         private readonly ZabServer[] _servers = [.. origin.Servers];
@@ -238,7 +239,8 @@ public sealed partial record ZabWorld(
             Turn = Turn,
         };
 
-        /// <summary>Carries out the effects of a server's step on its connections, and checks all invariants.</summary>
+        /// <summary>Sends messages and closes connections as a server has requested in its latest step. Then checks all
+        /// invariants.</summary>
         private void Apply(int i, LocalStep local, string line)
         {
             _servers[i] = local.Next;

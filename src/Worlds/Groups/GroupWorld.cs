@@ -48,8 +48,8 @@ public sealed record GroupWorldMember(
     bool IsUp, int Ids, ImmutableSortedDictionary<TopicPartition, long> Positions,
     (TopicPartition Partition, long Offset)? Open) : IFingerprinted
 {
-    /// <summary>Adds the member to a fingerprint. The number of the member's last request is left out, because no
-    /// response in flight refers to it.</summary>
+    /// <summary>Adds the group member's state to a fingerprint. The id of the member's last request is left out,
+    /// because no response in flight refers to this id.</summary>
     public void AddTo(ref Fingerprint f)
     {
         f.Add(State with { Request = 0 });
@@ -256,7 +256,7 @@ public sealed record GroupWorld : IWorld<GroupWorld>
         return -1;
     }
 
-    /// <summary>Returns whether all members for which the rebalance still waits are dead.</summary>
+    /// <summary>Returns whether the group's rebalance is waiting only for members that have died.</summary>
     private bool IsDueForTheDead() =>
         Group is { } g && g.Members.Values.Where(m => g.Phase == GroupPhase.PreparingRebalance ? m.Join is null
             : m.Sync is null).All(m => HolderOf(m.Id) < 0);
@@ -449,8 +449,8 @@ public sealed record GroupWorld : IWorld<GroupWorld>
         return world with { _log = Timeless(_setup.Rules.Take(world._log, new RecordsRead(0, append.Records)).State) };
     }
 
-    /// <summary>Another broker becomes coordinator. Of the old coordinator's unfinished writes, only the first
-    /// <c>kept</c> ones are in the new coordinator's log.</summary>
+    /// <summary>Another broker becomes the coordinator. The argument <c>kept</c> says how many of the old coordinator's
+    /// unfinished writes reach the new coordinator's log, oldest first.</summary>
     private GroupWorld FailsOver(int kept)
     {
         var world = this

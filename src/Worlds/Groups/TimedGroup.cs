@@ -5,7 +5,8 @@ using Reference.Worlds.Ensembles;
 
 namespace Reference.Worlds.Groups;
 
-/// <summary>The limits of a simulated consumer group with clocks.</summary>
+/// <summary>The settings of a consumer group simulation in which time passes. They limit the number of members,
+/// generations and crashes.</summary>
 /// <param name="Rules">Creates the state machines.</param>
 /// <param name="Members">The number of members.</param>
 /// <param name="Generations">The number of generations after which a run ends.</param>
@@ -140,8 +141,8 @@ public sealed record TimedGroup : IWorld<TimedGroup>
         return f.Value;
     }
 
-    /// <summary>Returns whether the clock can advance. Before each tick, all running members must look at their clocks,
-    /// and all alarms that are due must ring.</summary>
+    /// <summary>Returns whether the simulated clock can advance by one tick. First, every running consumer must have
+    /// checked the time, and every alarm that is due must have rung.</summary>
     private bool CanTick() => !IsTimeUp && _members.All(m => m.HasLooked || !m.IsUp);
 
     private bool Can(int kind, int m) => _members[m] is { IsUp: true } member && kind switch
@@ -356,7 +357,7 @@ public sealed record TimedGroup : IWorld<TimedGroup>
             ? new(claim.Rule, claim.Claim, facts()) : null;
 }
 
-/// <summary>A member of the simulated consumer group with clocks.</summary>
+/// <summary>One consumer in <c>TimedGroup</c>, which simulates a consumer group and its timeouts.</summary>
 /// <param name="State">The state of the member's state machine.</param>
 /// <param name="IsUp">Whether the member's process is running.</param>
 /// <param name="Ids">The number of ids for which the member has asked.</param>

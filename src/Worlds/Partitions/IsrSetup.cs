@@ -35,8 +35,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     /// records.</summary>
     public bool OnlyKills { get; init; }
 
-    /// <summary>Whether the brokers run real controllers. Otherwise, the simulation itself chooses the partition's
-    /// leaders.</summary>
+    /// <summary>Whether the simulated brokers run the controller's code to choose the partition's leaders. Otherwise,
+    /// the simulation itself chooses the leaders.</summary>
     /// <remarks>A <see cref="ClusterWorld"/> with real controllers contains this simulation.</remarks>
     public bool IsControlled { get; init; }
 
@@ -47,7 +47,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     /// <summary>The seed of the fingerprints.</summary>
     public ulong Seed { get; init; }
 
-    /// <summary>Decides in place of a controller whether a restarted broker stays in the ISR.</summary>
+    /// <summary>Decides whether a restarted broker stays in the ISR. In a real cluster, the controller makes this
+    /// decision.</summary>
     /// <remarks>This may be a version with a wrong rule.</remarks>
     public Oracle Oracle { get; init; } = new();
 

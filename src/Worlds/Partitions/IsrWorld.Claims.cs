@@ -25,16 +25,17 @@ public sealed class IsrMemory(int brokers, ulong seed)
     /// <summary>Stores equal states of a broker only once, to save memory.</summary>
     public Interned<IsrBroker> Brokers { get; } = new(seed);
 
-    /// <summary>Stores equal partition states of the ensemble only once, to save memory.</summary>
+    /// <summary>The partition states that the simulated ZooKeeper has held. Equal states share one object, to save
+    /// memory.</summary>
     public Interned<PartitionState> Stored { get; } = new(seed);
 
-    /// <summary>Stores equal histories of runs only once, to save memory.</summary>
+    /// <summary>The histories of the simulated runs. Equal histories are stored only once, to save memory.</summary>
     public Interned<IsrHistory> Histories { get; } = new(seed);
 
     /// <summary>Remembers the results of a broker's steps, so that equal steps are computed only once.</summary>
     public Remembered<(IsrStep Step, Part<IsrBroker> Next)> Steps { get; } = new();
 
-    /// <summary>Remembers the results of checks of one or two replicas.</summary>
+    /// <summary>Caches the results of invariant checks that look at one replica or at a pair of replicas.</summary>
     public Remembered<Broken?> Pairs { get; } = new();
 
     /// <summary>Remembers what consumers have read from a leader, and which invariants these reads break.</summary>
@@ -63,8 +64,8 @@ public sealed partial record IsrWorld
                 Reached = Reached | Committed };
     }
 
-    /// <summary>A consumer reads all records that the given leader allows, and asks for the end of the leader's
-    /// log.</summary>
+    /// <summary>A consumer reads all records that are visible to consumers at the given leader. The consumer also asks
+    /// where the leader's log ends.</summary>
     /// <remarks>With simplifications, this is no separate event.</remarks>
     private IsrWorld Consumes(int i)
     {
@@ -133,7 +134,7 @@ public sealed partial record IsrWorld
         return false;
     }
 
-    /// <summary>Removes late fetch requests that can no longer change anything.</summary>
+    /// <summary>Drops delayed fetch requests that would have no effect if they reached the leader.</summary>
     private IsrWorld WithoutVainFetches()
     {
         var world = this;
@@ -164,8 +165,7 @@ public sealed partial record IsrWorld
                 && f.BrokerEpoch == late.Fetch.Life);
     }
 
-    /// <summary>Compares the records that consumers can read from a leader now with the records that consumers have
-    /// read before.</summary>
+    /// <summary>Checks that a leader's readable records match the records that consumers have read earlier.</summary>
     private (Part<IsrHistory> Observed, Broken? Broken) View(int i, IsrHistory observed, long end)
     {
         var state = Broker(i).State;

@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Contains the methods that a simulation with real controllers needs, for example to deliver a controller's
-/// command.</summary>
+/// <summary>These methods let a larger simulation, which also runs the controller's code, drive this partition. For
+/// example, one method delivers a controller's command to a replica.</summary>
 public sealed partial record IsrWorld
 {
     /// <summary>Passes a command of the controller to a replica. Returns the replica's error, and whether the replica
@@ -59,13 +59,13 @@ public sealed partial record IsrWorld
         }, "");
     }
 
-    /// <summary>Notes that the controller trusts the log of a restarted broker again.</summary>
+    /// <summary>Records that the controller no longer suspects a restarted broker of having lost records.</summary>
     /// <remarks>A kill then leaves the log as it is.</remarks>
     internal IsrWorld WithTailKept(int i) => Broker(i).KeptTail
         ? this : With(i, Broker(i) with { KeptTail = true }, "");
 
-    /// <summary>Copies the partition state and the brokers' registrations from the simulated ensemble into this
-    /// object.</summary>
+    /// <summary>Returns a copy of this simulation with the given partition state and broker registrations. The caller
+    /// reads both from the simulated ensemble.</summary>
     internal IsrWorld Knowing(PartitionState? stored, Func<int, (bool IsRegistered, long Life)> registrations)
     {
         var world = stored is null || stored == Stored ? this : WithStored(stored);
@@ -83,8 +83,8 @@ public sealed partial record IsrWorld
     /// <summary>Checks all invariants after a change. The parameter is the simulation before the change.</summary>
     internal IsrWorld JudgedSince(IsrWorld before) => ReferenceEquals(before, this) ? this : Judged(before);
 
-    /// <summary>Returns this state as the start of a run, so that no situation in <c>Goals</c> counts as reached
-    /// yet.</summary>
+    /// <summary>Returns a copy of this state from which a new run can start. The copy doesn't remember which situations
+    /// in <c>Goals</c> have occurred.</summary>
     internal IsrWorld Anew() => this with { Reached = 0, Trail = [] };
 
     /// <summary>Creates a simulation whose partition doesn't exist yet. No broker has a replica, and no message is in

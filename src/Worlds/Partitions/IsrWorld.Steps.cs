@@ -76,7 +76,8 @@ public sealed partial record IsrWorld
         return world;
     }
 
-    /// <summary>Returns whether a step would expand the ISR more often than the limit allows.</summary>
+    /// <summary>Returns whether a step would add a replica to the ISR, although the simulation allows no more such
+    /// additions in this run.</summary>
     private bool IsOneTooMany(int i, IsrStep step) =>
         Expands == 0 && step.Write is { } write && write.Isr.Count > Broker(i).State.Partition!.Isr.Count;
 
@@ -290,8 +291,8 @@ public sealed partial record IsrWorld
 
     private bool NeedsEpoch(IsrBroker broker) => !broker.KeptTail || Stored.Leader == Id(broker.Place);
 
-    /// <summary>Returns whether a restarted broker can register. Some registrations begin a new leader epoch, and the
-    /// number of leader epochs is limited.</summary>
+    /// <summary>Returns whether a restarted broker can register. It can't if its registration needs a new leader epoch
+    /// and the simulation has reached its limit of leader epochs.</summary>
     private bool CanRegister(int i) => HasEpochs || !NeedsEpoch(Broker(i));
 
     /// <summary>Starts the process of a broker that was down.</summary>
@@ -304,8 +305,8 @@ public sealed partial record IsrWorld
         return Setup.Reduced ? started.Registers(i, started.Broker(i)) : started;
     }
 
-    /// <summary>Registers a restarted broker. A broker that may lack records first leaves the in-sync replicas, unless
-    /// no other eligible broker is left.</summary>
+    /// <summary>Registers a restarted broker. If this broker may have lost records, it is first removed from the ISR,
+    /// unless no other broker is eligible to lead.</summary>
     /// <remarks>Such a broker leaves the ISR and the ELR. A returning leader needs a new epoch.</remarks>
     private IsrWorld Registers(int i, IsrBroker broker)
     {

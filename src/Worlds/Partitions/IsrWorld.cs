@@ -139,8 +139,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         if (given.Answer.Error == ReplicaError.None) moves.Add(new(Fetch, i, 0, 1));
     }
 
-    /// <summary>Adds the events for an exploration without simplifications. A request and its response are then
-    /// separate events.</summary>
+    /// <summary>Lists the possible events between a follower and its leader when the explorer's simplifications are
+    /// turned off. A request and its response then arrive in separate events.</summary>
     private void StepwiseMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader)) return;
@@ -279,8 +279,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         return lagging;
     }
 
-    /// <summary>Returns whether a late fetch request is the next one that can reach its leader. Messages on a
-    /// connection arrive in order.</summary>
+    /// <summary>Returns whether a delayed fetch request is the oldest one on its connection to the leader. Only the
+    /// oldest request can arrive next, because messages arrive in order.</summary>
     private static bool IsFirst(IsrBroker broker, int late)
     {
         for (var earlier = 0; earlier < late; earlier++)

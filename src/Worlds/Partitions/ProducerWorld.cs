@@ -165,8 +165,8 @@ public sealed record ProducerWorld : IWorld<ProducerWorld>
     private int FirstOpen =>
         Enumerable.Range(0, _next).FirstOrDefault(number => !_acknowledged.Contains(number), _next);
 
-    /// <summary>Returns the first sequence number of a batch. In the second batch, the sequence numbers reach their
-    /// maximum and start again at 0.</summary>
+    /// <summary>Returns the first sequence number of one of the simulated producer's batches. The numbers are chosen so
+    /// that they wrap around to 0 in the producer's second batch.</summary>
     /// <remarks>Batch 0 uses nearly all numbers. All batches after batch 1 have one record.</remarks>
     private static int FirstOf(int number) => number switch { 0 => 0, 1 => int.MaxValue, _ => number - 1 };
 

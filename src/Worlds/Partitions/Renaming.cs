@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Gives the brokers other numbers. States that differ only in these numbers count as one state, so the
-/// explorer has fewer states to visit.</summary>
+/// <summary>Renumbers the brokers of a simulation. States that differ only in the numbering of the brokers count as one
+/// state, so the explorer has fewer states to visit.</summary>
 /// <remarks>No rule and no invariant prefers a number.</remarks>
 /// <param name="to">The new index of each broker, counted from 0.</param>
 public sealed class Renaming(ImmutableArray<int> to)
@@ -14,13 +14,13 @@ public sealed class Renaming(ImmutableArray<int> to)
     public static ImmutableArray<Renaming> All(int brokers) =>
         [.. Orders([], brokers).Select(order => new Renaming(order))];
 
-    /// <summary>Returns the new index of the broker that has the given index.</summary>
+    /// <summary>Returns the index that a broker has after the brokers are renumbered, given its old index.</summary>
     public int Place(int place) => to[place];
 
-    /// <summary>Returns a copy of a partition state in which the brokers have their new numbers.</summary>
+    /// <summary>Returns a copy of a partition state in which the brokers are renumbered.</summary>
     public PartitionState Of(PartitionState s) => s with { Leader = Of(s.Leader), Isr = Of(s.Isr), Elr = Of(s.Elr) };
 
-    /// <summary>Returns a copy of a broker's state in which all brokers have their new numbers.</summary>
+    /// <summary>Returns a copy of a broker's state, with every broker id replaced according to this renaming.</summary>
     /// <remarks>The state must come from an exploration with simplifications.</remarks>
     public IsrBroker Of(IsrBroker b) => b with
     {
@@ -34,8 +34,8 @@ public sealed class Renaming(ImmutableArray<int> to)
 
     private BrokerSet Of(BrokerSet set) => BrokerSet.Of(set.Select(Of));
 
-    /// <summary>Returns the new value of a broker epoch. The first epoch of each broker is equal to the broker's
-    /// number, and changes with this number.</summary>
+    /// <summary>Returns the value that a broker epoch has after the brokers are renumbered. Each broker's first epoch
+    /// equals the broker's number, so this epoch is renumbered too.</summary>
     private long Of(long life) => life >= 1 && life <= to.Length ? to[(int)life - 1] + 1 : life;
 
     private ReplicaState Of(ReplicaState s) => s with

@@ -169,8 +169,8 @@ public sealed partial record ReplicaWorld
         return world with { LastEndTold = end, FarthestEndTold = Math.Max(FarthestEndTold, end) };
     }
 
-    /// <summary>Returns whether a broker may report the end of its log to a consumer. Only the leader that is named in
-    /// the ensemble may do this.</summary>
+    /// <summary>Returns whether a broker may report the end of its log to a consumer. The broker must be the
+    /// partition's current leader according to the ensemble.</summary>
     private bool CanTellEnd(int i) =>
         Brokers[i].State is { Lead: not null, Partition: { } partition } state
             && partition.LeaderEpoch == Stored.LeaderEpoch
@@ -244,8 +244,8 @@ public sealed partial record ReplicaWorld
         Trail = [$"controller {what}: {state}"],
     };
 
-    /// <summary>Registers a restarted broker. A broker that may lack records first leaves the in-sync replicas, unless
-    /// no other eligible broker is left.</summary>
+    /// <summary>Registers a restarted broker. If the broker may lack records, it is first removed from the ISR, unless
+    /// no other broker is eligible to lead.</summary>
     /// <remarks>Such a broker leaves the ISR and the ELR. A returning leader needs a new epoch.</remarks>
     private ReplicaWorld RegisterOf(int i, ReplicaBroker broker)
     {

@@ -312,8 +312,8 @@ public sealed partial record ReplicaWorld(
         return f.Value;
     }
 
-    /// <summary>Returns whether a record was sent with <c>acks=all</c>. In this simulation, only such records have even
-    /// numbers.</summary>
+    /// <summary>Returns whether a record was sent with <c>acks=all</c>. The simulation gives these records even tokens,
+    /// and all other records odd tokens.</summary>
     private static bool WaitsForAll(int token) => token % 2 == 0;
 
     private static BrokerId Id(int index) => new(index + 1);

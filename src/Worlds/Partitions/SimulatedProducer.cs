@@ -31,17 +31,18 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
     /// same value.</summary>
     public static int ValueOf(int epoch, int sequence) => (epoch + 1) * ValuesPerEpoch + 2 * sequence;
 
-    /// <summary>Returns the batch that the given value identifies. The offset of this batch isn't known.</summary>
+    /// <summary>Returns the simulated producer's batch for a value that <c>ValueOf</c> has computed. The batch's offset
+    /// isn't known, and is set to −1.</summary>
     public static ProducerBatch BatchOf(int value) =>
         new(1, (short)(value / ValuesPerEpoch - 1), value % ValuesPerEpoch / 2, 1, -1);
 
-    /// <summary>Returns the producer's batches in a log that starts at offset 0.</summary>
+    /// <summary>Finds this producer's batches in the given log. The log must start at offset 0.</summary>
     public static IEnumerable<ProducerBatch> BatchesIn(IEnumerable<HistoryRecord> log) =>
         log.Select((record, offset) => (record.Value, Offset: offset)).Where(r => r.Value >= ValuesPerEpoch)
             .Select(r => BatchOf(r.Value) with { BaseOffset = r.Offset });
 
-    /// <summary>Returns the values of all batches that can arrive at a leader now. These are the batches in flight, and
-    /// a late copy of the last acknowledged batch.</summary>
+    /// <summary>Returns the numbers that identify the batches that could reach a leader now. These are the batches in
+    /// flight, and a delayed duplicate of the last acknowledged batch.</summary>
     /// <param name="isAcknowledged">Returns whether a batch is acknowledged.</param>
     public IEnumerable<int> OnTheWay(Func<int, bool> isAcknowledged)
     {

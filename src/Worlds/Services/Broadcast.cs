@@ -19,7 +19,8 @@ namespace Reference.Worlds.Services;
 public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, int Epoch, int Leader,
     ImmutableArray<int> Delivered, ImmutableArray<Sequence<Message?>> Queues) : IFingerprinted
 {
-    /// <summary>Creates the model with an empty log, before the first epoch.</summary>
+    /// <summary>Creates the initial state of this simplified model of ZAB. The log is empty, and no epoch has begun
+    /// yet.</summary>
     public static Broadcast Of(int servers) =>
         new([], 0, 0, -1, [.. new int[servers]], [.. Enumerable.Repeat(Sequence<Message?>.Empty, servers * servers)]);
 
@@ -66,8 +67,8 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
         return this with { Queues = queues.MoveToImmutable() };
     }
 
-    /// <summary>Begins a new epoch. Of the uncommitted transactions, the first <c>kept</c> ones are committed now, and
-    /// the others are lost.</summary>
+    /// <summary>Begins a new epoch. The oldest uncommitted transactions become committed, and the others are lost. The
+    /// parameter <c>kept</c> says how many of them become committed.</summary>
     public Broadcast Begin(int leader, int kept) =>
         this
             with { Log = Log.RemoveLast(Tail - kept), Committed = Committed + kept, Epoch = Epoch + 1,

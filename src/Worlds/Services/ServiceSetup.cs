@@ -99,7 +99,8 @@ public sealed record ServiceSetup(int Servers, int Clients, ImmutableArray<Wish>
     /// <summary>The maximum number of clock ticks in one run.</summary>
     public int Ticks { get; init; }
 
-    /// <summary>Whether all reports of followers reach the leader within one heartbeat interval.</summary>
+    /// <summary>Whether the followers' reports about active sessions always reach the leader within one heartbeat
+    /// interval.</summary>
     public bool Timely { get; init; }
 
     /// <summary>The numbers of the invariants to evaluate, such as COORD-INV-1. If the list is empty, all invariants

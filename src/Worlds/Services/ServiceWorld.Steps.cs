@@ -147,7 +147,8 @@ public sealed partial record ServiceWorld
         return replayed > 0 ? world.With(Goal(3)) : world;
     }
 
-    /// <summary>Returns a server's state as the server reads it from its disk after a restart.</summary>
+    /// <summary>Rebuilds the state of the ZooKeeper service in the same way as a restarted server that loads the state
+    /// from disk.</summary>
     private static ServiceState Read(ServiceState written) =>
         ServiceState.Restore(written.Tree.Nodes, written.Sessions, written.LastZxid);
 

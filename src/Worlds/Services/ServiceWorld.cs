@@ -216,7 +216,7 @@ public sealed partial record ServiceWorld(
     /// number of epochs is limited.</summary>
     private bool MayRestart(int i) => Spent.Restarts < Setup.Restarts && (!Leads(i) || Spent.Epochs < Setup.Epochs);
 
-    /// <summary>Returns how many of the transactions that a server has applied are still in its log.</summary>
+    /// <summary>Counts the transactions that a server has already applied and still keeps in its log.</summary>
     /// <remarks>The log begins after the clients' first sessions.</remarks>
     private int Logged(int i) => Math.Max(0, Broadcast.Delivered[i] - Clients.Length);
 
@@ -238,7 +238,8 @@ public sealed partial record ServiceWorld(
     private IEnumerable<ConnectionId> NobodysConnections(int i) =>
         Servers[i].Connections.Keys.Where(id => Clients.All(c => c.Connection != id));
 
-    /// <summary>Returns the next message delivery or commit that can happen now, or null.</summary>
+    /// <summary>Returns the next possible event that delivers a message or commits a transaction. Returns null if there
+    /// is no such event.</summary>
     private Move? NextQuiet()
     {
         var moves = new List<Move>();

@@ -26,13 +26,14 @@ public static class ServiceWorlds
         new(2, 1, [Wish.Watch, Wish.Set, Wish.Ephemeral, Wish.CloseSession]) { Asks = 2, Pipelined = 2, Connects = 2,
             Epochs = 1, Losses = 1 };
 
-    /// <summary>Two servers with a clock, and one client. The session of an active client must not expire.</summary>
+    /// <summary>The settings of a simulation with two servers, one client and a clock. The simulation checks that the
+    /// session of an active client doesn't expire.</summary>
     public static ServiceSetup TwoTimed { get; } =
         new(2, 1, [Wish.Ping, Wish.Ephemeral]) { Asks = 2, Pipelined = 1, Connects = 1, Epochs = 1, Ticks = 4,
             Timely = true };
 
-    /// <summary>Three servers, one of which may miss an epoch, and two clients. After a sync, a client must see what
-    /// the other client wrote before.</summary>
+    /// <summary>A simulation with three servers and two clients. One server may miss a change of leader. After a
+    /// <c>sync</c> request, a client must see the earlier writes of the other client.</summary>
     /// <remarks>Only one of two conflicting writes may succeed.</remarks>
     public static ServiceSetup Three { get; } =
         new(3, 2, [Wish.SetFirst, Wish.Sync, Wish.Get]) { Asks = 2, Pipelined = 1, Connects = 0, Epochs = 1 };

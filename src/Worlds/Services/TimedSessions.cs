@@ -96,7 +96,8 @@ public sealed record TimedSessions(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>Creates the simulation. The last server leads, and each client has a session.</summary>
+    /// <summary>Creates the simulation. The server with the highest id is the leader, and each client has a
+    /// session.</summary>
     public static TimedSessions Start(SessionSetup setup)
     {
         var n = setup.Servers;

@@ -11,7 +11,7 @@ public class TwoControllers(ControllerSettings settings) : Controller(settings)
     /// <inheritdoc/>
     protected override ImmutableArray<MetadataOperation> Fence(ControllerState s) => [];
 
-    /// <summary>The second half of bug E1: a broker obeys requests of a former controller.</summary>
+    /// <summary>Bug E1, as it affects brokers: a broker obeys requests from a former controller.</summary>
     public class Obeyed : ControllerFence
     {
         /// <inheritdoc/>

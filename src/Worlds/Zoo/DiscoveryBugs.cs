@@ -3,8 +3,8 @@ using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect
 
 namespace Reference.Worlds.Zoo;
 
-/// <summary>Bug A7: a follower promises an epoch to a leader before this promise is on disk. After a crash, the
-/// follower promises the same epoch to another leader.</summary>
+/// <summary>Bug A7: a follower acknowledges a leader's new epoch before it has stored the epoch on disk. After a crash,
+/// the follower accepts the same epoch from another leader.</summary>
 /// <remarks>Source: phase 1 of the paper; ZOOKEEPER-335.</remarks>
 public class AcceptedEpochNotPersisted(PeerSettings settings) : Peer(settings)
 {
@@ -45,7 +45,7 @@ public class EpochFilesTear(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug A11: a new leader takes the longer list of transactions for the more recent one. So a server may lead
+/// <summary>Bug A11: a new leader assumes that the longer of two histories is the more recent one. So a server may lead
 /// although a follower has more recent, committed transactions.</summary>
 /// <remarks>Source: phase 1 of the paper; ZooKeeper's <c>waitForEpochAck</c>.</remarks>
 public class InitialHistoryByLength(PeerSettings settings) : Peer(settings)
@@ -58,7 +58,7 @@ public class InitialHistoryByLength(PeerSettings settings) : Peer(settings)
 }
 
 /// <summary>Bug A12: a leader proposes its epoch to the other servers before this epoch is on its own disk. After a
-/// crash, this server promises the same epoch to another leader.</summary>
+/// crash, the former leader accepts the same epoch from another leader.</summary>
 /// <remarks>Source: ZOOKEEPER-1291.</remarks>
 public class LeaderPromisesLast(PeerSettings settings) : Peer(settings)
 {

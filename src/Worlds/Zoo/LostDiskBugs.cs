@@ -13,8 +13,8 @@ public class EmptyDiskVotes(PeerSettings settings) : Peer(settings)
     protected override bool HasVote(NodeState s) => true;
 }
 
-/// <summary>Bug G2: a server that lost the data on its disk is allowed to vote again as soon as a leader has sent it
-/// all transactions. If another leader has already replaced this leader, a committed transaction can be lost.</summary>
+/// <summary>Bug G2: a server that lost its data votes again as soon as it has copied a leader's history. If that leader
+/// has already been replaced, a committed transaction can be lost.</summary>
 /// <remarks>Source: the recovery protocol of "Viewstamped Replication Revisited" (2012). Michael and others describe
 /// the mistake in "Recovering shared objects without stable storage" (DISC 2017).</remarks>
 public class VotesOnceUpToDate(PeerSettings settings) : Peer(settings)
@@ -25,8 +25,8 @@ public class VotesOnceUpToDate(PeerSettings settings) : Peer(settings)
             ? new(n, []) : Write(n, new GainVote()));
 }
 
-/// <summary>Bug G3: a quorum of servers with empty disks begins a new ensemble. If another server still has committed
-/// transactions, they are lost.</summary>
+/// <summary>Bug G3: servers with empty disks assume that the ensemble is new as soon as they form a quorum. Any
+/// committed transactions that another server still has are then lost.</summary>
 /// <remarks>Source: the common belief that a quorum may decide everything.</remarks>
 public class NewByAQuorum(PeerSettings settings) : Peer(settings)
 {

@@ -51,7 +51,7 @@ public class UnfencedTruncation(BrokerId me, long lagTimeMaxMs) : Replica(me, la
 }
 
 /// <summary>Bug D4: a leader accepts a fetch request that a follower sent in an earlier leader epoch. So the leader
-/// still counts a copy that the follower has already deleted.</summary>
+/// believes that the follower still has a record that the follower has since deleted.</summary>
 /// <remarks>Source: KIP-320.</remarks>
 public class FetchIgnoresEpoch(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
@@ -69,8 +69,8 @@ public class IsrJoinBeforeEpochStart(BrokerId me, long lagTimeMaxMs) : Replica(m
     protected override bool HasAllCommitted(ReplicaState s, Follower follower) => follower.EndOffset >= s.HighWatermark;
 }
 
-/// <summary>Bug D6: a leader removes a replica from the ISR, and commits records without this replica before the
-/// smaller ISR is stored. If this replica becomes leader, an acknowledged record is lost.</summary>
+/// <summary>Bug D6: a leader removes a replica from the ISR, and stops waiting for this replica before the smaller ISR
+/// is stored. If this replica becomes leader, an acknowledged record is lost.</summary>
 /// <remarks>Source: KIP-497.</remarks>
 public class HwOverShrunkIsrFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
@@ -79,8 +79,8 @@ public class HwOverShrunkIsrFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, 
         s.Lead!.Change is { } change && change.Isr.IsSubsetOf(s.Partition!.Isr) ? change.Isr : base.MaximalIsr(s);
 }
 
-/// <summary>Bug D7: a leader adds a replica to the ISR, but still commits records without this replica. If this replica
-/// becomes leader, an acknowledged record is lost.</summary>
+/// <summary>Bug D7: a leader adds a replica to the ISR, but still commits records without waiting for this replica. If
+/// this replica becomes leader, an acknowledged record is lost.</summary>
 /// <remarks>Source: KIP-497.</remarks>
 public class HwIgnoresExpandingReplica(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {

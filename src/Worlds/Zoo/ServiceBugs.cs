@@ -58,7 +58,7 @@ public sealed class ReadsGoBack(Settings settings) : Server(settings)
     protected override bool IsAhead(ServerState s, long lastZxidSeen) => false;
 }
 
-/// <summary>Bug C13: the number in the name of a new sequential znode is the present number of its siblings. So after a
+/// <summary>Bug C13: a server numbers a new sequential znode by counting the parent's current children. So after a
 /// deletion, a new znode can get a name that was already used.</summary>
 /// <remarks>Source: ZOOKEEPER-1046.</remarks>
 public sealed class SequenceFromChildren(Settings settings) : Server(settings)

@@ -31,8 +31,8 @@ public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug B10: a server's vote names an epoch that the server has accepted but never entered. So the server can
-/// win an election although it lacks committed transactions.</summary>
+/// <summary>Bug B10: a server claims a new epoch in its vote before it has received the history of this epoch's leader.
+/// So the server can win an election although it lacks committed transactions.</summary>
 /// <remarks>Source: ZOOKEEPER-790.</remarks>
 public class LastProcessedTooEarly(PeerSettings settings) : Peer(settings)
 {

@@ -135,8 +135,8 @@ public class CurrentEpochAtUptodate(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug B13: a leader sends new proposals to a follower only after the follower has acknowledged all earlier
-/// transactions. So the follower misses the proposals that the leader makes before this acknowledgement.</summary>
+/// <summary>Bug B13: a leader sends no new proposals to a joining follower until the follower has acknowledged all
+/// earlier transactions. So the follower misses the proposals that the leader makes in the meantime.</summary>
 /// <remarks>Source: ZOOKEEPER-1264.</remarks>
 public class LostInTheGap(PeerSettings settings) : Peer(settings)
 {

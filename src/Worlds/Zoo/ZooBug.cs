@@ -22,7 +22,8 @@ public delegate Exploration ExploreMutant(ImmutableArray<string> judged, bool re
 /// <summary>The limits of a search for a bug: a number of random runs, and a number of explored states.</summary>
 public sealed record Effort(long Runs, long States, int Workers = 0)
 {
-    /// <summary>The usual limits of the search for one known bug.</summary>
+    /// <summary>The default number of random runs and of explored states after which the search for a known bug gives
+    /// up.</summary>
     public static readonly Effort Usual = new(10_000, 6_000_000);
 
     /// <summary>Returns these limits, multiplied by the given factor.</summary>
@@ -38,41 +39,44 @@ public sealed record Effort(long Runs, long States, int Workers = 0)
 /// the bug may break them earlier by accident.</param>
 public sealed record ZooBug(string Id, string Name, string Engine, ImmutableArray<string> Invariants)
 {
-    /// <summary>The value of <c>Engine</c> if random runs look for the bug.</summary>
+    /// <summary><c>Engine</c> has this value if the search for the bug uses random simulated runs.</summary>
     public const string BySimulation = "walk";
 
-    /// <summary>The value of <c>Engine</c> if the explorer looks for the bug.</summary>
+    /// <summary>The property <c>Engine</c> has this value if the search for a bug uses the state explorer instead of
+    /// random runs.</summary>
     public const string ByExplorer = "explorer";
 
     /// <summary>The simulation that contains the bug.</summary>
     public required Stage Stage { get; init; }
 
-    /// <summary>Looks for a run in which the bug breaks one of its <c>Invariants</c>.</summary>
+    /// <summary>Looks for a simulated run in which this bug breaks one of the invariants listed in
+    /// <c>Invariants</c>.</summary>
     public required Func<ulong, Effort, HuntResult> Hunt { get; init; }
 
-    /// <summary>Looks for a run in which the correct code breaks one of the invariants that the bug breaks. The search
-    /// must find no such run.</summary>
+    /// <summary>Repeats the search for this bug with the correct code, and checks the same invariants. No run may break
+    /// any of them.</summary>
     public required Func<ulong, Effort, HuntResult> HuntUnchanged { get; init; }
 
     /// <summary>Looks for a run in which the correct code breaks any invariant. The search must find no such
     /// run.</summary>
     public required Func<ulong, Effort, HuntResult> HuntAny { get; init; }
 
-    /// <summary>Tests whether the search works at all, with an invariant that is false on purpose. The search must
-    /// report this invariant as broken.</summary>
+    /// <summary>Tests whether the search for bugs works at all, by giving it an invariant that is false on purpose. The
+    /// search must report this invariant as broken.</summary>
     public required Func<HuntResult> Canary { get; init; }
 
-    /// <summary>Explores the simulation that contains the bug, with or without simplifications. Null if no
-    /// simplifications exist for this simulation.</summary>
+    /// <summary>Explores the states of the simulation that contains the bug. The caller chooses whether the explorer
+    /// takes shortcuts to save time. This property is null if the simulation offers no such shortcuts.</summary>
     public ExploreMutant? Explore { get; init; }
 
     /// <summary>The name of the simulation that contains the bug.</summary>
     public string World => Stage.World;
 
-    /// <summary>The name of the simulation and the number of the bug, as they appear in files.</summary>
+    /// <summary>The name that identifies this bug in files. It consists of the simulation's name and the bug's
+    /// number.</summary>
     public string File => $"{World}:{Id}";
 
-    /// <summary>Describes a bug that random runs can find, in a simulation of any type.</summary>
+    /// <summary>Creates the description of a known bug that random runs of the given simulation can find.</summary>
     public static ZooBug Of<TWorld>(string id, string name, string world, int nodes,
         Func<bool, ImmutableArray<string>, TWorld> make, params ImmutableArray<string> invariants)
         where TWorld : class, IWorld<TWorld> =>
@@ -115,7 +119,8 @@ public sealed record ZooBug(string Id, string Name, string Engine, ImmutableArra
         };
     }
 
-    /// <summary>Describes a bug that the explorer can find, in a simulation of any type.</summary>
+    /// <summary>Creates the description of a known bug that the explorer can find by visiting the states of the given
+    /// simulation.</summary>
     public static ZooBug Explored<TWorld>(string id, string name, string world, int nodes,
         Func<bool, ImmutableArray<string>, bool, TWorld> make, params ImmutableArray<string> invariants)
         where TWorld : class, IWorld<TWorld> =>

@@ -233,7 +233,8 @@ public static class ZooBugs
     public static ImmutableArray<ZooBug> All { get; } =
         [.. Zab, .. ServiceBugs.All, .. Replication, .. Control, .. Groups];
 
-    /// <summary>State machines with a harmless change. The checks must not report a bug in any of them.</summary>
+    /// <summary>State machines that were changed in a harmless way, to test for false alarms. No simulation may report
+    /// a bug in any of them.</summary>
     public static ImmutableArray<ZooBug> Controls { get; } =
     [
         Of("control-1", typeof(SaysPongTwice), Whole(3, 3, 5, snapshots: 2), BySimulation),

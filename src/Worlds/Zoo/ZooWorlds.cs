@@ -49,7 +49,8 @@ public static class ZooWorlds
         return setup with { SyncsWhatItReads = setup.Peers[0] is not CountsWhatItRead };
     });
 
-    /// <summary>Creates an ensemble of complete servers. Every heartbeat and every alarm is a separate event.</summary>
+    /// <summary>Creates a simulated ensemble whose servers run every phase of ZAB. Every heartbeat and every alarm is a
+    /// separate event.</summary>
     public static ZooWorld Whole(int crashes, int breaks, int proposals, int snapshots = 0, int servers = 3,
         uint lastCounter = uint.MaxValue) =>
         new($"zab-{Budgets(servers, crashes, breaks, proposals, snapshots)}"

@@ -6,7 +6,7 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Faults;
 
-/// <summary>An ensemble server or a broker that a test runs in its own process.</summary>
+/// <summary>An ensemble server or a broker that a test starts as a separate process.</summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

@@ -10,7 +10,7 @@ internal sealed class SmallDiskFactAttribute : FactAttribute
     public SmallDiskFactAttribute() => Skip = SmallDisk.Missing;
 }
 
-/// <summary>Marks a test with parameters that mounts a small disk. The test is skipped if this machine can't mount
+/// <summary>Marks a parameterized test that mounts a small disk. The test is skipped if this machine can't mount
 /// disks.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class SmallDiskTheoryAttribute : TheoryAttribute

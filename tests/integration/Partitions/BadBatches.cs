@@ -175,7 +175,7 @@ public class BadBatches
 
     private const string FirstSegment = "t-0/00000000000000000000.log";
 
-    /// <summary>Writes a log file with 60 records. The invalid batch contains the record at offset 1.</summary>
+    /// <summary>Writes a partition log with 60 records, and puts the given invalid batch at offset 1.</summary>
     private static void Write(string folder, byte[] bad)
     {
         using var disk = new FileDisk(folder);

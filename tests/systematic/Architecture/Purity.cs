@@ -15,8 +15,8 @@ public class Purity
             "System.Diagnostics.CodeAnalysis", "System.Numerics", "System.Buffers.Binary", "System.Text",
             "System.Runtime.InteropServices"];
 
-    /// <summary>The protocol code may use these types, although it may not use every type in their
-    /// namespaces.</summary>
+    /// <summary>The protocol code is allowed to use these types. Other types in the same namespaces aren't
+    /// automatically allowed.</summary>
     private static readonly string[] Types =
     [
         "System.Object", "System.String", "System.Char", "System.Boolean", "System.Byte", "System.SByte",

@@ -21,7 +21,8 @@ public sealed partial class RuleIndex
     /// <summary>All rules of the specification, ordered by their ids.</summary>
     public ImmutableArray<RuleEntry> Rules { get; }
 
-    /// <summary>The errors that the build must report, such as a rule that no code cites.</summary>
+    /// <summary>The problems that must fail the build, such as a rule of the specification that no code
+    /// cites.</summary>
     public ImmutableArray<string> Faults { get; }
 
     /// <summary>Reads the specification, the code and the tests of the repository in the given folder.</summary>

@@ -28,8 +28,8 @@ public class CoreTests
         Assert.Equal(schedules, report.Iterations);
     }
 
-    /// <summary>The test uses one bug of partition replicas, one bug of idempotent producers, and one bug of consumer
-    /// groups.</summary>
+    /// <summary>Tests that Microsoft Coyote finds three known bugs: one in partition replicas, one in idempotent
+    /// producers, and one in consumer groups.</summary>
     [Theory, InlineData("D6"), InlineData("D16"), InlineData("E12")]
     public void Coyote_finds_a_bug_by_the_invariant_that_it_breaks(string id)
     {

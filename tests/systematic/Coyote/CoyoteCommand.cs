@@ -4,8 +4,8 @@ using Reference.Simulation;
 
 namespace Reference.Systematic.Coyote;
 
-/// <summary>The command <c>coyote</c> lets Microsoft Coyote look for bugs in the protocol code and in real
-/// servers.</summary>
+/// <summary>The command <c>coyote</c> lets Microsoft Coyote look for bugs in the protocol's state machines and in the
+/// production code of the ensemble server.</summary>
 public static class CoyoteCommand
 {
     public const string Name = "coyote";

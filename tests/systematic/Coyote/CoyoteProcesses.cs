@@ -10,8 +10,8 @@ public static class CoyoteProcesses
 {
     private const string Folder = "rewritten";
 
-    /// <summary>The difference between the seeds of two processes. With closer seeds, two processes would repeat the
-    /// same schedules.</summary>
+    /// <summary>The gap between the random seeds of two Coyote processes. With a smaller gap, both processes would test
+    /// the same orders of events.</summary>
     private const uint Apart = 10_000_000;
 
     /// <summary>With these settings of the .NET runtime, a search for bugs takes a third less time.</summary>
@@ -29,16 +29,16 @@ public static class CoyoteProcesses
         Run(Path.GetFileName(typeof(CoyoteProcesses).Assembly.Location),
             [world, .. canary ? ["--canary"] : (string[])[]], strategy, iterations, seed, processes);
 
-    /// <summary>Starts several processes in which Microsoft Coyote looks for bugs in real servers. Each process has its
-    /// own seed.</summary>
+    /// <summary>Starts several processes in which Microsoft Coyote looks for bugs in the production code of the
+    /// ensemble server. Each process has its own seed.</summary>
     public static CoyoteReport Explore(HostSetup setup, string strategy, uint iterations, uint seed,
         int processes = 0) =>
         Run(Path.Combine(Folder, Path.GetFileName(typeof(CoyoteProcesses).Assembly.Location)),
             [setup.Name, "--disk", $"{setup.Disk}", .. setup.Canary ? ["--canary"] : (string[])[]], strategy,
             iterations, seed, processes);
 
-    /// <summary>Lets Microsoft Coyote look for bugs in real servers, without starting other processes. If Coyote finds
-    /// a bug, the results are written to a file immediately.</summary>
+    /// <summary>Lets Microsoft Coyote look for bugs in the production code of the ensemble server, without starting
+    /// other processes. If Coyote finds a bug, the results are written to a file immediately.</summary>
     public static CoyoteReport Here(HostSetup setup, string strategy, uint iterations, uint seed, string? json)
     {
         return Of(HostExploration.Run(setup, CoyoteStrategies.Of(strategy, iterations, seed), strategy, broken =>

@@ -10,8 +10,8 @@ namespace Reference.Systematic.Coyote;
 /// <summary>Runs simulations with Microsoft Coyote, which chooses the order of events.</summary>
 public static class CoyoteRuns
 {
-    /// <summary>The number of random sets of weights. Each run uses one set, which decides how often each kind of event
-    /// happens.</summary>
+    /// <summary>The number of random event mixes from which each run picks one. A mix is a set of weights that decides
+    /// how often each kind of event happens.</summary>
     private const int Swarms = 1024;
 
     /// <summary>Lets Microsoft Coyote look for bugs in a simulation. Coyote chooses which server makes the next

@@ -58,7 +58,8 @@ public class FingerprintTests
         Assert.Empty(alike.Select(same => string.Join(" and ", same.Select(t => t.Name))));
     }
 
-    /// <summary>The test reads the compiled code of the method that computes the fingerprint.</summary>
+    /// <summary>To find out which fields a fingerprint covers, the test inspects the compiled code of the
+    /// <c>Fingerprint</c> method.</summary>
     [Theory, MemberData(nameof(Worlds))]
     public void The_fingerprint_of_a_world_reads_every_field_that_is_not_marked(string name)
     {

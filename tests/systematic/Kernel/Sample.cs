@@ -55,8 +55,8 @@ public sealed class Sample
         return Of(type, null, salt: 1, depth: 0);
     }
 
-    /// <summary>Returns copies of the value. Each copy has one changed part, and comes with the path to this
-    /// part.</summary>
+    /// <summary>Returns copies of this example value, each of which differs from it in one part. Each copy comes with a
+    /// path that names the changed part.</summary>
     /// <remarks>A change is left out if the part's own fingerprint doesn't show it. The test of that part's type
     /// reports this error.</remarks>
     public IEnumerable<(string Path, Sample Changed)> Changes()
@@ -124,7 +124,8 @@ public sealed class Sample
         return new(one._parts, one._make, [.. one._others, .. others]);
     }
 
-    /// <summary>Creates a value with the type's constructor, and then sets all other properties.</summary>
+    /// <summary>Creates an example value of a type. Calls the type's constructor, and then sets each property for which
+    /// the constructor has no parameter.</summary>
     private static Sample Composite(Type type, int salt, int depth)
     {
         if (depth > 2 * Deepest) throw new NotSupportedException($"{type} contains itself again and again");

@@ -81,8 +81,8 @@ internal sealed class PartitionScene : WorldScene<ReplicaWorld>
     private static object? MessageOf(ReplicaWorld world, Move move) =>
         (world.Links.Queue(move.Other, move.Owner)[0] as Packet.Carries)?.Message;
 
-    /// <summary>Returns false if a fetch request gets no records, and tells the leader nothing new about the
-    /// follower.</summary>
+    /// <summary>Returns whether a fetch request makes a difference: either the follower gets records, or the leader
+    /// learns something new about the follower.</summary>
     private static bool IsNews(ReplicaWorld world, Move move, FetchAsked fetch) =>
         world.Brokers[move.Owner].State is not { Lead: { } lead } leader || fetch.From != leader.Log.End
         || lead.Followers.Single(f => f.Broker.Value == move.Other + 1).EndOffset < fetch.From;

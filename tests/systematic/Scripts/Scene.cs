@@ -31,7 +31,8 @@ internal abstract class Scene
         Commands["state"] = _ => Describe();
     }
 
-    /// <summary>The commands of this cluster. In their names, N stands for a number, and TEXT for any text.</summary>
+    /// <summary>The commands with which a script controls this simulated cluster. In a command's name, N stands for a
+    /// number, and TEXT stands for any text.</summary>
     protected Dictionary<string, Action<string[]>> Commands { get; } = [];
 
     /// <summary>Returns the cluster that the first command of a script starts.</summary>
@@ -61,8 +62,8 @@ internal abstract class Scene
 
     protected static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
 
-    /// <summary>Simulates all events that need no timeout. If <paramref name="until"/> is given, stops when the trace
-    /// contains this text.</summary>
+    /// <summary>Runs the simulation until nothing more can happen without a timeout. If the text
+    /// <paramref name="until"/> is given, the simulation stops as soon as this text appears in the trace.</summary>
     private void Deliver(string? until = null)
     {
         var start = _trace.Count;

@@ -15,7 +15,8 @@ public static class Script
         Directory.EnumerateFiles(Path.Combine(root, "tests", "systematic", "Scripts"), "*.txt")
             .Order(StringComparer.Ordinal);
 
-    /// <summary>Runs all commands of a script. Returns the same script with new traces.</summary>
+    /// <summary>Runs all commands of a test script. Returns the script's text, with the recorded output of each command
+    /// replaced by the output of this run.</summary>
     /// <exception cref="ScriptException">A command is unknown or impossible, or it breaks an invariant.</exception>
     public static string Play(string script)
     {

@@ -19,8 +19,8 @@ public static class ScriptCommand
         return command;
     }
 
-    /// <summary>Returns whether the traces in a script are up to date. If <paramref name="write"/> is true, updates the
-    /// traces first.</summary>
+    /// <summary>Runs a test script, and returns whether the traces saved in its file match the run. If
+    /// <paramref name="write"/> is true, updates the saved traces first.</summary>
     private static bool IsCurrent(string file, bool write)
     {
         try

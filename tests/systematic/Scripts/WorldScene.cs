@@ -2,14 +2,14 @@ using Reference.Checking;
 
 namespace Reference.Systematic.Scripts;
 
-/// <summary>The cluster of a script that uses one of the simulations in src/Worlds. The simulation checks all
+/// <summary>Lets a test script control one of the simulated clusters in src/Worlds. The simulation checks all
 /// invariants after each event.</summary>
 internal abstract class WorldScene<TWorld>(TWorld world) : Scene where TWorld : class, IWorld<TWorld>
 {
     protected TWorld World { get; private set; } = world;
 
-    /// <summary>Returns the rank of a possible event, or null if only a command or a timeout can cause the event. The
-    /// event with the lowest rank happens first.</summary>
+    /// <summary>Returns a rank that orders the possible events: the event with the lowest rank happens first. Returns
+    /// null if only a script command or a timeout can cause the event.</summary>
     protected abstract int? Rank(string kind, Move move);
 
     /// <summary>Adds a simulated event to the trace.</summary>

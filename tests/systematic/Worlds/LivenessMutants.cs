@@ -48,8 +48,8 @@ public class TrustsVotesFromOutside(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>A bug: a follower stays connected to its old leader. Messages from the old leader hide that the new leader
-/// is silent.</summary>
+/// <summary>A bug: a follower stays connected to its old leader. Because messages from the old leader still arrive, the
+/// follower doesn't notice that its new leader is silent.</summary>
 public class OldLeadersCount(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>

@@ -68,7 +68,8 @@ public class ServiceWorldTests
         foreach (var goal in goals) Assert.True(found.Reached[goal] > 0, $"no run reached '{goal}'");
     }
 
-    /// <summary>The test uses invented bugs, because no historical bug breaks these invariants.</summary>
+    /// <summary>Tests that each listed invariant detects a bug. The bugs were invented for this test, because no
+    /// historical bug breaks these invariants.</summary>
     [Theory]
     [InlineData(typeof(SyncAnsweredFromHere), "COORD-INV-18")]
     [InlineData(typeof(RefusalAnsweredAsDone), "COORD-INV-18")]

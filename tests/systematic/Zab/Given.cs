@@ -45,7 +45,8 @@ internal static class Given
     public static NodeState Leading(Peer three, Durable? disk = null) =>
         three.After(Looking(three, disk), One.Votes(Three), Two.Votes(Three)).State;
 
-    /// <summary>Returns server 3, which leads epoch 1. Server 1 follows it, but server 2 hasn't joined yet.</summary>
+    /// <summary>Creates a state in which server 3 leads epoch 1. Server 1 follows it, but server 2 hasn't joined
+    /// yet.</summary>
     public static NodeState Established(Peer three) => three.After(
         Leading(three), One.Says(new CEpoch(0)), new Persisted(1),
             One.Says(new AckEpoch(true, 0, Zxid.Zero, [Zxid.Zero])), new Persisted(1),
@@ -56,7 +57,8 @@ internal static class Given
         one.After(Looking(one, disk), Three.Votes(Three, epoch: 9),
             Three.Votes(Three, 1, Standing.Leading, epoch: 9)).State;
 
-    /// <summary>Returns server 1, which follows server 3 in epoch 9 and waits for the leader's history.</summary>
+    /// <summary>Creates a state in which server 1 follows server 3 in epoch 9 and waits for the leader's
+    /// history.</summary>
     public static NodeState Awaiting(Peer one, Durable? disk = null) =>
         one.After(Asking(one, disk), Three.Says(new NewEpoch(9)), new Persisted(1)).State;
 

@@ -11,8 +11,8 @@ public static class Assignor
     /// <summary>This strategy gives the partitions of all topics to the members in turn, one by one.</summary>
     public const string RoundRobin = "roundrobin";
 
-    /// <summary>This strategy divides the partitions evenly, and moves as few of them as possible. If a partition
-    /// moves, nobody reads it during one generation (KIP-429).</summary>
+    /// <summary>This strategy divides the partitions evenly, and moves as few as possible between members. A partition
+    /// that moves has no owner for one generation of the group (KIP-429).</summary>
     public const string CooperativeSticky = "cooperative-sticky";
 
     /// <summary>The names of all assignors.</summary>

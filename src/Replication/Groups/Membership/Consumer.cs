@@ -28,8 +28,8 @@ public class GroupConsumer(ConsumerGroupSettings settings)
         _ => throw new ArgumentException($"A consumer can't handle the input {input}.", nameof(input)),
     };
 
-    /// <summary>A member joins its group only when its application polls for records. At this moment, the application
-    /// has finished all earlier records, so the member can safely give up partitions.</summary>
+    /// <summary>A member joins its group only when its application polls for records. A poll shows that the application
+    /// has processed all earlier records, so the member can safely give up partitions.</summary>
     [Rule("GROUP-MEMBER-1")]
     protected virtual Step OnPolled(ConsumerState s) => s switch
     {

@@ -46,16 +46,16 @@ public sealed record Closing(long NowMs) : ConsumerInput(NowMs);
 /// these actions in the given order.</summary>
 public abstract record ConsumerEffect;
 
-/// <summary>The consumer looks for its group's coordinator until the search succeeds. The result arrives as the input
-/// <see cref="CoordinatorFound"/>.</summary>
+/// <summary>The consumer looks for its group's coordinator until the search succeeds. The consumer's state machine then
+/// receives <see cref="CoordinatorFound"/>.</summary>
 public sealed record FindCoordinator : ConsumerEffect;
 
 /// <summary>The consumer sends JoinGroup to the coordinator. The result arrives as the input <see cref="JoinTold"/> or
 /// <see cref="CoordinatorLost"/>.</summary>
 public sealed record SendJoin(long Request, string Member, ImmutableArray<GroupProtocol> Protocols) : ConsumerEffect;
 
-/// <summary>The consumer sends SyncGroup to the coordinator. The result arrives as the input <see cref="SyncTold"/> or
-/// <see cref="CoordinatorLost"/>.</summary>
+/// <summary>The consumer sends SyncGroup to the coordinator. The consumer's state machine later receives either
+/// <see cref="SyncTold"/> or <see cref="CoordinatorLost"/>.</summary>
 /// <remarks>Only the group leader sends assignments, and it sends those of all members.</remarks>
 public sealed record SendSync(long Request, int Generation, string Member,
     ImmutableSortedDictionary<string, Opaque> Assignments) : ConsumerEffect;
@@ -68,8 +68,8 @@ public sealed record SendBeat(int Generation, string Member) : ConsumerEffect;
 /// response.</summary>
 public sealed record SendLeave(string Member) : ConsumerEffect;
 
-/// <summary>The consumer stops reading the given partitions, and commits their offsets. Then the input
-/// <see cref="Released"/> arrives.</summary>
+/// <summary>The consumer stops reading the given partitions, and commits their offsets. Afterwards, its state machine
+/// receives <see cref="Released"/>.</summary>
 public sealed record Revoke(ImmutableSortedSet<TopicPartition> Partitions) : ConsumerEffect;
 
 /// <summary>The consumer immediately stops reading the given partitions. Other members may already own these
@@ -80,7 +80,7 @@ public sealed record Lose(ImmutableSortedSet<TopicPartition> Partitions) : Consu
 /// begins at the offsets that the group has committed.</summary>
 public sealed record Assign(ImmutableSortedSet<TopicPartition> Partitions) : ConsumerEffect;
 
-/// <summary>The consumer shows a message to the person who uses it.</summary>
+/// <summary>The consumer shows a message to the user.</summary>
 public sealed record Say(string What) : ConsumerEffect;
 
 /// <summary>The consumer can't continue, and reports the reason to its application.</summary>

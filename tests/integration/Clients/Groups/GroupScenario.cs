@@ -89,7 +89,8 @@ internal sealed class GroupScenario : IAsyncDisposable
         return member;
     }
 
-    /// <summary>Sends one record to each partition. Returns a number that all these records contain.</summary>
+    /// <summary>Sends one round of records, with one record for each partition. Returns the number of the round, which
+    /// each of these records contains.</summary>
     private async Task<int> ProduceRound()
     {
         var round = _round++;

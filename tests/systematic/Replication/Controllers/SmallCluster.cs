@@ -249,8 +249,8 @@ public sealed class SmallCluster
         return true;
     }
 
-    /// <summary>Ends one timer after which a controller repeats a request to a running broker. Returns false if there
-    /// is no such timer.</summary>
+    /// <summary>Fires one retry timer, so that a controller repeats its request to a running broker. Returns false if
+    /// no such timer is set.</summary>
     public bool Retry()
     {
         foreach (var node in Nodes.Values.Where(n => n.Up))

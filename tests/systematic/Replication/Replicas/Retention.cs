@@ -8,7 +8,8 @@ public class RetentionTests
 {
     private const long Now = 1_000;
 
-    /// <summary>Returns one log segment for each age. The youngest record of the segment has the given age.</summary>
+    /// <summary>Creates a log with one segment for each of the given ages. The age of a segment is the age of its
+    /// newest record.</summary>
     private static SegmentShape[] Log(params long[] agesMs) =>
         [.. agesMs.Select((age, i) => new SegmentShape(10 * (i + 1), 100, age < 0 ? -1 : Now - age))];
 
