@@ -23,6 +23,7 @@ public sealed class LogFolder
     private readonly string? _bootId;
     private readonly LogLedger _ledger;
     private readonly SortedSet<PartitionId> _lost = [];
+    private volatile bool _isMarked;
     private Task _writing = Task.CompletedTask;
 
     private LogFolder(IDisk disk, IClock clock, ILogger log, string? bootId, LogLedger ledger, bool stoppedInOrder,
@@ -140,6 +141,7 @@ public sealed class LogFolder
     public void MarkTailKept()
     {
         if (_bootId is not null) TextFile.Replace(_disk, BootMark, _bootId + "\n");
+        _isMarked = true;
     }
 
     /// <summary>Returns the high watermark that was last saved for a partition, or 0 if none was saved. The result
@@ -209,6 +211,9 @@ public sealed class LogFolder
 
     /// <summary>Flushes all logs to disk and closes their files. Then creates a file that marks the shutdown as
     /// clean.</summary>
+    /// <remarks>After a power failure, no shutdown counts as clean until the controller has removed this broker from
+    /// the ISRs. Otherwise, the next start would hide the lost records from the controller.</remarks>
+    [Rule("CTRL-REBOOT-2")]
     public async Task CloseAsync()
     {
         await CheckpointHighWatermarksAsync().ConfigureAwait(false);
@@ -221,6 +226,7 @@ public sealed class LogFolder
         _ledger.Flush();
         await CheckpointLogsAsync().ConfigureAwait(false);
         Abandon();
+        if (!_isMarked) return;
         using (_disk.Open(CleanShutdown, create: true)) { }
         _disk.FlushFolder("");
     }

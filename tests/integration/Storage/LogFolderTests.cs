@@ -42,6 +42,21 @@ public class LogFolderTests : LogOnDisk
         await third.CloseAsync();
     }
 
+    [Fact, Trait("Rule", "CTRL-REBOOT-2")]
+    public async Task A_clean_shutdown_does_not_hide_an_earlier_power_failure()
+    {
+        var beforeFailure = OpenFolder();
+        beforeFailure.Create(new("t", 0), Small);
+        beforeFailure.Abandon();
+        BootId = "two";
+
+        await OpenFolder().CloseAsync();
+
+        var later = OpenFolder();
+        Assert.False(later.TailKept);
+        await later.CloseAsync();
+    }
+
     [Fact]
     public async Task Checkpoint_files_have_Kafkas_format()
     {
