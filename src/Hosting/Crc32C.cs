@@ -1,16 +1,17 @@
-using System.Buffers.Binary;
+using System.Numerics;
 using System.Runtime.InteropServices;
-using Arm = System.Runtime.Intrinsics.Arm;
-using X86 = System.Runtime.Intrinsics.X86;
 
 namespace Reference.Hosting;
 
 /// <summary>Computes CRC-32C (Castagnoli) checksums. It uses the processor's CRC-32C instruction if the processor has
 /// one.</summary>
+/// <remarks>A processor can work on three independent checksums at once. So this class cuts long data into stripes,
+/// computes the checksums of three stripes side by side, and then combines them.</remarks>
 public static class Crc32C
 {
-    private const uint Reflected = 0x82F63B78;
-    private static readonly uint[] Table = MakeTable();
+    private const int StripeWords = 64;
+
+    private static readonly uint[] ShiftTable = MakeShiftTable();
 
     public static uint Of(ReadOnlySpan<byte> bytes) => Of(0, bytes);
 
@@ -19,47 +20,40 @@ public static class Crc32C
     /// <param name="bytes">The bytes that follow.</param>
     public static uint Of(uint before, ReadOnlySpan<byte> bytes)
     {
-        if (X86.Sse42.X64.IsSupported) return ~OnX64(~before, bytes);
-        if (Arm.Crc32.Arm64.IsSupported) return ~OnArm64(~before, bytes);
-        return ~ByTable(~before, bytes);
+        var sum = ~before;
+        var words = BitConverter.IsLittleEndian ? MemoryMarshal.Cast<byte, ulong>(bytes) : [];
+        var tail = bytes[(words.Length * sizeof(ulong))..];
+        for (; words.Length >= 3 * StripeWords; words = words[(3 * StripeWords)..]) sum = AddThreeStripes(sum, words);
+        foreach (var word in words) sum = BitOperations.Crc32C(sum, word);
+        foreach (var b in tail) sum = BitOperations.Crc32C(sum, b);
+        return ~sum;
     }
 
-    /// <summary>Computes a checksum with a lookup table, for processors that have no CRC-32C instruction.</summary>
-    internal static uint ByTable(uint sum, ReadOnlySpan<byte> bytes)
+    private static uint AddThreeStripes(uint first, ReadOnlySpan<ulong> words)
     {
-        foreach (var b in bytes) sum = Table[(byte)(sum ^ b)] ^ (sum >> 8);
-        return sum;
-    }
-
-    private static uint OnX64(uint sum, ReadOnlySpan<byte> bytes)
-    {
-        ulong wide = sum;
-        var words = MemoryMarshal.Cast<byte, ulong>(bytes);
-        foreach (var word in words) wide = X86.Sse42.X64.Crc32(wide, word);
-        sum = (uint)wide;
-        foreach (var b in bytes[(words.Length * sizeof(ulong))..]) sum = X86.Sse42.Crc32(sum, b);
-        return sum;
-    }
-
-    private static uint OnArm64(uint sum, ReadOnlySpan<byte> bytes)
-    {
-        while (bytes.Length >= sizeof(ulong))
+        uint second = 0, third = 0;
+        words = words[..(3 * StripeWords)];
+        for (var i = 0; i < StripeWords; i++)
         {
-            sum = Arm.Crc32.Arm64.ComputeCrc32C(sum, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-            bytes = bytes[sizeof(ulong)..];
+            first = BitOperations.Crc32C(first, words[i]);
+            second = BitOperations.Crc32C(second, words[i + StripeWords]);
+            third = BitOperations.Crc32C(third, words[i + 2 * StripeWords]);
         }
-        foreach (var b in bytes) sum = Arm.Crc32.ComputeCrc32C(sum, b);
-        return sum;
+        return Shift(Shift(first) ^ second) ^ third;
     }
 
-    private static uint[] MakeTable()
+    /// <summary>Adds a block of 512 zero bytes to a checksum. A CRC is linear, so a table can give the result for each
+    /// of the checksum's four bytes separately.</summary>
+    private static uint Shift(uint sum) => ShiftTable[(byte)sum] ^ ShiftTable[256 + (byte)(sum >> 8)]
+        ^ ShiftTable[512 + (byte)(sum >> 16)] ^ ShiftTable[768 + (sum >> 24)];
+
+    private static uint[] MakeShiftTable()
     {
-        var table = new uint[256];
-        for (uint i = 0; i < table.Length; i++)
+        var table = new uint[4 * 256];
+        for (var i = 0; i < table.Length; i++)
         {
-            var sum = i;
-            for (var bit = 0; bit < 8; bit++) sum = (sum & 1) != 0 ? (sum >> 1) ^ Reflected : sum >> 1;
-            table[i] = sum;
+            table[i] = (uint)(i % 256) << (8 * (i / 256));
+            for (var word = 0; word < StripeWords; word++) table[i] = BitOperations.Crc32C(table[i], 0UL);
         }
         return table;
     }

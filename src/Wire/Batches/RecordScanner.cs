@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Reference.Wire.Batches;
 
 /// <summary>Checks the format of all records in a batch. The contents of keys and values aren't read.</summary>
@@ -51,19 +53,19 @@ public ref struct RecordScanner : IDisposable
         }
         Index++;
         var length = Next();
-        if (length < LeastRecord) throw Wrong($"has the invalid length {length}");
+        if (length < LeastRecord) throw Wrong("has the invalid length {0}", length);
         var start = _passed + _at;
         Skip(1);
         var timestamp = _baseTimestamp + Next();
         Timestamp = _stampedMs >= 0 ? _stampedMs : timestamp;
         var delta = Next();
-        if (delta <= OffsetDelta || delta > _lastOffsetDelta) throw Wrong($"has the invalid offset delta {delta}");
+        if (delta <= OffsetDelta || delta > _lastOffsetDelta) throw Wrong("has the invalid offset delta {0}", delta);
         OffsetDelta = (int)delta;
         HasKey = SkipField();
         SkipField();
         SkipHeaders();
         if (_passed + _at - start != length)
-            throw Wrong($"has {_passed + _at - start} bytes, but its length says {length}");
+            throw Wrong("has {0} bytes, but its length says {1}", _passed + _at - start, length);
         return true;
     }
 
@@ -73,7 +75,7 @@ public ref struct RecordScanner : IDisposable
     private void SkipHeaders()
     {
         var headers = Next();
-        if (headers < 0) throw Wrong($"has {headers} headers");
+        if (headers < 0) throw Wrong("has {0} headers", headers);
         for (; headers > 0; headers--)
         {
             if (!SkipField()) throw Wrong("has a header without a name");
@@ -82,6 +84,7 @@ public ref struct RecordScanner : IDisposable
     }
 
     /// <summary>Skips a field that begins with its length. Returns false if the field is null.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool SkipField()
     {
         var length = Next();
@@ -90,17 +93,23 @@ public ref struct RecordScanner : IDisposable
         return true;
     }
 
+    /// <summary>Reads the next varint. Nearly all numbers in a record have one or two bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private long Next()
     {
-        if (_at < _piece.Length && _piece[_at] is < 0x80 and var single)
-        {
-            _at++;
-            return (single >> 1) ^ -(single & 1);
-        }
+        if (_piece[_at..] is not [var low, var high, ..] || (low & high) >= 0x80) return NextOfAnyLength();
+        var raw = low < 0x80 ? low : low & 0x7F | high << 7;
+        _at += low < 0x80 ? 1 : 2;
+        return (raw >> 1) ^ -(raw & 1);
+    }
+
+    private long NextOfAnyLength()
+    {
         while (_piece.Length - _at < LongestVarint && TakePiece()) { }
         return Varint.TryRead(_piece, ref _at, out var value) ? value : throw Wrong("ends too early");
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Skip(long bytes)
     {
         while (bytes > _piece.Length - _at)
@@ -124,6 +133,9 @@ public ref struct RecordScanner : IDisposable
         return _piece.Length > left;
     }
 
-    private readonly UnreadableRecordsException Wrong(string what) =>
-        new(BatchFault.InvalidRecord, Index, Index < 0 ? $"the batch {what}" : $"record {Index} {what}");
+    // A caller that formatted its own message would have to clear stack space for the formatter for every record.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private readonly UnreadableRecordsException Wrong(string format, long first = 0, long second = 0) =>
+        new(BatchFault.InvalidRecord, Index,
+            (Index < 0 ? "the batch " : $"record {Index} ") + string.Format(format, first, second));
 }

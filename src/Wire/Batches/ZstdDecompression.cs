@@ -50,7 +50,7 @@ public sealed class ZstdDecompression : Decompression
     {
         var all = _rest.Span;
         _rest = default;
-        return all.IsEmpty ? 0 : _codec.Unwrap(all, to);
+        return all.IsEmpty ? 0 : InstalledZstd.TryDecompress(all, to) ?? _codec.Unwrap(all, to);
     }
 
     private int DecompressPiece(Span<byte> to)

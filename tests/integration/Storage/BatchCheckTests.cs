@@ -31,7 +31,7 @@ public class BatchCheckTests
         {
             var cut = (int)(bytes.Length * share);
             var whole = Crc32C.Of(bytes);
-            return whole == ~Crc32C.ByTable(uint.MaxValue, bytes)
+            return whole == ~bytes.Aggregate(uint.MaxValue, System.Numerics.BitOperations.Crc32C)
                 && whole == Crc32C.Of(Crc32C.Of(bytes.AsSpan(0, cut)), bytes.AsSpan(cut));
         });
 

@@ -137,6 +137,7 @@ public partial class Structure
     /// <summary>Splits an array type or a generic type into the types that it consists of.</summary>
     private static IEnumerable<TypeReference> Parts(TypeReference type)
     {
+        if (type is FunctionPointerType) yield break;
         if (type is GenericInstanceType generic)
             foreach (var part in generic.GenericArguments.SelectMany(Parts)) yield return part;
         if (type is TypeSpecification outer) foreach (var part in Parts(outer.ElementType)) yield return part;
