@@ -13,8 +13,7 @@ public static class DataPaths
     public static async Task<int> RunAsync(string? dir, TimeSpan time)
     {
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-bench-").FullName;
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        var cluster = LocalCluster.Prepare(folder, first, first + LocalCluster.Size);
+        var cluster = LocalCluster.OnFreePorts(folder);
         try
         {
             Fdatasync(folder, time);

@@ -81,8 +81,7 @@ public sealed class DiskLosses(LocalCluster cluster)
     /// <summary>Starts a cluster with long session timeouts, so that a busy machine doesn't end sessions.</summary>
     public static async Task<LocalCluster> StartAsync(string folder)
     {
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        var cluster = LocalCluster.Prepare(folder, first, first + LocalCluster.Size);
+        var cluster = LocalCluster.OnFreePorts(folder);
         foreach (var broker in cluster.Brokers)
         {
             var settings = (await File.ReadAllTextAsync(broker.Configuration))

@@ -18,8 +18,7 @@ public static class EnsembleDisks
     /// <summary>Empties the data folder of one server after the other. Returns the number of lost writes.</summary>
     public static async Task<int> RunAsync(string folder, bool kill, int times)
     {
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        await using var cluster = LocalCluster.Prepare(folder, first, first + LocalCluster.Size);
+        await using var cluster = LocalCluster.OnFreePorts(folder);
         foreach (var server in cluster.Ensemble) server.Start();
         var (written, lost) = (0, 0);
         var clock = Stopwatch.StartNew();

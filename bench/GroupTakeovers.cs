@@ -20,8 +20,7 @@ public static class GroupTakeovers
     public static async Task<int> RunAsync(string? dir, int count)
     {
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-groups-").FullName;
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        var cluster = LocalCluster.Prepare(folder, first, first + LocalCluster.Size);
+        var cluster = LocalCluster.OnFreePorts(folder);
         List<Member> members = [];
         try
         {

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
-using System.Text;
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Clients.Kafka;
@@ -8,6 +6,7 @@ using Reference.Clients.ZooKeeper;
 using Reference.Commands;
 using Reference.Coordination;
 using Reference.Hosting;
+using Reference.Planning;
 using Reference.Wire.Messages;
 
 namespace Reference.Bench;
@@ -79,7 +78,7 @@ public sealed record Load(string Name, Func<LocalCluster, TimeSpan, Task<Measure
             QueueBufferingMaxKbytes = 64 * 1024,
         };
         using var producer = new ProducerBuilder<Null, byte[]>(settings).Build();
-        var values = Values(bytes);
+        var values = SampleRecords.Of(bytes);
         // The producer and the followers connect before the measurement begins.
         for (var partition = 0; partition < 3; partition++)
             await producer.ProduceAsync(new Confluent.Kafka.TopicPartition(topic, partition), new() { Value = [] });
@@ -113,25 +112,5 @@ public sealed record Load(string Name, Func<LocalCluster, TimeSpan, Task<Measure
         }
         producer.Flush(TimeSpan.FromSeconds(30));
         if (failure is not null) throw new InvalidOperationException($"a record wasn't written: {failure}");
-    }
-
-    /// <summary>Returns records that look like the lines of a web server's log. Compression with zstd reduces such
-    /// records to a tenth of their size.</summary>
-    private static byte[][] Values(int bytes)
-    {
-        var random = new Random(1);
-        var values = new byte[1000][];
-        for (var i = 0; i < values.Length; i++)
-        {
-            var line = new StringBuilder();
-            while (line.Length < bytes)
-            {
-                var (user, page, ms) = (random.Next(100_000), random.Next(5000), random.Next(1000));
-                line.Append(CultureInfo.InvariantCulture,
-                    $"{{\"user\":{user},\"page\":\"/products/{page}\",\"ms\":{ms}}}");
-            }
-            values[i] = Encoding.ASCII.GetBytes(line.ToString(0, bytes));
-        }
-        return values;
     }
 }

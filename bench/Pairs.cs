@@ -8,7 +8,7 @@ public static class Pairs
 {
     /// <param name="programs">The executable of each build. The first build is compared with each other build.</param>
     public static async Task<int> RunAsync(string? dir, IReadOnlyList<string> programs, IEnumerable<Load> loads,
-        int times, TimeSpan time)
+        int times, TimeSpan time, bool scrapes)
     {
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-bench-").FullName;
         List<LocalCluster> clusters = [];
@@ -16,15 +16,14 @@ public static class Pairs
         {
             foreach (var program in programs)
             {
-                var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-                var cluster =
-                    LocalCluster.Prepare(Path.Combine(folder, $"{clusters.Count}"), first, first + LocalCluster.Size);
+                var cluster = LocalCluster.OnFreePorts(Path.Combine(folder, $"{clusters.Count}"));
                 clusters.Add(cluster);
                 foreach (var process in cluster.Processes) process.Program = program;
+                if (clusters.Count > 1) RemoveAdminPorts(cluster);
                 cluster.Start();
                 await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
             }
-            foreach (var load in loads) Print(load, programs, await TakeTurns(load, clusters, times, time));
+            foreach (var load in loads) Print(load, programs, await TakeTurns(load, clusters, times, time, scrapes));
             return 0;
         }
         finally
@@ -34,16 +33,40 @@ public static class Pairs
         }
     }
 
+    /// <summary>Removes the admin port from the configuration files, because old builds refuse this setting.</summary>
+    private static void RemoveAdminPorts(LocalCluster cluster)
+    {
+        foreach (var file in cluster.Processes.Select(process => process.Configuration))
+            File.WriteAllLines(file, File.ReadAllLines(file).Where(line => line.Split('=')[0] != "admin.serverPort"));
+    }
+
     /// <summary>Measures each cluster several times. Each round begins with another cluster.</summary>
     private static async Task<List<Measurement>[]> TakeTurns(Load load, List<LocalCluster> clusters, int times,
-        TimeSpan time)
+        TimeSpan time, bool scrapes)
     {
         foreach (var cluster in clusters) await load.RunAsync(cluster, Load.WarmUp);
         var results = clusters.Select(_ => new List<Measurement>()).ToArray();
         for (var round = 0; round < times; round++)
             foreach (var i in Enumerable.Range(round, clusters.Count).Select(n => n % clusters.Count))
-                results[i].Add(await load.RunAsync(clusters[i], time));
+                results[i].Add(await Measure(clusters[i], scrapes && i == 0));
         return results;
+
+        async Task<Measurement> Measure(LocalCluster cluster, bool isScraped)
+        {
+            using var over = new CancellationTokenSource();
+            var scraping = isScraped ? ScrapeLater(cluster, over.Token) : Task.CompletedTask;
+            var measured = await load.RunAsync(cluster, time);
+            await over.CancelAsync();
+            await scraping;
+            return measured;
+        }
+
+        // The requests for metrics must fall into the measured time, and not into its preparation.
+        async Task ScrapeLater(LocalCluster cluster, CancellationToken over)
+        {
+            await Task.Delay(time / 2, CancellationToken.None);
+            await Footprint.ScrapeAsync(cluster, over);
+        }
     }
 
     private static void Print(Load load, IReadOnlyList<string> programs, List<Measurement>[] results)
@@ -60,7 +83,7 @@ public static class Pairs
         }
     }
 
-    private static double Median(IEnumerable<double> values)
+    internal static double Median(IEnumerable<double> values)
     {
         var sorted = values.Order().ToArray();
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;

@@ -50,14 +50,24 @@ var only = new Option<string>("--only")
     Description = "Run only the benchmarks whose names contain this text, such as zstd.",
     DefaultValueFactory = _ => "",
 };
-var pairs = new Command("pairs", "Compare the speed of two builds in turns.") { old, program, only, rounds, seconds };
+var scrape = new Option<bool>("--scrape") { Description = "Request the new build's metrics during each of its turns." };
+var pairs = new Command("pairs", "Compare the speed of two builds in turns.")
+{
+    old, program, only, rounds, seconds, scrape,
+};
 pairs.SetAction((parsed, _) => Pairs.RunAsync(parsed.GetValue(dir),
     [parsed.GetValue(program)!, .. parsed.GetValue(old)!],
     Load.All.Where(load => load.Name.Contains(parsed.GetValue(only)!, StringComparison.Ordinal)),
+    parsed.GetValue(rounds), TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(scrape)));
+var footprint = new Command("footprint", "Measure how fast a cluster starts, and what an idle cluster uses.")
+{
+    program, rounds, seconds,
+};
+footprint.SetAction((parsed, _) => Footprint.RunAsync(parsed.GetValue(dir), parsed.GetValue(program)!,
     parsed.GetValue(rounds), TimeSpan.FromSeconds(parsed.GetValue(seconds))));
 var root = new RootCommand("Measures how fast a cluster writes, and how fast it recovers from failures.")
 {
-    paths, pairs, takeovers, groups, disks, starts,
+    paths, pairs, footprint, takeovers, groups, disks, starts,
 };
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();

@@ -47,8 +47,7 @@ public static class Starts
     private static async Task<double[]> Once(string? dir, int[] offsets)
     {
         var folder = Path.Combine(dir ?? Path.GetTempPath(), $"reference-start-{Guid.NewGuid():N}");
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        var cluster = LocalCluster.Prepare(folder, first, first + LocalCluster.Size);
+        var cluster = LocalCluster.OnFreePorts(folder);
         try
         {
             var servers = cluster.Ensemble.ToArray();

@@ -20,8 +20,7 @@ public static class Takeovers
     public static async Task<int> RunAsync(string? dir, int times)
     {
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-takeover-").FullName;
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        var cluster = LocalCluster.Prepare(folder, first, first + LocalCluster.Size);
+        var cluster = LocalCluster.OnFreePorts(folder);
         try
         {
             cluster.Start();

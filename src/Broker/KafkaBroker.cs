@@ -1,14 +1,15 @@
 using System.Net;
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
+using Reference.Broker.Monitoring;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
@@ -58,6 +59,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private readonly ILogger _log = logs.CreateLogger("broker");
     private readonly CancellationTokenSource _closing = new();
     private readonly List<Task> _running = [];
+    private readonly Elections _elections = new();
     private IDisposable? _lock;
     private EnsembleSession? _session;
     private BrokerCluster? _cluster;
@@ -74,6 +76,11 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     /// <summary>The address on which the broker listens, or null if the broker hasn't started yet.</summary>
     public IPEndPoint? Endpoint { get; private set; }
 
+    /// <summary>Gives the admin port information about this broker. The broker replaces this object while it
+    /// starts.</summary>
+    public IMonitored Monitored { get; private set; } =
+        new StartingBroker(settings.BrokerId, "connecting to the ensemble");
+
     /// <summary>Starts the broker and registers it in ZooKeeper. The task completes when the broker can serve
     /// clients.</summary>
     /// <exception cref="UserError">The broker can't start, and the message tells the operator what to do.</exception>
@@ -88,6 +95,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         _session = await OpenSession().ConfigureAwait(false);
         _cluster = new(settings, _session, network, clock, logs.CreateLogger("cluster"),
             _closing.Token) { ClusterId = meta?.ClusterId ?? "" };
+        Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
         await OpenLogs().ConfigureAwait(false);
         Listen();
 
@@ -102,6 +110,8 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
             clock, logs.CreateLogger("registration"), observers.Registrar(registration, unregistered));
         _running.AddRange([_groups!.RunAsync(), _controller!.RunAsync(), _registrar.RunAsync(), _partitions!.Completion,
             _session.Faulted, _server!.RunAsync()]);
+        Monitored =
+            new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server);
         _session.Add(_registrar.Listener);
         _session.Add(new ConfigWatch(_cluster, _partitions.OnClusterChanged));
         await await Task.WhenAny([_registrar.Settled, Failed]).ConfigureAwait(false);
@@ -138,10 +148,12 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         _lock?.Dispose();
     }
 
-    private void TakeFolder()
+    /// <summary>Locks the log directory, unless this broker has already locked it.</summary>
+    /// <exception cref="UserError">Another process uses the log directory.</exception>
+    public void TakeFolder()
     {
         disk.CreateFolder("");
-        _lock = disk.TryLock(Lock) ?? throw new UserError($"{disk.Root} is in use by "
+        _lock ??= disk.TryLock(Lock) ?? throw new UserError($"{disk.Root} is in use by "
             + $"{(disk.LockedBy(Lock) is { } process ? $"process {process}" : "another process")}. "
             + $"Stop that process, or choose another log.dirs");
     }
@@ -200,9 +212,9 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         var controller = ControllerSettingsOf(settings);
         _controller =
             new(controller,
-                () => new(RandomNumberGenerator.GetInt32(int.MaxValue), RandomNumberGenerator.GetInt32(int.MaxValue)),
+                () => new(Random.Shared.Next(), Random.Shared.Next()),
             _cluster.Connect, network, clock, logs.CreateLogger("controller"),
-                observers.Controller(controller, ControllerState.Initial));
+                [_elections, .. observers.Controller(controller, ControllerState.Initial)]);
     }
 
     private void Listen()
@@ -320,5 +332,5 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     /// <summary>Returns a random id in Kafka's format: 16 random bytes, written as 22 characters of URL-safe
     /// base64.</summary>
     private static string NewId() =>
-        Convert.ToBase64String(RandomNumberGenerator.GetBytes(16)).TrimEnd('=').Replace('+', '-').Replace('/', '_');
+        Convert.ToBase64String(SecureRandom.Bytes(16)).TrimEnd('=').Replace('+', '-').Replace('/', '_');
 }

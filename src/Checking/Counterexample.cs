@@ -25,14 +25,14 @@ public sealed record Counterexample(
         int Nodes, ImmutableArray<string> Moves, string Invariant, string Claim, ImmutableArray<string> Facts,
         [property: JsonPropertyName("told")] ImmutableArray<RunEvent> Events)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    private static readonly CounterexampleJson Json = new(new(JsonSerializerDefaults.Web)
     {
         WriteIndented = true,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+        Converters = { new JsonStringEnumConverter<RunEventKind>(JsonNamingPolicy.CamelCase) },
         RespectRequiredConstructorParameters = false,
-    };
+    });
 
     /// <summary>Creates a counterexample from a run that breaks an invariant. To describe the events in words, this
     /// method repeats the run.</summary>
@@ -63,7 +63,7 @@ public sealed record Counterexample(
     })];
 
     /// <summary>Returns the counterexample as JSON text, which can be saved in a file.</summary>
-    public string ToJson() => JsonSerializer.Serialize(this, Json) + "\n";
+    public string ToJson() => JsonSerializer.Serialize(this, Json.Counterexample) + "\n";
 
     /// <summary>Reads a counterexample from the JSON text of a saved file.</summary>
     /// <exception cref="InvalidDataException">The text isn't a counterexample of format 1.</exception>
@@ -71,7 +71,7 @@ public sealed record Counterexample(
     {
         try
         {
-            return JsonSerializer.Deserialize<Counterexample>(text, Json) is { Format: 1, World: not null,
+            return JsonSerializer.Deserialize(text, Json.Counterexample) is { Format: 1, World: not null,
                 Moves.IsDefault: false, Events.IsDefault: false, Facts.IsDefault: false } read ? read
                 : throw new InvalidDataException("this isn't a counterexample of format 1");
         }
@@ -81,3 +81,6 @@ public sealed record Counterexample(
         }
     }
 }
+
+[JsonSerializable(typeof(Counterexample))]
+internal sealed partial class CounterexampleJson : JsonSerializerContext;

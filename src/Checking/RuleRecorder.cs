@@ -61,11 +61,6 @@ public static class RuleRecorder
         return copy;
     }
 
-    /// <summary>Takes a state machine in which a rule is wrong on purpose, and returns a correct state machine with the
-    /// same settings.</summary>
-    public static TCore TrueOf<TCore>(TCore core) where TCore : class =>
-        (TCore)Copy(core, Rules.CoreOf(core.GetType()));
-
     /// <summary>Creates an object of the given class, with the settings of an existing state machine.</summary>
     private static object Copy(object core, Type type)
     {

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace Reference.Checking;
 
@@ -6,31 +8,33 @@ namespace Reference.Checking;
 /// purpose.</summary>
 public sealed class Rules
 {
-    private readonly ImmutableDictionary<Type, Type> _players;
+    private readonly ImmutableDictionary<Type, CoreClass> _players;
 
     private readonly RuleLog? _log;
 
-    private Rules(ImmutableDictionary<Type, Type> players, RuleLog? log = null) => (_players, _log) = (players, log);
+    private Rules(ImmutableDictionary<Type, CoreClass> players, RuleLog? log = null) =>
+        (_players, _log) = (players, log);
 
     /// <summary>The rules of a simulation in which every state machine is correct.</summary>
-    public static Rules True { get; } = new(ImmutableDictionary<Type, Type>.Empty);
+    public static Rules True { get; } = new(ImmutableDictionary<Type, CoreClass>.Empty);
 
     /// <summary>Makes the simulation use the given subclass of a state machine. The subclass contains a deliberate bug.
     /// All other state machines stay as they are.</summary>
-    public Rules With(Type player) => new(_players.SetItem(CoreOf(player), player), _log);
+    public Rules With(CoreClass player) => new(_players.SetItem(CoreOf(player.Type), player), _log);
 
     /// <summary>Makes all state machines record in the given log which rules they apply.</summary>
     public Rules NotedIn(RuleLog log) => new(_players, log);
 
     /// <summary>Creates a state machine of the type <c>TCore</c>, or of the subclass that replaces this type. The
     /// arguments are passed to the constructor.</summary>
-    public TCore New<TCore>(params object[] arguments) where TCore : class
+    public TCore New<[DynamicallyAccessedMembers(CoreClass.Constructors)] TCore>(params object[] arguments)
+        where TCore : class
     {
         var core =
-            (TCore)Activator.CreateInstance(_players.GetValueOrDefault(typeof(TCore), typeof(TCore)),
+            (TCore)Activator.CreateInstance(_players.GetValueOrDefault(typeof(TCore), typeof(TCore)).Type,
                 BindingFlags.Public | BindingFlags.Instance | BindingFlags.CreateInstance, null, arguments,
                 System.Globalization.CultureInfo.InvariantCulture)!;
-        return _log is null ? core : RuleRecorder.Over(core, _log);
+        return RuntimeFeature.IsDynamicCodeSupported && _log is not null ? RuleRecorder.Over(core, _log) : core;
     }
 
     /// <summary>Returns the original class of a state machine, given a subclass such as one that contains a deliberate

@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using System.Text;
+using Org.BouncyCastle.Crypto.Digests;
 
 namespace Reference.Coordination;
 
@@ -73,7 +73,10 @@ public static class Access
     /// SHA-1 hash of <c>user:password</c> in base64.</summary>
     public static string Digest(string credentials)
     {
-        var hash = SHA1.HashData(Encoding.UTF8.GetBytes(credentials));
+        var sha = new Sha1Digest();
+        var hash = new byte[sha.GetDigestSize()];
+        sha.BlockUpdate(Encoding.UTF8.GetBytes(credentials));
+        sha.DoFinal(hash);
         return $"{UserOf(credentials)}:{Convert.ToBase64String(hash)}";
     }
 

@@ -26,7 +26,7 @@ public sealed partial class EnsembleLoop
         new(new(Service.SessionId.None, default, Service.ConnectionId.None, 0, 0), new Service.Barrier());
 
     private readonly ArrayBufferWriter<byte> _encoding = new();
-    private readonly Queue<(Payload Payload, Service.Transaction Transaction)> _own = [];
+    private readonly Queue<(Payload Payload, Service.Transaction Transaction, long ProposedUs)> _own = [];
     private readonly int _snapshotDue;
     private int _sinceSnapshot;
     private bool _takesSnapshot;
@@ -95,6 +95,7 @@ public sealed partial class EnsembleLoop
                 break;
             case Activate e:
                 _nextWordAt = null;
+                Interlocked.Increment(ref _epochsEntered);
                 _logger.LogInformation("epoch {Epoch} is established, led by server {Leader}", e.Epoch, e.Leader);
                 Take(new Service.Activated(e.Epoch, new(e.Leader.Value), Now()));
                 break;
@@ -138,7 +139,7 @@ public sealed partial class EnsembleLoop
         writer.Flush();
         var payload = new Payload(_encoding.WrittenSpan.ToArray());
         _proposals.Enqueue(payload);
-        _own.Enqueue((payload, transaction));
+        _own.Enqueue((payload, transaction, _clock.NowUs));
     }
 
     /// <summary>Decodes a transaction. The leader needn't decode its own transactions, because it still has them in
@@ -148,6 +149,7 @@ public sealed partial class EnsembleLoop
         if (_own.TryPeek(out var own) && ReferenceEquals(own.Payload, payload))
         {
             _own.Dequeue();
+            _commits.Record(own.ProposedUs, _clock.NowUs);
             return own.Transaction;
         }
         if (payload.Bytes.IsEmpty) return Nothing;

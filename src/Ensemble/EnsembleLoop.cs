@@ -41,6 +41,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         (_settings, _clock, _trace, _logger) = (settings, clock, trace, logger);
         _loop = new($"ensemble server {settings.MyId}", Capacity, Handle, Flush);
         _alarms = new(clock, Ring);
+        _startedMs = clock.NowMs;
         var peerSettings =
             new PeerSettings(new(settings.MyId),
                 [.. settings.Servers.Keys.Select(id => new NodeId(id))]) { RetainedTransactions =
@@ -163,6 +164,9 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             case SnapshotWritten written:
                 (_takesSnapshot, _snapshotBytes) = (false, written.Bytes);
                 Take(new SnapshotTaken(written.Zxid));
+                break;
+            case TaskCompletionSource ping:
+                ping.SetResult();
                 break;
             case Stopped:
                 foreach (var link in _links.Values) link.Close("this server is stopping");

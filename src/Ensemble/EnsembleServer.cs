@@ -1,10 +1,10 @@
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Reference.Ensemble.ClientProtocol;
 using Reference.Ensemble.Peers;
 using Reference.Ensemble.Settings;
 using Reference.Ensemble.Storage;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 using Reference.Wire.Traces;
 
 namespace Reference.Ensemble;
@@ -27,7 +27,7 @@ public sealed class EnsembleServer : IDisposable
         var recovered = Recovery.Run(disk, loggers.CreateLogger("storage"));
         _trace = settings.Trace is { } path ? TraceWriter.At(path) : null;
         _loop = new EnsembleLoop(settings, recovered, clock, _trace, onlooker?.Steps, loggers.CreateLogger("ensemble"));
-        _storage = new EnsembleStorage(disk, recovered, settings.SnapRetainCount, _loop.OnPersisted,
+        _storage = new EnsembleStorage(disk, recovered, settings.SnapRetainCount, _loop.OnPersisted, clock,
             loggers.CreateLogger("storage"));
         _peers =
             Listening(settings.Servers[settings.MyId].Port,
@@ -39,7 +39,7 @@ public sealed class EnsembleServer : IDisposable
                 Listening(settings.ClientAddress.Port,
                     () =>
                     new ClientPort(portSettings, network, clock, _loop, onlooker?.Draw
-                        ?? Draw, loggers.CreateLogger("clients")));
+                        ?? SecureRandom.Next, loggers.CreateLogger("clients")));
         }
         catch (UserError)
         {
@@ -54,6 +54,9 @@ public sealed class EnsembleServer : IDisposable
 
     /// <summary>The server's current status.</summary>
     public ServerStatus Status => _loop.Status;
+
+    /// <summary>Gives the admin port information about this server.</summary>
+    public IMonitored Monitored => _loop;
 
     /// <summary>Restores the server's state from its data folder, and opens its ports. The server responds to clients
     /// only after <see cref="RunAsync"/> is called.</summary>
@@ -122,13 +125,6 @@ public sealed class EnsembleServer : IDisposable
         {
             throw new UserError($"port {port} is in use: {e.Message}; stop that process, or configure another port");
         }
-    }
-
-    private static ulong Draw()
-    {
-        Span<byte> bits = stackalloc byte[sizeof(ulong)];
-        RandomNumberGenerator.Fill(bits);
-        return BitConverter.ToUInt64(bits);
     }
 }
 

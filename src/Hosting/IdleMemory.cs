@@ -8,7 +8,7 @@ public sealed class IdleMemory(IClock clock)
     private const long LookMs = 5_000;
     // an idle process, which only sends heartbeats, allocates less than this between two checks
     private const long IdleBytes = 4L << 20;
-    private const long WorthwhileBytes = 64L << 20; // with less, a collection isn't worth the effort
+    private const long WorthwhileBytes = 2L << 20;  // with less, a collection isn't worth the effort
 
     private const long MostBytes = 512L << 20;      // to collect a larger heap would stop the process for too long
 
@@ -16,15 +16,15 @@ public sealed class IdleMemory(IClock clock)
     /// is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var (returned, before) = (0L, 0L);
+        var (returned, before, live) = (0L, 0L, 0L);
         while (!cancellation.IsCancellationRequested)
         {
             var now = GC.GetTotalAllocatedBytes();
-            if (now - before < IdleBytes && now - returned > WorthwhileBytes
+            if (now - before < IdleBytes && now - returned > Math.Max(WorthwhileBytes, live)
                 && GC.GetTotalMemory(forceFullCollection: false) < MostBytes)
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                returned = now;
+                (returned, live) = (now, GC.GetTotalMemory(forceFullCollection: false));
             }
             before = now;
             try

@@ -48,9 +48,10 @@ public sealed class TcpNetwork : INetwork
     /// <inheritdoc/>
     public async Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket? socket = null;
         try
         {
+            socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             if (IPAddress.TryParse(host, out var address))
                 await socket.ConnectAsync(new IPEndPoint(address, port), cancellation).ConfigureAwait(false);
             else await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
@@ -58,13 +59,13 @@ public sealed class TcpNetwork : INetwork
         }
         catch (SocketException e)
         {
-            socket.Dispose();
+            socket?.Dispose();
             if (e.SocketErrorCode == SocketError.ConnectionRefused) throw new ConnectionRefusedException(host, port);
             throw new IOException($"can't connect to {host}:{port}: {e.Message}", e);
         }
         catch (OperationCanceledException)
         {
-            socket.Dispose();
+            socket?.Dispose();
             throw;
         }
     }

@@ -9,6 +9,8 @@ namespace Reference.Zab;
 /// wrong form.</remarks>
 public partial class Peer(PeerSettings settings)
 {
+    public PeerSettings Settings => settings;
+
     protected NodeId Self { get; } = settings.Self;
 
     /// <summary>All servers of the ensemble, including this one.</summary>

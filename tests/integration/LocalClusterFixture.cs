@@ -13,8 +13,7 @@ public sealed class LocalClusterFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        Cluster = LocalCluster.Prepare(_folder, first, first + LocalCluster.Size);
+        Cluster = LocalCluster.OnFreePorts(_folder);
         Cluster.Start();
         await ServingAsync();
     }

@@ -161,7 +161,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
 
     private static byte[] NoteOf(ConfigKind kind, string name)
     {
-        var path = JsonSerializer.Serialize($"{(kind == ConfigKind.Topic ? "topics" : "brokers")}/{name}");
-        return Encoding.UTF8.GetBytes($$"""{"version":2,"entity_path":{{path}}}""");
+        var path = JsonEncodedText.Encode($"{(kind == ConfigKind.Topic ? "topics" : "brokers")}/{name}");
+        return Encoding.UTF8.GetBytes($$"""{"version":2,"entity_path":"{{path}}"}""");
     }
 }

@@ -41,6 +41,9 @@ public sealed class ControllerHost
     /// <summary>Receives the events of the broker's ZooKeeper session.</summary>
     public ISessionListener Listener => _core;
 
+    /// <inheritdoc cref="MetadataCore{TState}.StateAsync"/>
+    public Task<ControllerState> StateAsync() => _core.StateAsync();
+
     /// <summary>Runs the controller code until <see cref="Close"/> is called. The task fails if the controller code
     /// throws an exception.</summary>
     public Task RunAsync() => _core.RunAsync();

@@ -38,6 +38,9 @@ public sealed class MetadataCore<TState> : ISessionListener
     /// <summary>Lets a class check that its methods are called on the state machine's event loop.</summary>
     public LoopScope Scope => _loop.Scope;
 
+    /// <summary>Returns the current state of the state machine. Any thread can call this method.</summary>
+    public Task<TState> StateAsync() => _loop.Ask(() => _core.State);
+
     /// <summary>Runs the state machine until <see cref="Close"/> is called. The task fails if the state machine throws
     /// an exception.</summary>
     public async Task RunAsync()

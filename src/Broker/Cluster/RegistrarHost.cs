@@ -33,6 +33,9 @@ public sealed class RegistrarHost
     /// <summary>Receives the events of the broker's ZooKeeper session.</summary>
     public ISessionListener Listener => _core;
 
+    /// <inheritdoc cref="MetadataCore{TState}.StateAsync"/>
+    public Task<RegistrarState> StateAsync() => _core.StateAsync();
+
     /// <summary>This task completes when the broker has registered in ZooKeeper for the first time.</summary>
     public Task Settled => _settled.Task;
 

@@ -35,6 +35,16 @@ public sealed class KafkaServer(
     private long _next;
     private bool _ended;
 
+    public RequestTimes Times { get; } = new(clock);
+
+    public int ConnectionCount
+    {
+        get
+        {
+            lock (_gate) return _connections.Count;
+        }
+    }
+
     /// <summary>Starts to listen for connections, and returns the actual address and port.</summary>
     /// <exception cref="AddressInUseException">Another process listens on this address.</exception>
     public IPEndPoint Listen(IPEndPoint endpoint)
@@ -50,7 +60,7 @@ public sealed class KafkaServer(
         var door = new Door(_listener!, clock, log);
         while (await door.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
-            var connection = new ServerConnection(memory.Add(accepted), handler, _next++, requestMaxBytes, log);
+            var connection = new ServerConnection(memory.Add(accepted), handler, _next++, requestMaxBytes, Times, log);
             lock (_gate)
             {
                 if (!_ended) _connections.Add(connection);

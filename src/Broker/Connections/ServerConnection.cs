@@ -16,6 +16,7 @@ public sealed class ServerConnection(
     IRequestHandler handler,
     long number,
     int requestMaxBytes,
+    RequestTimes times,
     ILogger log)
 {
     private const int RequestsUnderWay = 100;
@@ -98,6 +99,7 @@ public sealed class ServerConnection(
 
     private Reply Begin(Frame frame)
     {
+        var receivedUs = times.NowUs;
         var reader = new WireReader(frame.Bytes);
         var header = RequestHeader.Read(ref reader);
         var api = Apis.Of(header.Key)
@@ -108,14 +110,14 @@ public sealed class ServerConnection(
                 throw new MalformedRequestException(
                     $"{api.Key} {header.Version} isn't supported, only versions {api.First} to {api.Last}");
             frame.Dispose();
-            return new(api, header with { Version = 0 }, new(ApiVersionsAnswer.Unsupported()), null, 0);
+            return new(api, header with { Version = 0 }, new(ApiVersionsAnswer.Unsupported()), null, 0, receivedUs);
         }
         if (api.FlexibleRequestHeader(header.Version)) RequestHeader.SkipTags(ref reader);
         var request = api.ReadRequest(ref reader, header.Version);
         var bytes = frame.Bytes.Length;
         if (request is ProduceRequest) request.Hold(frame);
         else frame.Dispose();
-        return new(api, header, OnlyReads(api.Key) ? null : Handle(api, header, request), request, bytes);
+        return new(api, header, OnlyReads(api.Key) ? null : Handle(api, header, request), request, bytes, receivedUs);
     }
 
     private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request)
@@ -164,6 +166,7 @@ public sealed class ServerConnection(
         {
             reply = reply with { Answer = await response.ConfigureAwait(false) };
             if (reply.Answer is not null) Write(writer, reply, reply.Answer);
+            times.Record(reply.Api.Key, reply.Request, reply.ReceivedUs);
             _sending.Add(reply);
             return true;
         }
@@ -235,6 +238,7 @@ public sealed class ServerConnection(
     /// responses.</param>
     /// <param name="Request">The request, or null if the broker responds without reading it.</param>
     /// <param name="Bytes">The size of the request in bytes.</param>
+    /// <param name="ReceivedUs">When the request arrived, in microseconds.</param>
     /// <param name="Answer">The response, or null while it isn't ready.</param>
     private sealed record Reply(
         Api Api,
@@ -242,5 +246,6 @@ public sealed class ServerConnection(
         ValueTask<Message?>? Response,
         Message? Request,
         int Bytes,
+        long ReceivedUs,
         Message? Answer = null);
 }

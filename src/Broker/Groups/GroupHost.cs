@@ -56,6 +56,10 @@ public sealed class GroupHost
     /// an exception.</summary>
     public Task RunAsync() => _loop.RunAsync();
 
+    /// <summary>Returns the consumer groups that this broker coordinates. Any thread can call this method.</summary>
+    public Task<Group[]> GroupsAsync() => _loop.Ask(() => _partitions.Values
+        .Where(p => p.State.Phase == CoordinatorPhase.Active).SelectMany(p => p.State.Groups.Values).ToArray());
+
     /// <summary>Stops all group coordinators. Clients that wait for a response are disconnected, and then look for
     /// another coordinator.</summary>
     public void Close()

@@ -20,6 +20,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     // the log starts that followers have reported in this term
     private readonly Dictionary<BrokerId, long> _followerStarts = [];
     private int _segments = 1;
+    private Traffic _traffic;
+    private long _leadersHighWatermark;
     private bool _flushWanted, _flushing;
 
     public PartitionId Id => id;
@@ -102,6 +104,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     /// the batches in the response.</summary>
     public void Receive(FetchAnswered answer, ReadOnlyMemory<byte> batches)
     {
+        if (answer.Error == ReplicaError.None) _leadersHighWatermark = answer.HighWatermark;
         _bytes = batches;
         Take(answer);
         _bytes = default;
@@ -120,7 +123,9 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     public string? Take(ReplicaInput input)
     {
         host.AssertInside();
+        var before = core.State.Partition;
         var step = core.Take(input);
+        if (step.State.Lead is not null) host.CountIsrChange(before, step.State.Partition!);
         if (step.Effects is [ReadProducers read])
             return Take(new ProducersRead(host.Replica.ProducersIn(log.NumberedBatches()), read.Waiting));
         foreach (var effect in step.Effects) Run(effect);
@@ -135,6 +140,26 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     public void Vouch()
     {
         if (!IsDeleted) log.Vouch();
+    }
+
+    public PartitionReport Snapshot() => new(id, State, log.Size, log.SegmentCount, _traffic,
+        State.Lead is null ? Math.Max(0, _leadersHighWatermark - State.Log.End) : 0);
+
+    /// <summary>Counts the batches that a fetch response takes to a follower or to a consumer.</summary>
+    public void CountSent(ReadOnlySpan<byte> batches, bool toFollower)
+    {
+        if (toFollower)
+        {
+            _traffic.ReplicationBytesOut += batches.Length;
+            return;
+        }
+        _traffic.BytesOut += batches.Length;
+        while (!batches.IsEmpty && BatchFraming.CheckLength(batches) is null)
+        {
+            var batch = new RecordBatch(batches);
+            _traffic.RecordsOut += batch.Count;
+            batches = batches[batch.Size..];
+        }
     }
 
     private void EndIncomplete()
@@ -226,12 +251,14 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     {
         if (!_flushWanted || _flushing || IsDeleted) return;
         (_flushWanted, _flushing, _unflushed) = (false, true, 0);
+        var startUs = host.Clock.NowUs;
         var (done, point) = log.BeginFlush();
-        host.WhenDone(done, () => OnFlushed(point));
+        host.WhenDone(done, () => OnFlushed(point, startUs));
     }
 
-    private void OnFlushed(FlushPoint point)
+    private void OnFlushed(FlushPoint point, long startUs)
     {
+        host.Flushes.Record(startUs, host.Clock.NowUs);
         _flushing = false;
         if (IsDeleted) return;
         if (log.MarkFlushed(point))
@@ -277,13 +304,17 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         LastAppendTimeMs = log.Settings.LogAppendTime ? host.Clock.WallMs : -1;
         if (log.Settings.LogAppendTime) RecordBatch.StampAppendTime(batch, LastAppendTimeMs);
         log.Append(batch);
-        OnAppended(e.Batch.LastOffset - e.Batch.BaseOffset + 1);
+        var records = e.Batch.LastOffset - e.Batch.BaseOffset + 1;
+        _traffic.BytesIn += batch.Length;
+        _traffic.RecordsIn += records;
+        OnAppended(records);
     }
 
     private void RunAppendFetched(AppendFetched e)
     {
         log.Append(_bytes.Span);
         log.Vouch();        // The next fetch acknowledges these records, so the ledger must know them first.
+        _traffic.ReplicationBytesIn += _bytes.Length;
         OnAppended(e.End - e.From);
     }
 

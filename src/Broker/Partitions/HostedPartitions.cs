@@ -193,6 +193,7 @@ public sealed partial class HostedPartitions : IPartitions
     internal void Forget(HostedPartition partition)
     {
         _partitions.Remove(partition.Id);
+        _trafficOfDeleted += partition.Snapshot().Traffic;
         Volatile.Write(ref _publishedSettings, _publishedSettings.Remove(partition.Id));
         foreach (var alarmed in _alarmed.Values) alarmed.Remove(partition);
         foreach (var fetch in partition.WaitingFetches.ToArray()) fetch.Expire();

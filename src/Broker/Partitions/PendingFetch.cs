@@ -101,6 +101,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
             return false;
         }
         response.Hold(slices);
+        slices.CountAsSent(IsFollowers);
         Finish(response);
         return true;
     }
@@ -148,7 +149,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
                     firstWhatever: bytes == 0, fetchable.UpTo);
                 if (slice.Length > 0)
                 {
-                    slices.Add(slice);
+                    slices.Add(partition, slice);
                     bytes += slice.Length;
                     last = at;
                     result.Records = new(slice.Memory);
@@ -209,17 +210,22 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     /// sent.</summary>
     private sealed class Slices(ClientMemory.Client memory) : IDisposable
     {
-        private readonly List<RecordSlice> _slices = [];
+        private readonly List<(HostedPartition Partition, RecordSlice Slice)> _slices = [];
 
-        public void Add(RecordSlice slice)
+        public void Add(HostedPartition partition, RecordSlice slice)
         {
             memory.Take(slice.Held);
-            _slices.Add(slice);
+            _slices.Add((partition, slice));
+        }
+
+        public void CountAsSent(bool toFollower)
+        {
+            foreach (var (partition, slice) in _slices) partition.CountSent(slice.Memory.Span, toFollower);
         }
 
         public void Dispose()
         {
-            foreach (var slice in _slices)
+            foreach (var (_, slice) in _slices)
             {
                 memory.Give(slice.Held);
                 slice.Release();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Reference.Hosting;
 
 namespace Reference.Broker.Settings;
@@ -175,6 +176,9 @@ public sealed record BrokerSettings
     /// <summary>Whether the broker checks the invariants of its protocols after every step.</summary>
     public bool CheckInvariants { get; init; }
 
+    /// <summary>The address of the admin port, or null if the admin port is turned off.</summary>
+    public IPEndPoint? AdminAddress { get; init; }
+
     /// <summary>Kafka settings in the broker's file that this implementation ignores. The broker lists them when it
     /// starts.</summary>
     public IReadOnlyList<string> WithoutEffect { get; init; } = [];
@@ -253,6 +257,7 @@ public sealed record BrokerSettings
             LogMessageTimestampType =
                 p.OneOf("log.message.timestamp.type", "CreateTime", "CreateTime", "LogAppendTime"),
             LogMessageTimestampDifferenceMaxMs = p.Long("log.message.timestamp.difference.max.ms", long.MaxValue),
+            AdminAddress = AdminSettings.Read(p),
         };
         return settings with { WithoutEffect = p.RefuseTheRest(Ignored) };
     }

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Security.Cryptography;
+using Org.BouncyCastle.Crypto.Digests;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication.Replicas;
@@ -31,6 +31,7 @@ public sealed class LogCompaction(
     /// deletes such files.</summary>
     public const string Suffix = ".cleaned";
 
+    private readonly Sha256Digest _sha = new();
     private readonly Dictionary<UInt128, long> _latest = [];
     private readonly Dictionary<long, Queue<long>> _lastOfProducers = [];
 
@@ -175,10 +176,11 @@ public sealed class LogCompaction(
 
     /// <summary>Returns the first 16 bytes of a key's SHA-256 hash. Compaction stores this hash instead of the key to
     /// save memory.</summary>
-    private static UInt128 NameOf(ReadOnlySpan<byte> key)
+    private UInt128 NameOf(ReadOnlySpan<byte> key)
     {
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(key, hash);
+        Span<byte> hash = stackalloc byte[_sha.GetDigestSize()];
+        _sha.BlockUpdate(key);
+        _sha.DoFinal(hash);
         return BinaryPrimitives.ReadUInt128BigEndian(hash);
     }
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Reference.Replication.Groups;
 using Reference.Wire.Batches;
 using Reference.Wire.Offsets;
@@ -134,14 +134,14 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
         }
     }
 
-    private static string Describe(StoredGeneration g) => JsonSerializer.Serialize(new Dictionary<string, object?>
+    private static string Describe(StoredGeneration g) => new JsonObject
     {
         ["protocolType"] = g.ProtocolType ?? "",
         ["protocol"] = g.Protocol,
         ["generationId"] = g.Generation,
         ["assignment"] = "{" + string.Join(',', g.Members.Select(m =>
             $"{m.Id}={Convert.ToHexString(m.Assignment.Bytes.AsSpan()).ToLowerInvariant()}")) + "}",
-    });
+    }.ToJsonString();
 
     private void DumpIndex(string path, ReadOnlySpan<byte> index, long baseOffset)
     {

@@ -7,7 +7,7 @@ namespace Reference.Clients.Kafka;
 /// the cluster.</summary>
 /// <param name="cluster">The client of the cluster. The caller disposes it.</param>
 /// <param name="timeoutMs">How long to retry a request, and how long the controller may take for it.</param>
-public sealed class AdminClient(ClusterClient cluster, int timeoutMs = 30_000)
+public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 30_000)
 {
     private const int RetryMs = 50;
 

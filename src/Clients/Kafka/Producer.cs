@@ -77,6 +77,15 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
     private bool _running;
     private bool _flushing;
 
+    /// <summary>The size of the buffers of all batches that wait to be sent, in bytes.</summary>
+    public long WaitingBufferBytes
+    {
+        get
+        {
+            lock (_gate) return _queues.Values.SelectMany(q => q.Waiting).Sum(batch => (long)batch.Builder.Capacity);
+        }
+    }
+
     /// <summary>Sends a record. Completes when the record is delivered, or when the producer stops trying to deliver
     /// it.</summary>
     public async Task<Delivery> SendAsync(string topic, byte[]? key, byte[]? value, int partition = -1,
@@ -155,7 +164,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             batch.Size += size;
             _buffered += size;
             _records++;
-            wake = batch.Deliveries.Count == 1 || queue.Waiting.Count > 1;
+            wake = batch.Deliveries.Count == 1;
             if (!_running)
             {
                 _running = true;

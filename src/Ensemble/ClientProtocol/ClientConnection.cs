@@ -215,7 +215,7 @@ public sealed class ClientConnection : IDisposable
         var nowMs = _clock.NowMs;
         var request = TakeUnderWay(reply.Xid, nowMs, out var receivedMs);
         ReplyWriting.Write(frames, reply, request);
-        Figures.CountReply(reply.Xid, reply.Zxid, OperationNames.Of(request, reply.Xid), nowMs, nowMs - receivedMs);
+        Figures.CountReply(reply.Xid, reply.Zxid, RequestType.Of(request, reply.Xid), nowMs, nowMs - receivedMs);
         if (Interlocked.Decrement(ref _outstanding) <= _settings.MaxOutstanding / 2) FreeRoom();
     }
 

@@ -4,6 +4,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Reference.Coordination;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 using Reference.Wire.Jute;
 
 namespace Reference.Ensemble.ClientProtocol;
@@ -47,7 +48,7 @@ public sealed class ClientPort : IDisposable
         (_settings, _backend, _clock, _draw, _log) = (settings, backend, clock, draw, log);
         _lastId = clock.WallMs << ConnectionIdBits;
         _memory = new(settings.Ensemble.QueuedMaxBytes, "queuedMaxBytes", clock, log);
-        _words = new FourLetterWords(settings.Ensemble, clock, this, backend);
+        _words = new FourLetterWords(settings.Ensemble, this, backend);
         _listener = network.ListenForClients(settings.Address);
     }
 
@@ -62,10 +63,16 @@ public sealed class ClientPort : IDisposable
     internal ConnectionFigures Figures()
     {
         var all = new ConnectionFigures();
-        lock (_past) all.Add(_past);
-        foreach (var connection in _connections.Values) all.Add(connection.Figures);
+        lock (_past)
+        {
+            all.Add(_past);
+            foreach (var connection in _connections.Values) all.Add(connection.Figures);
+        }
         return all;
     }
+
+    /// <summary>Returns the metrics about the connections and requests of clients.</summary>
+    internal Metric[] Metrics() => ClientMetrics.Of(Figures(), Count, Connections.Sum(c => c.Outstanding));
 
     /// <summary>Resets the statistics about all client connections, including closed connections.</summary>
     internal void ResetFigures()
@@ -159,6 +166,8 @@ public sealed class ClientPort : IDisposable
             if (await connection.FirstBytesAsync().ConfigureAwait(false) is not { } first) return;
             if (_words.Find(BinaryPrimitives.ReadInt32BigEndian(first.Span)) is { } word)
             {
+                // A response can take milliseconds, and this thread also reads the sockets of other servers.
+                await Task.Yield();
                 await connection.AnswerTextAsync(_words.Answer(word, connection)).ConfigureAwait(false);
                 return;
             }
@@ -194,14 +203,25 @@ public sealed class ClientPort : IDisposable
     {
         connection.Forget();
         GivePlace(connection.Remote.Address);
-        if (_connections.TryRemove(connection.Id.Value, out _))
+        if (Remove(connection))
         {
-            lock (_past) _past.Add(connection.Figures);
             _backend.Add(new ConnectionClosed(connection.Id));
             _backend.Wake();
         }
 
         if (!connection.IsClosing) connection.Dispose();
+    }
+
+    /// <summary>Removes a connection and keeps its statistics. Both changes happen under one lock, so that the server's
+    /// counters never seem to go back.</summary>
+    private bool Remove(ClientConnection connection)
+    {
+        lock (_past)
+        {
+            if (!_connections.TryRemove(connection.Id.Value, out _)) return false;
+            _past.Add(connection.Figures);
+            return true;
+        }
     }
 
     private void End(ClientConnection connection, string why)

@@ -4,6 +4,7 @@ namespace Reference.Ensemble.ClientProtocol;
 /// No lock protects the numbers, so they can come from slightly different moments.</summary>
 public sealed class ConnectionFigures
 {
+    private readonly (long Count, long SumMs)[] _byType = new (long, long)[RequestType.All.Count];
     private long _received, _sent, _replies, _latencyMs;
 
     /// <summary>The number of requests that the server has received.</summary>
@@ -34,7 +35,7 @@ public sealed class ConnectionFigures
     public void CountEvent() => Interlocked.Increment(ref _sent);
 
     /// <summary>Counts a reply that the server sends, and records how long the client has waited for it.</summary>
-    public void CountReply(int xid, long zxid, string operation, long nowMs, long latencyMs)
+    public void CountReply(int xid, long zxid, RequestType type, long nowMs, long latencyMs)
     {
         _sent++;
         _replies++;
@@ -42,7 +43,8 @@ public sealed class ConnectionFigures
         LastMs = latencyMs;
         if (latencyMs < LeastMs) LeastMs = latencyMs;
         if (latencyMs > GreatestMs) GreatestMs = latencyMs;
-        Last = (xid, zxid, operation, nowMs);
+        Last = (xid, zxid, type.ShortName, nowMs);
+        Count(type, 1, latencyMs);
     }
 
     /// <summary>Adds the statistics about another connection to the totals in this object.</summary>
@@ -54,6 +56,7 @@ public sealed class ConnectionFigures
         _latencyMs += other._latencyMs;
         LeastMs = Math.Min(LeastMs, other.LeastMs);
         GreatestMs = Math.Max(GreatestMs, other.GreatestMs);
+        foreach (var type in RequestType.All) Count(type, other.Of(type).Count, other.Of(type).SumMs);
     }
 
     /// <summary>Resets all statistics. The four-letter commands <c>crst</c> and <c>srst</c> use this method.</summary>
@@ -63,5 +66,16 @@ public sealed class ConnectionFigures
         LeastMs = long.MaxValue;
         GreatestMs = LastMs = 0;
         Last = (0, 0, "NA", 0);
+        Array.Clear(_byType);
+    }
+
+    /// <summary>Returns how many requests of a type have got a reply, and the sum of their latencies.</summary>
+    public (long Count, long SumMs) Of(RequestType type) => _byType[type.Index];
+
+    private void Count(RequestType type, long count, long sumMs)
+    {
+        ref var total = ref _byType[type.Index];
+        total.Count += count;
+        total.SumMs += sumMs;
     }
 }

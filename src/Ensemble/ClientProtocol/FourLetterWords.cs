@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Text;
 using Reference.Coordination;
 using Reference.Ensemble.Settings;
-using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 
 namespace Reference.Ensemble.ClientProtocol;
 
@@ -15,16 +15,14 @@ public sealed class FourLetterWords
     private const string NotServing = "This ZooKeeper instance is not currently serving requests\n";
 
     private readonly EnsembleSettings _settings;
-    private readonly IClock _clock;
     private readonly ClientPort _port;
     private readonly IClientPortBackend _backend;
-    private readonly long _startedMs;
     private readonly FrozenDictionary<string, Action<StringBuilder, ServerStatus, ClientConnection>> _served;
     private readonly FrozenDictionary<int, string> _words;
 
-    public FourLetterWords(EnsembleSettings settings, IClock clock, ClientPort port, IClientPortBackend backend)
+    public FourLetterWords(EnsembleSettings settings, ClientPort port, IClientPortBackend backend)
     {
-        (_settings, _clock, _port, _backend, _startedMs) = (settings, clock, port, backend, clock.NowMs);
+        (_settings, _port, _backend) = (settings, port, backend);
         _served = new Dictionary<string, Action<StringBuilder, ServerStatus, ClientConnection>>
         {
             ["srvr"] = (text, status, _) => Srvr(text, status),
@@ -113,26 +111,25 @@ public sealed class FourLetterWords
 
     private void Mntr(StringBuilder text, ServerStatus status)
     {
-        var figures = _port.Figures();
-        var tree = status.Service.Tree;
         Line(text, $"zk_version\t{Versions.Server}");
         Line(text, $"zk_server_state\t{Mode(status)}");
-        Line(text, $"zk_ephemerals_count\t{tree.EphemeralCount}");
-        Line(text, $"zk_num_alive_connections\t{_port.Count}");
-        Line(text, $"zk_avg_latency\t{figures.MeanMs:0.0###}");
-        Line(text, $"zk_outstanding_requests\t{Outstanding()}");
-        Line(text, $"zk_znode_count\t{tree.Count}");
-        Line(text, $"zk_global_sessions\t{status.Service.Sessions.Count}");
-        Line(text, $"zk_packets_sent\t{figures.Sent}");
-        Line(text, $"zk_packets_received\t{figures.Received}");
-        Line(text, $"zk_watch_count\t{status.Watches.Sum(c => c.Value.Count)}");
-        Line(text, $"zk_min_latency\t{Least(figures)}");
-        Line(text, $"zk_max_latency\t{figures.GreatestMs}");
-        Line(text, $"zk_approximate_data_size\t{tree.ApproximateSize}");
-        Line(text, $"zk_uptime\t{_clock.NowMs - _startedMs}");
-        if (status.Mode != ServerMode.Leader) return;
-        Line(text, $"zk_learners\t{status.Followers.All}");
-        Line(text, $"zk_synced_followers\t{status.Followers.Synced}");
+        var metrics = _backend.Metrics().ToList();
+        var names = metrics.Select(metric => metric.Name).ToHashSet();
+        foreach (var metric in metrics)
+            foreach (var sample in metric.Samples)
+                Line(text, $"zk_{KeyOf(metric.Name, sample, names)}\t{sample.Value:0.####}");
+    }
+
+    /// <summary>Returns the key under which <c>mntr</c> lists a value. As in ZooKeeper, the kind of statistic comes
+    /// first, for example in <c>p99_fsynctime</c> and <c>cnt_fsynctime</c>.</summary>
+    private static string KeyOf(string name, Sample sample, HashSet<string> allNames)
+    {
+        var labels = string.Concat(sample.Labels.Select(label =>
+            label is ("quantile", string quantile) ? $"p{quantile[2..].PadRight(2, '0')}_" : $"{label.Value}_"));
+        var stem = name[..Math.Max(0, name.LastIndexOf('_'))];
+        if (name == stem + "_sum") return $"sum_{labels}{stem}";
+        if (name == stem + "_count" && allNames.Contains(stem + "_sum")) return $"cnt_{labels}{stem}";
+        return labels + name;
     }
 
     private void Conf(StringBuilder text, ServerStatus status)

@@ -1,4 +1,5 @@
 using Reference.Coordination;
+using Reference.Hosting.Monitoring;
 
 namespace Reference.Ensemble.ClientProtocol;
 
@@ -23,6 +24,9 @@ public interface IClientPortBackend
 
     /// <summary>The server's current status. Any thread can read this property.</summary>
     ServerStatus Status { get; }
+
+    /// <summary>Returns the server's metrics. Any thread can call this method.</summary>
+    IEnumerable<Metric> Metrics();
 }
 
 /// <summary>A server's role in the ensemble, as four-letter commands show it.</summary>

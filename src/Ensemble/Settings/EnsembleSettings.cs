@@ -72,6 +72,9 @@ public sealed record EnsembleSettings
     /// <summary>Whether the server checks its invariants after every step.</summary>
     public bool CheckInvariants { get; init; }
 
+    /// <summary>The address of the admin port, or null if the admin port is turned off.</summary>
+    public IPEndPoint? AdminAddress { get; init; }
+
     /// <summary>Settings in the configuration file that this server ignores. The server logs their names when it
     /// starts.</summary>
     public IReadOnlyList<string> WithoutEffect { get; init; } = [];
@@ -132,6 +135,7 @@ public sealed record EnsembleSettings
             MinSessionTimeout = min,
             MaxSessionTimeout = p.Int("maxSessionTimeout", 20 * tick, min),
             Whitelist = [.. p.List("4lw.commands.whitelist", "srvr")],
+            AdminAddress = AdminSettings.Read(p),
         };
         return settings with { WithoutEffect = p.RefuseTheRest(Ignored) };
     }
@@ -149,8 +153,8 @@ public sealed record EnsembleSettings
     /// <summary>ZooKeeper settings that the server accepts in its configuration file, but ignores.</summary>
     private static readonly ImmutableSortedSet<string> Ignored =
     [
-        "admin.enableServer", "admin.serverPort", "admin.serverAddress", "admin.commandURL", "autopurge.purgeInterval",
-            "dataLogDir", "electionAlg", "forceSync", "globalOutstandingLimit",
+        "admin.commandURL", "autopurge.purgeInterval", "dataLogDir", "electionAlg", "forceSync",
+        "globalOutstandingLimit",
         "leaderServes", "maxCnxns", "preAllocSize", "quorumListenOnAllIPs", "reconfigEnabled", "standaloneEnabled",
             "syncEnabled", "cnxTimeout", "localSessionsEnabled",
     ];

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 using Reference.Zab;
 
 namespace Reference.Ensemble.Storage;
@@ -9,6 +10,7 @@ namespace Reference.Ensemble.Storage;
 public sealed class EnsembleStorage : IDisposable
 {
     private readonly IDisk _disk;
+    private readonly IClock _clock;
     private readonly ILogger _logger;
     private readonly int _retain;
     private readonly Action<int> _persisted;
@@ -24,8 +26,10 @@ public sealed class EnsembleStorage : IDisposable
     /// <param name="retain">The number of snapshots to keep.</param>
     /// <param name="persisted">Called with the number of writes that have become durable since the last call.</param>
     /// <param name="logger">Logs which old files are deleted.</param>
-    public EnsembleStorage(IDisk disk, Recovered recovered, int retain, Action<int> persisted, ILogger logger)
+    public EnsembleStorage(IDisk disk, Recovered recovered, int retain, Action<int> persisted, IClock clock,
+        ILogger logger)
     {
+        _clock = clock;
         (_disk, _log, _retain, _persisted, _logger) = (disk, recovered.Log, retain, persisted, logger);
         (_last, _acceptedEpoch, _hasVote) =
             (recovered.Durable.History.Last, recovered.Durable.AcceptedEpoch, recovered.Durable.HasVote);
@@ -35,6 +39,9 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>The total size of the records in the current log file, in bytes. Any thread can read this
     /// property.</summary>
     public long LogSize => Volatile.Read(ref _logSize);
+
+    /// <summary>How long the disk needs to store each batch of transactions.</summary>
+    public Durations Syncs { get; } = new();
 
     /// <summary>Queues a write, which begins when <see cref="Start"/> is called next.</summary>
     public void Add(Write write) => _inbox.Add(write);
@@ -54,7 +61,9 @@ public sealed class EnsembleStorage : IDisposable
                 var records = AddRecords(batch, i);
                 if (records > 0)
                 {
+                    var startUs = _clock.NowUs;
                     await _log.SyncAsync().ConfigureAwait(false);
+                    Syncs.Record(startUs, _clock.NowUs);
                     PublishSize();
                     _persisted(records);
                     _log.NoteEnd();

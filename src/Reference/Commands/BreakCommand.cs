@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Reference.Checking;
 using Reference.Worlds.Breaking;
 
@@ -78,10 +78,17 @@ public static class BreakCommand
                     + (known ? $". The reason is in spec/gaps.md: {reason}" : ""));
             }
             if (parsed.GetValue(json) is { } to)
-                File.WriteAllText(to,
-                    JsonSerializer.Serialize(new { rule = id, noticed = noticed is not null, by = noticed?.Broken,
-                        world = noticed?.World, invariant = noticed?.Kept?.Invariant, goal = noticed?.LostGoal,
-                        events = noticed?.Kept?.Moves.Length, file }));
+                File.WriteAllText(to, new JsonObject
+                {
+                    ["rule"] = id,
+                    ["noticed"] = noticed is not null,
+                    ["by"] = noticed?.Broken,
+                    ["world"] = noticed?.World,
+                    ["invariant"] = noticed?.Kept?.Invariant,
+                    ["goal"] = noticed?.LostGoal,
+                    ["events"] = noticed?.Kept?.Moves.Length,
+                    ["file"] = file,
+                }.ToJsonString());
             return noticed is null ? 0 : 1;
         });
         return command;

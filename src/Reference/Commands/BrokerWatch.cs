@@ -24,7 +24,7 @@ public sealed class BrokerWatch : IDisposable
         Observers = new()
         {
             Replicas = (id, initial) => Of(TracedCores.OneReplica, id.ToString(), eachStep: false, identity, initial),
-            Controller = (its, initial) => Of(TracedCores.OneController, "controller", eachStep: true, its, initial),
+            Controller = (its, _) => Of(TracedCores.OneController, "controller", eachStep: true, its),
             Registrar = (its, initial) => Of(TracedCores.Registration, "registration", eachStep: true, its, initial),
             AfterBatch = _trace is null ? null : _trace.Flush,
         };

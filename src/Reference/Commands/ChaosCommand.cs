@@ -75,10 +75,8 @@ public static class ChaosCommand
         if (dir is not null && Directory.Exists(dir) && Directory.EnumerateFileSystemEntries(dir).Any())
             throw new UserError($"--dir {dir}: the folder isn't empty: give a new folder");
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-chaos-").FullName;
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
         using var ending = new Ending(untilStdinEnds: false);
-        await using var cluster =
-            LocalCluster.Prepare(folder, first, first + LocalCluster.Size, options.Traces, checkInvariants: true);
+        await using var cluster = LocalCluster.OnFreePorts(folder, options.Traces, checkInvariants: true);
         Screen.Line($"seed {options.Seed}: the same seed gives the same faults again", "bold");
         try
         {

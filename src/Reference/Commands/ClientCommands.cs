@@ -18,6 +18,21 @@ public static class ClientCommands
         DefaultValueFactory = _ => "127.0.0.1:19092",
     };
 
+    internal static Option<string> Acks() => new Option<string>("--acks")
+    {
+        Description = "Which replicas to wait for: 0 for none, 1 for the leader, or all for all in-sync replicas.",
+        DefaultValueFactory = _ => "all",
+    }.AcceptOnlyFromAmong("0", "1", "all", "-1");
+
+    internal static short AcksOf(string text) =>
+        text == "all" ? (short)-1 : short.Parse(text, CultureInfo.InvariantCulture);
+
+    internal static Option<string> Codec(string name) => new Option<string>(name)
+    {
+        Description = "The compression: none, gzip, snappy, lz4 or zstd.",
+        DefaultValueFactory = _ => "none",
+    }.AcceptOnlyFromAmong("none", "gzip", "snappy", "lz4", "zstd");
+
     public static Command MakeTopics()
     {
         var bootstrap = Bootstrap();
@@ -99,18 +114,7 @@ public static class ClientCommands
         {
             Description = "The text between key and value in a line. Without this option, records have no key.",
         };
-        var acks = new Option<string>("--acks")
-        {
-            Description = "Which replicas to wait for: 0 for none, 1 for the leader, or all for all in-sync replicas.",
-            DefaultValueFactory = _ => "all",
-        };
-        acks.AcceptOnlyFromAmong("0", "1", "all", "-1");
-        var codec = new Option<string>("--compression-codec")
-        {
-            Description = "The compression: none, gzip, snappy, lz4 or zstd.",
-            DefaultValueFactory = _ => "none",
-        };
-        codec.AcceptOnlyFromAmong("none", "gzip", "snappy", "lz4", "zstd");
+        var (acks, codec) = (Acks(), Codec("--compression-codec"));
         var idempotence = new Option<bool?>("--enable-idempotence")
         {
             Description = "Make sure that no record is stored twice. This needs --acks all, and is then the default.",
@@ -127,7 +131,7 @@ public static class ClientCommands
                 throw new UserError($"--enable-idempotence needs --acks all, not {parsed.GetValue(acks)}");
             var settings = new ProducerSettings
             {
-                Acks = all ? (short)-1 : short.Parse(parsed.GetValue(acks)!, CultureInfo.InvariantCulture),
+                Acks = AcksOf(parsed.GetValue(acks)!),
                 Idempotent = parsed.GetValue(idempotence) ?? all,
                 LingerMs = 5,
                 Compression = Enum.Parse<Compression>(parsed.GetValue(codec)!, ignoreCase: true),

@@ -15,13 +15,13 @@ public static class ClusterCommand
         };
         var ports = new Option<int>("--ports")
         {
-            Description = "The first of the three ports for Kafka clients.",
+            Description = "The first of the three ports for Kafka clients. The admin ports are 50 higher.",
             DefaultValueFactory = _ => 19092,
         };
         var ensemblePorts = new Option<int>("--ensemble-ports")
         {
             Description = "The first of the three ports for ZooKeeper clients. The ensemble servers also use the ports "
-                + "that are 100 higher, to talk to each other.",
+                + "that are 100 higher, to talk to each other. The admin ports are 50 higher.",
             DefaultValueFactory = _ => 12181,
         };
         var trace = new Option<bool>("--trace")
@@ -91,8 +91,8 @@ public static class ClusterCommand
 
     private static void Describe(LocalCluster cluster)
     {
-        Screen.Table(["process", "pid", "address", "data and log"],
-            [.. cluster.Processes.Select(p => new[] { p.Name, $"{p.Pid}", p.Address, p.Folder })]);
+        Screen.Table(["process", "pid", "address", "admin port", "data and log"],
+            [.. cluster.Processes.Select(p => new[] { p.Name, $"{p.Pid}", p.Address, p.AdminUrl, p.Folder })]);
         Screen.Line($"bootstrap: {cluster.Bootstrap}", "bold");
         Screen.Line($"ensemble: {cluster.EnsembleAddresses}", "bold");
         Screen.Line($"try: kcat -b {cluster.Brokers.First().Address} -L   |   zkCli.sh -server "

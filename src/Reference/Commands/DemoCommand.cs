@@ -40,9 +40,7 @@ public static class DemoCommand
     {
         var lines = DemoInput.Lines(input, records);
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-demo-").FullName;
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        await using var cluster =
-            LocalCluster.Prepare(folder, first, first + LocalCluster.Size, trace: true, checkInvariants: true);
+        await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
         using var ending = new Ending(untilStdinEnds: false);
         try
         {

@@ -1,6 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Reference.Checking;
+using Reference.Hosting;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Commands;
@@ -64,7 +65,7 @@ public static class ExploreCommand
                     + string.Join(", ", ExploredWorlds.All.Select(w => w.Name)));
                 return 2;
             }
-            var ledgers = new List<object>();
+            var ledgers = new JsonArray();
             var violations = 0;
             foreach (var each in chosen)
             {
@@ -84,24 +85,38 @@ public static class ExploreCommand
                     violations++;
                     each.Tell(violation, Console.Out);
                 }
-                ledgers.Add(new
-                {
-                    world = each.Name, states = found.States, transitions = found.Transitions, depth = found.Depth,
-                        fixpoint = found.Fixpoint, stopped = found.Stopped, seconds = found.Seconds,
-                    violations = found.Violation is null ? Array.Empty<object>()
-                        : [new { invariant = found.Violation.Broken.Invariant, moves = found.Violation.Moves.Length,
-                            facts = found.Violation.Broken.Facts }],
-                    reached = found.Reached, limited = found.Limited, moves = found.Moves,
-                        collisionOdds = found.CollisionOdds, seed = parsed.GetValue(seed),
-                        chain = found.Chain.ToString("x16"), peakFrontier = found.PeakFrontier,
-                });
+                ledgers.Add(ToJson(each.Name, parsed.GetValue(seed), found));
             }
             if (parsed.GetValue(json) is { } file)
-                File.WriteAllText(file, JsonSerializer.Serialize(ledgers.Count == 1 ? ledgers[0] : ledgers));
+                File.WriteAllText(file, (ledgers.Count == 1 ? ledgers[0]! : ledgers).ToJsonString());
             return violations == 0 ? 0 : 1;
         });
         return command;
     }
+
+    private static JsonNode ToJson(string world, ulong seed, Exploration found) => new JsonObject
+    {
+        ["world"] = world,
+        ["states"] = found.States,
+        ["transitions"] = found.Transitions,
+        ["depth"] = found.Depth,
+        ["fixpoint"] = found.Fixpoint,
+        ["stopped"] = found.Stopped,
+        ["seconds"] = found.Seconds,
+        ["violations"] = found.Violation is not { } violation ? [] : new JsonArray(new JsonObject
+        {
+            ["invariant"] = violation.Broken.Invariant,
+            ["moves"] = violation.Moves.Length,
+            ["facts"] = violation.Broken.Facts,
+        }),
+        ["reached"] = found.Reached.ToJson(),
+        ["limited"] = found.Limited.ToJson(),
+        ["moves"] = found.Moves.ToJson(),
+        ["collisionOdds"] = found.CollisionOdds,
+        ["seed"] = seed,
+        ["chain"] = found.Chain.ToString("x16"),
+        ["peakFrontier"] = found.PeakFrontier,
+    };
 
     /// <summary>Prints the progress every two seconds if standard error is a terminal.</summary>
     private sealed class Watcher(string name)

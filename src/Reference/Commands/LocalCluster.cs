@@ -23,6 +23,9 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>The number of ensemble servers, and also the number of brokers.</summary>
     public const int Size = 3;
 
+    /// <summary>The difference between a server's admin port and its port for clients.</summary>
+    public const int AdminPortDistance = 50;
+
     private readonly List<ClusterProcess> _processes = [];
 
     private LocalCluster(string folder, int brokerPort, int ensemblePort, bool trace, bool checkInvariants)
@@ -68,6 +71,13 @@ public sealed class LocalCluster : IAsyncDisposable
         {
             throw new UserError($"{folder}: can't be written ({e.Message}): give another folder with --dir");
         }
+    }
+
+    /// <summary>Creates the folder and the configuration files for a cluster that uses any free ports.</summary>
+    public static LocalCluster OnFreePorts(string folder, bool trace = false, bool checkInvariants = false)
+    {
+        var first = FreePorts(2 * Size + 103);
+        return Prepare(folder, first, first + Size, trace, checkInvariants);
     }
 
     /// <summary>Finds several free ports with consecutive numbers, and returns the first port. Later calls return other
@@ -118,7 +128,8 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <exception cref="UserError">A port is in use. In this case no process was started.</exception>
     public void Start()
     {
-        foreach (var process in _processes) RefuseTakenPort(process);
+        foreach (var process in _processes)
+            foreach (var port in (int[])[process.Port, process.AdminPort]) RefuseTakenPort(process, port);
         foreach (var process in _processes) process.Start();
     }
 
@@ -136,19 +147,19 @@ public sealed class LocalCluster : IAsyncDisposable
         foreach (var process in _processes) process.Dispose();
     }
 
-    private static void RefuseTakenPort(ClusterProcess process)
+    private static void RefuseTakenPort(ClusterProcess process, int port)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
-            socket.Bind(new IPEndPoint(IPAddress.Loopback, process.Port));
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
             socket.Listen(1);
         }
         catch (SocketException)
         {
             var option = process.Kind == ServerKind.Broker ? "--ports" : "--ensemble-ports";
-            throw new UserError($"port {process.Port}, which {process.Name} needs, is in use by another process: stop "
+            throw new UserError($"port {port}, which {process.Name} needs, is in use by another process: stop "
                 + $"that process, or choose other ports with {option}");
         }
     }
@@ -183,6 +194,7 @@ public sealed class LocalCluster : IAsyncDisposable
                 .AppendLine("default.replication.factor=3").AppendLine("min.insync.replicas=2");
             text.AppendLine("group.initial.rebalance.delay.ms=0");
         }
+        text.AppendLine(CultureInfo.InvariantCulture, $"admin.serverPort={process.AdminPort}");
         File.WriteAllText(process.Configuration, text.ToString());
     }
 }
@@ -211,6 +223,11 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
 
     /// <summary>The port where clients connect.</summary>
     public int Port { get; } = port;
+
+    /// <summary>The HTTP port for health checks and metrics.</summary>
+    public int AdminPort => Port + LocalCluster.AdminPortDistance;
+
+    public string AdminUrl => $"http://127.0.0.1:{AdminPort}";
 
     /// <summary>The folder with the configuration, data, log and traces of this process.</summary>
     public string Folder { get; } = folder;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using Reference.Hosting;
 
 namespace Reference.Commands;
@@ -7,30 +8,36 @@ namespace Reference.Commands;
 /// wrong usage or a wrong configuration.</summary>
 public static class Root
 {
+    private static readonly (string Name, Func<Command> Make)[] Commands =
+    [
+        ("cluster", ClusterCommand.Make),
+        ("demo", DemoCommand.Make),
+        ("chaos", ChaosCommand.Make),
+        ("ensemble", ServerCommands.MakeEnsemble),
+        ("broker", ServerCommands.MakeBroker),
+        ("topics", ClientCommands.MakeTopics),
+        ("produce", ClientCommands.MakeProduce),
+        ("consume", ConsumeCommand.Make),
+        ("groups", GroupsCommand.Make),
+        ("status", StatusCommand.Make),
+        ("plan", PlanCommand.Make),
+        ("dump-log", DumpLogCommand.Make),
+        ("explore", ExploreCommand.Make),
+        ("walk", WalkCommand.Make),
+        ("zoo", ZooCommand.Make),
+        ("break", () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),
+        ("replay", ReplayCommand.Make),
+        ("compare", () => RuntimeFeature.IsDynamicCodeSupported ? CompareCommand.Make() : NeedsCompiler("compare")),
+        ("calibrate", CalibrateCommand.Make),
+    ];
+
     public static async Task<int> RunAsync(string[] arguments)
     {
-        var root =
-            new RootCommand("Run a cluster that ZooKeeper clients and Kafka clients can use, or check the protocols "
-                + "behind it. Begin with the command demo, which takes a minute.")
-        {
-            ClusterCommand.Make(),
-            DemoCommand.Make(),
-            ChaosCommand.Make(),
-            ServerCommands.MakeEnsemble(),
-            ServerCommands.MakeBroker(),
-            ClientCommands.MakeTopics(),
-            ClientCommands.MakeProduce(),
-            ConsumeCommand.Make(),
-            StatusCommand.Make(),
-            DumpLogCommand.Make(),
-            ExploreCommand.Make(),
-            WalkCommand.Make(),
-            ZooCommand.Make(),
-            BreakCommand.Make(),
-            ReplayCommand.Make(),
-            CompareCommand.Make(),
-            CalibrateCommand.Make(),
-        };
+        var root = new RootCommand("Run a cluster that ZooKeeper clients and Kafka clients can use, or check the "
+            + "protocols behind it. Begin with the command demo, which takes a minute.");
+        // Some commands load all simulations and the whole specification. A server must not wait for that.
+        var named = Commands.Where(command => command.Name == arguments.FirstOrDefault()).ToArray();
+        foreach (var (_, make) in named.Length > 0 ? named : Commands) root.Add(make());
         var parsed = root.Parse(arguments);
         if (parsed.Errors.Count > 0)
         {
@@ -53,6 +60,16 @@ public static class Root
             Screen.Error(e.Message);
             return 1;
         }
+    }
+
+    /// <summary>Creates a command that only explains why a native executable can't run it.</summary>
+    private static Command NeedsCompiler(string name)
+    {
+        var advice = $"The command {name} compiles wrong rules while it runs, and a native executable has no compiler. "
+            + $"Use: dotnet run -c Release --project src/Reference -- {name}";
+        var command = new Command(name, advice) { new Argument<string[]>("arguments") { Hidden = true } };
+        command.SetAction(int (_) => throw new UserError(advice));
+        return command;
     }
 
     private static string OneLine(string text) =>

@@ -41,9 +41,21 @@ public static class Screen
             AnsiConsole.Write(table);
             return;
         }
+        Columns(headings, rows);
+    }
+
+    /// <summary>Writes a table without a frame. Each row is one line, however long it is.</summary>
+    public static void Columns(IReadOnlyList<string> headings, IReadOnlyList<IReadOnlyList<string>> rows)
+    {
+        foreach (var line in Aligned(headings, rows)) Console.Out.WriteLine(line);
+    }
+
+    /// <summary>Returns the lines of a table whose columns are aligned with spaces.</summary>
+    public static IEnumerable<string> Aligned(IReadOnlyList<string> headings, IReadOnlyList<IReadOnlyList<string>> rows)
+    {
         var widths = headings.Select((h, i) => Math.Max(h.Length, rows.Count == 0 ? 0 : rows.Max(r => r[i].Length)))
             .ToArray();
-        foreach (var row in rows.Prepend(headings))
-            Console.Out.WriteLine(string.Join("  ", row.Select((cell, i) => cell.PadRight(widths[i]))).TrimEnd());
+        return rows.Prepend(headings)
+            .Select(row => string.Join("  ", row.Select((cell, i) => cell.PadRight(widths[i]))).TrimEnd());
     }
 }

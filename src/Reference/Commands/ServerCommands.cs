@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
+using Reference.Admin;
 using Reference.Broker;
 using Reference.Broker.Settings;
 using Reference.Ensemble;
@@ -56,9 +58,12 @@ public static class ServerCommands
             TcpNetwork.CompleteInline();
             using var server = EnsembleServer.Open(settings, TcpNetwork.Instance, new FileDisk(settings.DataDir),
                 new SystemClock(), loggers);
+            using var admin =
+                await AdminPort.OpenAsync(settings.AdminAddress, () => server.Monitored, loggers.CreateLogger("admin"));
             var run = server.RunAsync();
-            new Thread(() => Rehearsal.Run()) { IsBackground = true, Name = "rehearsal",
-                Priority = ThreadPriority.BelowNormal }.Start();
+            if (RuntimeFeature.IsDynamicCodeCompiled)
+                new Thread(() => Rehearsal.Run()) { IsBackground = true, Name = "rehearsal",
+                    Priority = ThreadPriority.BelowNormal }.Start();
             await ending.Wait(run);
             server.Stop();
             await run;
@@ -80,6 +85,10 @@ public static class ServerCommands
             using var watch = new BrokerWatch(settings);
             await using var broker = new KafkaBroker(settings, TcpNetwork.Instance, new FileDisk(settings.LogDir),
                 new SystemClock(), loggers, watch.Observers);
+            // If a broker is started twice, the message about its folder helps more than one about its admin port.
+            broker.TakeFolder();
+            using var admin =
+                await AdminPort.OpenAsync(settings.AdminAddress, () => broker.Monitored, loggers.CreateLogger("admin"));
             await ending.Wait(broker.StartAsync());
             if (!ending.Token.IsCancellationRequested) await ending.Wait(broker.Failed);
             await broker.StopAsync();

@@ -8,36 +8,29 @@ public static class StatusCommand
 {
     public static Command Make()
     {
-        var bootstrap = new Option<string>("--bootstrap-server")
-        {
-            Description = "The addresses of some brokers: host:port,host:port.",
-            DefaultValueFactory = _ => "127.0.0.1:19092",
-        };
+        var bootstrap = ClientCommands.Bootstrap();
         var ensemble = new Option<string>("--ensemble")
         {
             Description = "The addresses of the ensemble servers: host:port,host:port.",
             DefaultValueFactory = _ => "127.0.0.1:12181,127.0.0.1:12182,127.0.0.1:12183",
         };
+        var watch = new Option<bool>("--watch")
+        {
+            Description = "Renew the view every second until Ctrl-C, and add throughput, lag and recent changes.",
+        };
         var command = new Command("status", "Show the state of the ensemble, of the brokers and of the partitions.")
         {
-            bootstrap, ensemble,
+            bootstrap, ensemble, watch,
         };
-        command.SetAction((parsed, cancellation) =>
-            RunAsync(parsed.GetValue(bootstrap)!, parsed.GetValue(ensemble)!, cancellation));
+        command.SetAction((parsed, cancellation) => parsed.GetValue(watch)
+            ? StatusWatch.RunAsync(parsed.GetValue(bootstrap)!, parsed.GetValue(ensemble)!)
+            : RunAsync(parsed.GetValue(bootstrap)!, parsed.GetValue(ensemble)!, cancellation));
         return command;
     }
 
     private static async Task<int> RunAsync(string bootstrap, string ensemble, CancellationToken cancellation)
     {
-        var servers = new List<string[]>();
-        foreach (var (host, port) in ClusterProbe.ParseAddresses(ensemble, "--ensemble"))
-        {
-            var answer = await ClusterProbe.FourLetterWord(host, port, "srvr", cancellation);
-            servers.Add([$"{host}:{port}", answer is null ? "down"
-                : ClusterProbe.Line(answer, "Mode: ") ?? "not serving", ClusterProbe.Line(answer, "Zxid: ") ?? "–",
-                ClusterProbe.Line(answer, "Connections: ") ?? "–", ClusterProbe.Line(answer, "Node count: ") ?? "–"]);
-        }
-        Screen.Table(["ensemble server", "mode", "zxid", "connections", "znodes"], servers);
+        Screen.Table(ServerSnapshot.Headings, [.. (await ServerSnapshot.TakeAsync(ensemble)).Select(s => s.Row)]);
 
         MetadataResponse? metadata = null;
         foreach (var (host, port) in ClusterProbe.ParseAddresses(bootstrap, "--bootstrap-server"))

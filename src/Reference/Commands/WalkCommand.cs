@@ -1,6 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Reference.Checking;
+using Reference.Hosting;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Commands;
@@ -44,10 +45,16 @@ public static class WalkCommand
                 stepsPerRun: parsed.GetValue(steps));
             Console.Out.WriteLine($"{stage.World}, seed {parsed.GetValue(seed)}: {result}");
             if (parsed.GetValue(json) is { } file)
-                File.WriteAllText(file,
-                    JsonSerializer.Serialize(new { world = stage.World, seed = parsed.GetValue(seed),
-                        runs = result.Runs, steps = result.Steps, seconds = result.Seconds, reached = result.Reached,
-                        violation = result.Found?.Broken.ToString() }));
+                File.WriteAllText(file, new JsonObject
+                {
+                    ["world"] = stage.World,
+                    ["seed"] = parsed.GetValue(seed),
+                    ["runs"] = result.Runs,
+                    ["steps"] = result.Steps,
+                    ["seconds"] = result.Seconds,
+                    ["reached"] = result.Reached.ToJson(),
+                    ["violation"] = result.Found?.Broken.ToString(),
+                }.ToJsonString());
             if (result.Found is not { } found) return 0;
             Story.Tell(stage, stage.Shrink(found), Console.Out);
             return 1;

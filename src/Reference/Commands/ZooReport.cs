@@ -1,6 +1,7 @@
 using System.Globalization;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Reference.Checking;
+using Reference.Hosting;
 using Reference.Worlds.Zoo;
 using Spectre.Console;
 
@@ -120,21 +121,42 @@ public sealed class ZooReport(bool tells, string? folder)
     }
 
     /// <summary>Returns the results as JSON.</summary>
-    public string ToJson() => JsonSerializer.Serialize(new
+    public string ToJson() => new JsonObject
     {
-        bugs =
-            _hunted.Select(h =>
-                new { id = h.ZooBug.Id, name = h.ZooBug.Name, killed = h.IsKilled, engine = h.ZooBug.Engine,
-                    world = h.ZooBug.World, seed = h.Seed, invariant = h.Shrunk?.Broken.Invariant,
-                    seconds = h.Result.Seconds, events = h.Shrunk?.Moves.Length, file = h.File }),
-        controls = _spared.Select(s => new { id = s.Control.Id, survived = s.Result.Found is null }),
-        canary = _canaries.Select(c => new { world = c.ZooBug.World, engine = c.ZooBug.Engine, died = c.Died }),
-        clean =
-            _watched.Select(w =>
-                new { world = w.ZooBug.World, engine = w.ZooBug.Engine, work = w.Result.Work,
-                    fixpoint = w.Result.IsWhole, seconds = w.Result.Seconds,
-                    violation = w.Result.Found?.Broken.ToString() }),
-    });
+        ["bugs"] = _hunted.ToJson(h => new JsonObject
+        {
+            ["id"] = h.ZooBug.Id,
+            ["name"] = h.ZooBug.Name,
+            ["killed"] = h.IsKilled,
+            ["engine"] = h.ZooBug.Engine,
+            ["world"] = h.ZooBug.World,
+            ["seed"] = h.Seed,
+            ["invariant"] = h.Shrunk?.Broken.Invariant,
+            ["seconds"] = h.Result.Seconds,
+            ["events"] = h.Shrunk?.Moves.Length,
+            ["file"] = h.File,
+        }),
+        ["controls"] = _spared.ToJson(s => new JsonObject
+        {
+            ["id"] = s.Control.Id,
+            ["survived"] = s.Result.Found is null,
+        }),
+        ["canary"] = _canaries.ToJson(c => new JsonObject
+        {
+            ["world"] = c.ZooBug.World,
+            ["engine"] = c.ZooBug.Engine,
+            ["died"] = c.Died,
+        }),
+        ["clean"] = _watched.ToJson(w => new JsonObject
+        {
+            ["world"] = w.ZooBug.World,
+            ["engine"] = w.ZooBug.Engine,
+            ["work"] = w.Result.Work,
+            ["fixpoint"] = w.Result.IsWhole,
+            ["seconds"] = w.Result.Seconds,
+            ["violation"] = w.Result.Found?.Broken.ToString(),
+        }),
+    }.ToJsonString();
 
     private static bool IsWatched => !Console.IsOutputRedirected && !Console.IsErrorRedirected;
 

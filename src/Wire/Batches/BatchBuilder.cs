@@ -32,6 +32,9 @@ public sealed class BatchBuilder : IDisposable
     /// necessary.</summary>
     public BatchBuilder(int bytes) => _bytes = ArrayPool<byte>.Shared.Rent(Math.Max(bytes, 256));
 
+    /// <summary>The size of this builder's buffer in bytes.</summary>
+    public int Capacity => _bytes.Length;
+
     /// <summary>How many records the batch contains so far.</summary>
     public int Count { get; private set; }
 

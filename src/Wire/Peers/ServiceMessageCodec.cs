@@ -164,7 +164,7 @@ public static class ServiceMessageCodec
 
     private static MultiRequest ReadMulti(ref MessagePackReader reader)
     {
-        MessagePackSecurity.UntrustedData.DepthStep(ref reader);
+        reader.Descend();
         var operations = new WriteRequest[reader.ReadArrayHeader()];
         for (var i = 0; i < operations.Length; i++) operations[i] = ReadRequest(ref reader);
         reader.Depth--;

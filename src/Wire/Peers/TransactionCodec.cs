@@ -115,7 +115,7 @@ public static class TransactionCodec
 
     private static Multi ReadMulti(ref MessagePackReader reader)
     {
-        MessagePackSecurity.UntrustedData.DepthStep(ref reader);
+        reader.Descend();
         var operations = new Operation[reader.ReadArrayHeader()];
         for (var i = 0; i < operations.Length; i++) operations[i] = ReadOperation(ref reader);
         reader.Depth--;

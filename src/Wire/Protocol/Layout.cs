@@ -11,26 +11,31 @@ public delegate ref V Place<in T, V>(T message);
 /// <param name="Versions">The versions that contain the field.</param>
 /// <param name="NullableVersions">The versions in which the field may be null.</param>
 /// <param name="Tag">The number of a tagged field, or −1 for an ordinary field.</param>
-public abstract record Field<T>(string Name, Versions Versions, Versions NullableVersions, int Tag)
+/// <param name="Codec">Creates the codec of the field for one version.</param>
+/// <remarks>Fields and their codecs don't have the structure as a type argument. With that argument, the native
+/// compiler would generate 24,000 more types, for the lists and queries of each structure.</remarks>
+public sealed record Field(string Name, Versions Versions, Versions NullableVersions, int Tag,
+    Func<Form, FieldCodec> Codec)
 {
-    internal abstract FieldCodec<T> For(short version, bool flexible);
+    internal FieldCodec For(short version, bool flexible) =>
+        Codec(new(version, flexible, NullableVersions.Contains(version)));
 }
 
 /// <summary>Reads and writes one field of a structure in one version of an API.</summary>
-public abstract class FieldCodec<T>
+public abstract class FieldCodec
 {
-    public abstract void Read(ref WireReader reader, T message);
-    public abstract void Write(WireWriter writer, T message);
-    public abstract bool IsDefault(T message, T fresh);
+    public abstract void Read(ref WireReader reader, object message);
+    public abstract void Write(WireWriter writer, object message);
+    public abstract bool IsDefault(object message, object fresh);
     public abstract int Bytes { get; }
 }
 
 /// <summary>Lists the fields of a structure in the order in which they are sent. This list describes all versions of an
 /// API.</summary>
 /// <remarks>A field that a version doesn't contain keeps its default value.</remarks>
-public sealed class Layout<T> : IEnumerable<Field<T>> where T : class, new()
+public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
 {
-    private readonly List<Field<T>> _fields = [];
+    private readonly List<Field> _fields = [];
     private readonly Dictionary<(short, bool), Codec<T>> _codecs = [];
 
     /// <summary>Adds a field that exists only in the given versions of the API. By default, the field exists in all
@@ -50,8 +55,8 @@ public sealed class Layout<T> : IEnumerable<Field<T>> where T : class, new()
         Add(kind, place, versions, kind.MayBeNull ? Versions.Parse(versions) : Versions.None, tag, name);
 
     private void Add<V>(Kind<V> kind, Place<T, V> place, string versions, Versions nullable, int tag, string name) =>
-        _fields.Add(new PlacedField<V>(name[(name.LastIndexOf('.') + 1)..], Versions.Parse(versions), nullable, tag,
-            kind, place));
+        _fields.Add(new(name[(name.LastIndexOf('.') + 1)..], Versions.Parse(versions), nullable, tag,
+            form => new PlacedCodec<V>(place, kind.Reader(form), kind.Writer(form), kind.Bytes(form))));
 
     /// <summary>Returns the codec for one version of an API.</summary>
     public Codec<T> For(short version, bool flexible)
@@ -69,27 +74,17 @@ public sealed class Layout<T> : IEnumerable<Field<T>> where T : class, new()
     }
 
     /// <inheritdoc/>
-    public IEnumerator<Field<T>> GetEnumerator() => _fields.GetEnumerator();
+    public IEnumerator<Field> GetEnumerator() => _fields.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private sealed record PlacedField<V>(string Name, Versions Versions, Versions NullableVersions, int Tag,
-        Kind<V> Kind, Place<T, V> Place) : Field<T>(Name, Versions, NullableVersions, Tag)
-    {
-        internal override FieldCodec<T> For(short version, bool flexible)
-        {
-            var form = new Form(version, flexible, NullableVersions.Contains(version));
-            return new PlacedCodec<V>(Place, Kind.Reader(form), Kind.Writer(form), Kind.Bytes(form));
-        }
-    }
-
     private sealed class PlacedCodec<V>(Place<T, V> place, ReadValue<V> read, WriteValue<V> write, int bytes)
-        : FieldCodec<T>
+        : FieldCodec
     {
         public override int Bytes => bytes;
-        public override void Read(ref WireReader reader, T message) => place(message) = read(ref reader);
-        public override void Write(WireWriter writer, T message) => write(writer, place(message));
-        public override bool IsDefault(T message, T fresh) => (place(message), place(fresh)) switch
+        public override void Read(ref WireReader reader, object message) => place((T)message) = read(ref reader);
+        public override void Write(WireWriter writer, object message) => write(writer, place((T)message));
+        public override bool IsDefault(object message, object fresh) => (place((T)message), place((T)fresh)) switch
         {
             (Array { Length: 0 }, Array { Length: 0 }) => true,
             var (mine, its) => EqualityComparer<V>.Default.Equals(mine, its),
@@ -100,12 +95,12 @@ public sealed class Layout<T> : IEnumerable<Field<T>> where T : class, new()
 /// <summary>Reads and writes a structure in one version of an API.</summary>
 public sealed class Codec<T> where T : class, new()
 {
-    private readonly FieldCodec<T>[] _fields;
-    private readonly (int Tag, FieldCodec<T> Codec)[] _tagged;
+    private readonly FieldCodec[] _fields;
+    private readonly (int Tag, FieldCodec Codec)[] _tagged;
     private readonly bool _flexible;
     private readonly T _fresh = new();
 
-    internal Codec(FieldCodec<T>[] fields, (int, FieldCodec<T>)[] tagged, bool flexible)
+    internal Codec(FieldCodec[] fields, (int, FieldCodec)[] tagged, bool flexible)
     {
         _fields = fields;
         _tagged = tagged;

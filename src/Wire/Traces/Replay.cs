@@ -29,7 +29,8 @@ public static class Replay
     {
         var magic = new byte[TraceWriter.Magic.Length];
         if (trace.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false) < magic.Length
-            || !TraceWriter.Magic.SequenceEqual(magic)) throw new InvalidDataException("this isn't a trace");
+            || !TraceWriter.Magic.SequenceEqual(magic))
+            throw new InvalidDataException("this isn't a trace in the format of this build");
 
         List<IReplayedCore> cores = [];
         var codec = new TraceCodec();
@@ -54,7 +55,7 @@ public static class Replay
         var core = reader.ReadString();
         var name = reader.ReadString()!;
         var header = new object[reader.ReadArrayHeader()];
-        for (var i = 0; i < header.Length; i++) header[i] = codec.Read<object>(ref reader);
+        for (var i = 0; i < header.Length; i++) header[i] = codec.ReadAny(ref reader);
         var definition = TracedCores.All.FirstOrDefault(c => c.Kind == core)
             ?? throw new InvalidDataException($"the trace contains a state machine of the unknown kind {core}");
         cores.Add(definition.Replay(name, header));
@@ -111,7 +112,7 @@ public sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
 
     public string? Step(TraceCodec codec, ref MessagePackReader reader)
     {
-        var input = (TInput)codec.Read<object>(ref reader);
+        var input = (TInput)codec.ReadAny(ref reader);
         var (effects, state) = (reader.ReadUInt64(), reader.ReadUInt64());
         var texts = new string[reader.ReadArrayHeader()];
         for (var i = 0; i < texts.Length; i++) texts[i] = reader.ReadString() ?? "";

@@ -7,7 +7,7 @@ namespace Reference.Wire.Traces;
 
 /// <summary>Records the inputs and effects of a process's state machines in a file. The option <c>--trace FILE</c>
 /// turns the recording on.</summary>
-/// <remarks>The file begins with <c>RFTRACE1</c>, followed by frames. A frame consists of its length (int32) and
+/// <remarks>The file begins with <c>RFTRACE2</c>, followed by frames. A frame consists of its length (int32) and
 /// CRC-32C (uint32), both big-endian, and of its content in MessagePack. The first frame of a state machine contains 1,
 /// its number, kind and name, and its header values. The frame of a step contains 2, the number of the state machine,
 /// the input, hashes of the effects and of the new state, and the effects as text. If the process is killed, everything
@@ -49,7 +49,7 @@ public sealed class TraceWriter : IDisposable
         }
     }
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACE1"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACE2"u8;
 
     /// <summary>Returns an observer that records the steps of one state machine.</summary>
     /// <param name="core">The kind of the state machine.</param>
@@ -69,7 +69,7 @@ public sealed class TraceWriter : IDisposable
             writer.Write(core.Kind);
             writer.Write(name);
             writer.WriteArrayHeader(header.Length);
-            foreach (var value in header) _codec.Write(ref writer, value);
+            foreach (var value in header) _codec.WriteAny(ref writer, value);
             writer.Flush();
             EndFrame();
             return new Observer<TState, TInput, TEffect>(this, core, _cores++);
@@ -123,7 +123,7 @@ public sealed class TraceWriter : IDisposable
                 var writer = new MessagePackWriter(trace._frame);
                 writer.Write(StepFrame);
                 writer.Write(number);
-                trace._codec.Write<object>(ref writer, input);
+                trace._codec.WriteAny(ref writer, input);
                 writer.Write(effects);
                 writer.Write(state);
                 writer.WriteArrayHeader(step.Effects.Length);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Reference.Checking;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Zoo;
@@ -24,6 +25,9 @@ public static class Mutants
             return bug.World == world ? bug.Stage : null;
         if (WorldCatalog.Find(world) is not { } entry) return null;
         if (mutant is null) return entry.Make(Rules.True, [], null);
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+            throw new InvalidDataException($"a native executable can't compile the wrong rule {mutant}, but "
+                + "dotnet run can");
         return NaiveForm.Named(mutant) is { } form ? entry.Make(Rules.True.With(form.Player), [], mutant) : null;
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Reference.Checking;
 using Reference.Worlds.Breaking;
 using Reference.Zab;
@@ -107,11 +108,12 @@ public sealed partial record ZabWorld : INarrator<ZabWorld>
     }
 
     /// <summary>Returns the numbers of the rules that a step applies.</summary>
-    /// <remarks>Rules that every step applies are left out if there are others.</remarks>
+    /// <remarks>Rules that every step applies are left out if there are others. A native executable can't record
+    /// rules, and returns none.</remarks>
     private static ImmutableArray<string> Acting(Peer core, NodeState state, Input input)
     {
         var log = new RuleLog();
-        RuleRecorder.Over(core, log).Take(state, input);
+        if (RuntimeFeature.IsDynamicCodeSupported) RuleRecorder.Over(core, log).Take(state, input);
         var rules = log.Steps.IsEmpty ? [.. log.Counts.Keys] : log.Steps;
         var telling =
             rules.RemoveAll(r => r is "ZAB-BEAT-1" or "ZAB-BEAT-2" or "ZAB-BEAT-3" or "ZAB-DISK-1" or "ZAB-DISK-2");
@@ -152,7 +154,7 @@ public sealed partial record ZabWorld : INarrator<ZabWorld>
     {
         if (core.GetType() == typeof(Peer)) return null;
         var step = core.Take(state, input);
-        var right = RuleRecorder.TrueOf(core).Take(state, input);
+        var right = new Peer(core.Settings).Take(state, input);
         var (did, should) = (step.Effects.Select(InWords).ToList(), right.Effects.Select(InWords).ToList());
         var (more, less) = (string.Join(", ", did.Except(should).Where(e => e.Length > 0)),
             string.Join(", ", should.Except(did).Where(e => e.Length > 0)));

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Reference.Checking;
 using Reference.Coordination;
 using Reference.Worlds.Services;
@@ -110,7 +111,8 @@ public static class ServiceBugs
         Of<SnapshotReplaysTwice>("C16", "service1r", "COORD-INV-10"),
     ];
 
-    private static ZooBug Of<TServer>(string id, string world, params ImmutableArray<string> invariants)
+    private static ZooBug Of<[DynamicallyAccessedMembers(CoreClass.Constructors)] TServer>(
+        string id, string world, params ImmutableArray<string> invariants)
         where TServer : Server
     {
         var setup = ServiceWorlds.All[world];

@@ -90,7 +90,7 @@ public sealed record ZooBug(string Id, string Name, string Engine, ImmutableArra
         };
 
     /// <summary>Describes a bug in ZAB, the protocol by which the servers of an ensemble agree on writes.</summary>
-    public static ZooBug Of(string id, Type rules, ZooWorld world, string engine,
+    public static ZooBug Of(string id, CoreClass rules, ZooWorld world, string engine,
         params ImmutableArray<string> invariants)
     {
         var (mutant, judged, any) = (world.Setup(Rules.True.With(rules), invariants),
@@ -136,7 +136,7 @@ public sealed record ZooBug(string Id, string Name, string Engine, ImmutableArra
     /// <summary>Describes a bug in a partition's replicas. The simulation has no controller, and chooses the leaders
     /// itself.</summary>
     public static ZooBug Of(
-        string id, Type rules, string world, IsrSetup setup, params ImmutableArray<string> invariants)
+        string id, CoreClass rules, string world, IsrSetup setup, params ImmutableArray<string> invariants)
     {
         return Explored(id, rules.Name, world, setup.Brokers, Start, invariants) with
         {

@@ -96,7 +96,7 @@ public static class ZooBugs
 
     /// <summary>Describes a bug that delays the recovery of an ensemble after all faults have stopped.</summary>
     private static ZooBug Late(
-        string id, Type type, string world, Func<Func<PeerSettings, Peer>, ImmutableArray<string>, HealWorld> make)
+        string id, CoreClass type, string world, Func<Func<PeerSettings, Peer>, ImmutableArray<string>, HealWorld> make)
     {
         return Explored(id, type.Name, world, 3, Make, Liveness.AllServeAsOne.Rule);
 
@@ -146,7 +146,7 @@ public static class ZooBugs
             ? new LagByLogEnd(me, lag) : new Replica(me, lag), ticks: 16, isJudged: true), "REPL-INV-22"),
     ];
 
-    private static ZooBug Numbered(string id, Type rules) => Explored(id, rules.Name, "producer", 2,
+    private static ZooBug Numbered(string id, CoreClass rules) => Explored(id, rules.Name, "producer", 2,
         (mutant, judged, _) =>
             new ProducerWorld(PartitionWorlds.Producer((mutant ? Rules.True.With(rules) : Rules.True)
                 .New<ProducerRules>(), judged)), "REPL-INV-20");
@@ -176,7 +176,7 @@ public static class ZooBugs
         ClusterWorlds.Cluster(rules, brokers: 2, crashes: 0, expiries: 0) with { Forgeries = 1 };
 
     private static ZooBug Commanded(
-        string id, string world, Func<Rules, ClusterSetup> setup, ImmutableArray<Type> players,
+        string id, string world, Func<Rules, ClusterSetup> setup, ImmutableArray<CoreClass> players,
         params ImmutableArray<string> invariants)
     {
         return Explored(id, players[0].Name, world, setup(Rules.True).Partition.Brokers, Start, invariants) with
@@ -215,13 +215,13 @@ public static class ZooBugs
             GroupWorlds.Group(members: 2, partitions: 1, crashes: 0), "GROUP-INV-5"),
     ];
 
-    private static ZooBug Timed(string id, Type rules, bool isStatic, params ImmutableArray<string> invariants) =>
+    private static ZooBug Timed(string id, CoreClass rules, bool isStatic, params ImmutableArray<string> invariants) =>
         Explored(id, rules.Name, isStatic ? "timed-group-static" : "timed-group", 3,
         (mutant, judged, tells) =>
             new TimedGroup(GroupWorlds.TimedGroup(mutant ? Rules.True.With(rules) : Rules.True, judged, isStatic)
                 with { Tells = tells }), invariants);
 
-    private static ZooBug Grouped(string id, Type rules, string world, GroupSetup setup,
+    private static ZooBug Grouped(string id, CoreClass rules, string world, GroupSetup setup,
         params ImmutableArray<string> invariants) => Explored(id, rules.Name, world, setup.Members + 1,
         (mutant, judged, tells) =>
             new GroupWorld(new GroupSetup(setup.Members, setup.Partitions, setup.Generations, setup.Commits,

@@ -19,7 +19,7 @@ internal sealed class ServerOnDisk : IAsyncDisposable
         _disk = new(folder.Path);
         _disk.CreateFolder(StorageNames.Folder);
         Recovered = Recovery.Run(_disk, NullLogger.Instance);
-        _storage = new(_disk, Recovered, retain, OnPersisted, NullLogger.Instance);
+        _storage = new(_disk, Recovered, retain, OnPersisted, SystemClock.Instance, NullLogger.Instance);
         _running = _storage.RunAsync();
     }
 

@@ -17,8 +17,7 @@ public sealed class Takeover
     public async Task A_killed_leader_and_controller_is_replaced_before_its_session_ends()
     {
         var folder = Directory.CreateTempSubdirectory("takeover-").FullName;
-        var first = LocalCluster.FreePorts(2 * LocalCluster.Size + 103);
-        await using var cluster = LocalCluster.Prepare(folder, first, first + LocalCluster.Size);
+        await using var cluster = LocalCluster.OnFreePorts(folder);
         foreach (var broker in cluster.Brokers)
             await File.WriteAllTextAsync(broker.Configuration, (await File.ReadAllTextAsync(broker.Configuration))
                 .Replace("session.timeout.ms=1000", "session.timeout.ms=40000", StringComparison.Ordinal));

@@ -63,7 +63,7 @@ public class Purity
         // rest of Environment.
         "System.Environment", "System.Collections.ICollection", "System.Collections.IList", "System.RuntimeFieldHandle",
         // ZooKeeper's digest scheme identifies a user by this hash, which is a pure function.
-        "System.Security.Cryptography.SHA1",
+        "Org.BouncyCastle.Crypto.Digests.Sha1Digest", "Org.BouncyCastle.Crypto.Digests.GeneralDigest",
     ];
 
     public static TheoryData<string> Cores =>
@@ -79,11 +79,12 @@ public class Purity
     }
 
     [Theory, MemberData(nameof(Cores))]
-    public void A_core_references_only_the_kernel_Stateless_and_the_framework(string core)
+    public void A_core_references_only_the_kernel_the_framework_and_listed_libraries(string core)
     {
         using var pe = Open(core, out var reader);
         var names = reader.AssemblyReferences.Select(r => reader.GetString(reader.GetAssemblyReference(r).Name))
             .Where(n => !n.StartsWith("System.", StringComparison.Ordinal));
+        if (core == "Reference.Coordination") names = names.Except(["BouncyCastle.Cryptography"]);
         Assert.Empty(names.Except(core == "Reference.Kernel" ? [] : ["Reference.Kernel", "Stateless"]));
     }
 

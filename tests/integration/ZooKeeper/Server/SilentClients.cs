@@ -5,6 +5,7 @@ using Reference.Coordination;
 using Reference.Ensemble.ClientProtocol;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 using Reference.Wire.Jute;
 
 namespace Reference.Integration.ZooKeeper.Server;
@@ -16,6 +17,8 @@ public sealed class SilentClients : IClientPortBackend, IDisposable
 
     private readonly Channel<Input> _inputs = Channel.CreateUnbounded<Input>();
     private ClientPort? _port;
+
+    IEnumerable<Metric> IClientPortBackend.Metrics() => [];
 
     private ClientPort Open(int firstWordsMs)
     {

@@ -1,0 +1,93 @@
+using System.Text.Json.Nodes;
+using Reference.Broker.Cluster;
+using Reference.Broker.Connections;
+using Reference.Broker.Groups;
+using Reference.Broker.Partitions;
+using Reference.Clients.Kafka;
+using Reference.Clients.ZooKeeper;
+using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+using Reference.Replication;
+using Reference.Replication.Groups;
+
+namespace Reference.Broker.Monitoring;
+
+/// <summary>Collects the metrics and the state of a running broker for the admin port.</summary>
+public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session, HostedPartitions partitions,
+    GroupHost groups, ControllerHost controller, Elections elections, RegistrarHost registrar, KafkaServer server)
+    : IMonitored
+{
+    private const int OtherBrokerMs = 500;
+
+    /// <inheritdoc/>
+    /// <remarks>A broker is ready only after its replicas have caught up. A rolling restart that waits for this never
+    /// takes two replicas out of the same ISR.</remarks>
+    public string? WhyNotReady
+    {
+        get
+        {
+            var (view, me) = (cluster.View, cluster.Self.Value);
+            if (session.Client.State != ClientState.Connected) return "this broker isn't connected to the ensemble";
+            if (cluster.SelfEpoch == BrokerEpoch.Unknown) return "this broker isn't registered in the ensemble";
+            if (view.Controller < 0) return "no controller has sent the cluster's metadata to this broker";
+            var behind = view.Topics.Values.SelectMany(topic => topic.Values)
+                .Count(p => p.Leader >= 0 && p.Replicas.Contains(me) && !p.Isr.Contains(me));
+            return behind > 0 ? $"{behind} replicas of this broker aren't in sync with their leaders" : null;
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task PingAsync() => Task.WhenAll(partitions.Do(() => { }), controller.StateAsync(), groups.GroupsAsync());
+
+    /// <inheritdoc/>
+    public async Task<IEnumerable<Metric>> MetricsAsync()
+    {
+        var coordinated = await groups.GroupsAsync().ConfigureAwait(false);
+        return
+        [
+            .. BrokerMetrics.OfRequests(server),
+            .. BrokerMetrics.OfReplicas(await partitions.SnapshotAsync().ConfigureAwait(false)),
+            .. BrokerMetrics.OfController(await controller.StateAsync().ConfigureAwait(false), elections),
+            .. BrokerMetrics.OfGroups(coordinated, await EndsAsync(coordinated).ConfigureAwait(false)),
+            .. ProcessMetrics.Read(),
+        ];
+    }
+
+    /// <inheritdoc/>
+    public async Task<JsonObject> StateAsync() => new()
+    {
+        ["kind"] = "broker",
+        ["id"] = cluster.Self.Value,
+        ["controllerId"] = cluster.View.Controller,
+        ["registration"] = StateJson.Of(await registrar.StateAsync().ConfigureAwait(false)),
+        ["controller"] = StateJson.Of(await controller.StateAsync().ConfigureAwait(false)),
+        ["replicas"] = (await partitions.SnapshotAsync().ConfigureAwait(false)).Partitions.OrderBy(p => p.Id)
+            .ToJson(StateJson.Of),
+        ["groups"] = (await groups.GroupsAsync().ConfigureAwait(false)).ToJson(StateJson.Of),
+    };
+
+    /// <summary>Asks the leaders for the high watermarks of all partitions that the given groups read. If a leader
+    /// doesn't respond in time, its partitions are missing from the result.</summary>
+    private async Task<Dictionary<TopicPartition, long>> EndsAsync(Group[] readers)
+    {
+        var topics = cluster.View.Topics;
+        var byLeader = readers.SelectMany(group => group.Offsets.Keys).Distinct()
+            .GroupBy(p => topics.GetValueOrDefault(p.Topic)?.GetValueOrDefault(p.Partition)?.Leader ?? -1);
+        return (await Task.WhenAll(byLeader.Select(AskLeader)).ConfigureAwait(false)).SelectMany(e => e).ToDictionary();
+    }
+
+    private async Task<Dictionary<TopicPartition, long>> AskLeader(IGrouping<int, TopicPartition> led)
+    {
+        using var late = new CancellationTokenSource(OtherBrokerMs);
+        try
+        {
+            using var connection = await cluster.Connect(new(led.Key), late.Token).ConfigureAwait(false);
+            return await EndOffsets.AskAsync(connection, led, EndOffsets.Committed).WaitAsync(late.Token)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            return [];
+        }
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text.Json.Nodes;
+using Reference.Broker.Partitions;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
+
+namespace Reference.Broker.Monitoring;
+
+/// <summary>Describes the state of a broker as JSON, for the page <c>/state</c> of the admin port.</summary>
+internal static class StateJson
+{
+    public static JsonObject Of(RegistrarState s) => new()
+    {
+        ["phase"] = s.Phase.ToString(),
+        ["clusterId"] = s.Cluster,
+        ["session"] = $"0x{s.Session:x}",
+        ["brokerEpoch"] = s.Epoch.Value,
+    };
+
+    public static JsonObject Of(ControllerState s) => new()
+    {
+        ["phase"] = s.Phase.ToString(),
+        ["controllerEpoch"] = s.Epoch,
+        ["registeredBrokers"] = Of(s.Brokers.Keys),
+        ["unreachableBrokers"] = Of(s.Doubted),
+        ["stoppingBrokers"] = Of(s.Leaving),
+        ["writesInFlight"] = s.Writes.Count,
+        ["partitions"] = s.Partitions.ToJson(p => Of(p.Key, p.Value.Replicas, p.Value.State)),
+    };
+
+    public static JsonObject Of(PartitionReport replica)
+    {
+        var s = replica.State;
+        var json = Of(replica.Id, s.Replicas, s.Partition);
+        json["phase"] = s.Phase.ToString();
+        json["logStartOffset"] = s.Log.Start;
+        json["flushedOffset"] = s.Log.Flushed;
+        json["highWatermark"] = s.HighWatermark;
+        json["logEndOffset"] = s.Log.End;
+        json["logBytes"] = replica.LogBytes;
+        json["mayLackRecords"] = s.MayLackRecords || s.IsIncomplete;
+        json["leaderEpochs"] = s.Log.Epochs.Entries
+            .ToJson(e => new JsonObject { ["epoch"] = e.Epoch.Value, ["startOffset"] = e.StartOffset });
+        json["followers"] = s.Lead?.Followers
+            .ToJson(f => new JsonObject { ["id"] = f.Broker.Value, ["logEndOffset"] = f.EndOffset });
+        return json;
+    }
+
+    public static JsonObject Of(Group group) => new()
+    {
+        ["name"] = group.Name,
+        ["phase"] = group.Phase.ToString(),
+        ["generation"] = group.Generation,
+        ["protocol"] = group.Protocol,
+        ["leader"] = group.Leader,
+        ["members"] = group.Members.Values
+            .ToJson(m => new JsonObject { ["id"] = m.Id, ["clientId"] = m.ClientId, ["host"] = m.ClientHost }),
+        ["offsets"] = group.Offsets.ToJson(o =>
+            new JsonObject { ["topic"] = o.Key.Topic, ["partition"] = o.Key.Partition, ["offset"] = o.Value.Offset }),
+    };
+
+    private static JsonObject Of(PartitionId id, IEnumerable<BrokerId> replicas, PartitionState? state) => new()
+    {
+        ["topic"] = id.Topic,
+        ["partition"] = id.Partition,
+        ["replicas"] = Of(replicas),
+        ["leader"] = state?.Leader.Value,
+        ["leaderEpoch"] = state?.LeaderEpoch.Value,
+        ["isr"] = Of(state?.Isr),
+        ["eligibleLeaderReplicas"] = Of(state?.Elr),
+    };
+
+    private static JsonArray? Of(IEnumerable<BrokerId>? brokers) => brokers?.ToJson(broker => broker.Value);
+}

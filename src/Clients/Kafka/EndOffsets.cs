@@ -1,0 +1,57 @@
+using Reference.Replication.Groups;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Clients.Kafka;
+
+/// <summary>Asks brokers where the logs of many partitions end, with one request to each broker.</summary>
+public static class EndOffsets
+{
+    /// <summary>With this replica id, a request asks a leader for its high watermark.</summary>
+    public const int Committed = -1;
+
+    /// <summary>With this replica id, a request asks a leader or a follower for the end of its own log.</summary>
+    public const int Appended = -2;
+
+    private const long Latest = -1;
+
+    /// <summary>Returns the offsets that one broker reports. Partitions with an error are left out.</summary>
+    public static async Task<Dictionary<TopicPartition, long>> AskAsync(KafkaConnection broker,
+        IEnumerable<TopicPartition> partitions, int replicaId)
+    {
+        var topics = partitions.GroupBy(p => p.Topic).Select(topic => new ListOffsetsTopic
+        {
+            Name = topic.Key,
+            Partitions = [.. topic.Select(p => new ListOffsetsPartition { Index = p.Partition, Timestamp = Latest })],
+        });
+        var response = await broker.Send(Apis.ListOffsets, new() { ReplicaId = replicaId, Topics = [.. topics] })
+            .ConfigureAwait(false);
+        return response.Topics.SelectMany(t => t.Partitions.Where(p => p.Error == ErrorCode.None),
+            (t, p) => (new TopicPartition(t.Name, p.Index), p.Offset)).ToDictionary();
+    }
+
+    /// <summary>Returns the offsets that one broker reports, or no offsets if the broker doesn't respond.</summary>
+    public static async Task<Dictionary<TopicPartition, long>> AskAsync(ClusterClient cluster, int broker,
+        IEnumerable<TopicPartition> partitions, int replicaId, int timeoutMs)
+    {
+        try
+        {
+            var connection = await cluster.Within(cluster.ConnectionTo(broker), timeoutMs).ConfigureAwait(false);
+            return await cluster.Within(AskAsync(connection, partitions, replicaId), timeoutMs).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            cluster.Drop(broker);
+            return [];
+        }
+    }
+
+    /// <summary>Returns the high watermarks of those partitions whose leaders respond.</summary>
+    public static async Task<Dictionary<TopicPartition, long>> HighWatermarksAsync(ClusterClient cluster,
+        IEnumerable<TopicPartition> partitions, int timeoutMs)
+    {
+        var asked = partitions.Distinct().GroupBy(p => cluster.LeaderOf(p.Topic, p.Partition))
+            .Select(led => AskAsync(cluster, led.Key, led, Committed, timeoutMs));
+        return (await Task.WhenAll(asked).ConfigureAwait(false)).SelectMany(ends => ends).ToDictionary();
+    }
+}

@@ -1,0 +1,97 @@
+using System.Text.Json.Nodes;
+using Reference.Ensemble.ClientProtocol;
+using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+
+namespace Reference.Ensemble;
+
+/// <summary>This part of the event loop reports the server's metrics and state to operators.</summary>
+/// <remarks>The metrics have the names that ZooKeeper's <c>PrometheusMetricsProvider</c> gives them.</remarks>
+public sealed partial class EnsembleLoop : IMonitored
+{
+    private const string Median = "0.5";
+
+    private readonly Durations _commits = new();
+    private readonly long _startedMs;
+    private long _epochsEntered;
+
+    /// <inheritdoc/>
+    public string? WhyNotReady => Volatile.Read(ref _published) switch
+    {
+        { Service.Role: Coordination.Role.Inactive } => "this server has no leader, or is still synchronizing",
+        { Broadcast.HasVote: false } => "this server has lost its data, and can't vote yet",
+        _ => null,
+    };
+
+    /// <inheritdoc/>
+    public Task PingAsync()
+    {
+        var ping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (!_loop.Inbox.Post(new(null, ping))) ping.SetCanceled();
+        return ping.Task;
+    }
+
+    /// <inheritdoc/>
+    public Task<IEnumerable<Metric>> MetricsAsync() => Task.FromResult(Metrics());
+
+    /// <inheritdoc/>
+    public Task<JsonObject> StateAsync()
+    {
+        var published = Volatile.Read(ref _published);
+        return Task.FromResult(StateJson.Of(_settings.MyId, published.Broadcast, published.Service));
+    }
+
+    /// <inheritdoc/>
+    public IEnumerable<Metric> Metrics()
+    {
+        var (status, published) = (Status, Volatile.Read(ref _published));
+        return
+        [
+            new("server_role", "1 for the role that this server has, and 0 for the other roles.",
+                Enum.GetValues<ServerMode>().Select(mode =>
+                    new Sample(mode == status.Mode ? 1 : 0, ("role", mode.ToString().ToLowerInvariant())))),
+            new("current_epoch", "The epoch that this server has last entered.",
+                published.Broadcast.Durable.CurrentEpoch),
+            new("election_time_count", "How many times this server has begun to serve after an election.",
+                Volatile.Read(ref _epochsEntered)),
+            new("quorum_size", "The number of servers in the ensemble.", _settings.Servers.Count),
+            new("uptime", "How long this server has been running, in milliseconds.", _clock.NowMs - _startedMs),
+            new("log_size_bytes", "The size of the current log file.", status.DiskBytes.Log),
+            new("outstanding_proposals", "The number of this leader's transactions that aren't committed yet.",
+                published.Service.Leadership?.Outstanding.Count ?? 0),
+            .. _commits.Summarize(_clock.NowUs).ToMetrics("quorum_ack_latency", "commits of proposals", Median),
+            .. _storage.Syncs.Summarize(_clock.NowUs).ToMetrics("fsynctime", "syncs of the log", Median),
+            .. status.Mode == ServerMode.Leader ? OfLeader(status) : [],
+            .. OfService(status),
+            .. _clients.Metrics(),
+            .. OfProcess(),
+        ];
+    }
+
+    private static Metric[] OfLeader(ServerStatus status) =>
+    [
+        new("learners", "The number of servers that follow this leader.", status.Followers.All),
+        new("synced_followers", "The number of followers that are up to date.", status.Followers.Synced),
+    ];
+
+    private static Metric[] OfService(ServerStatus status) =>
+    [
+        new("znode_count", "The number of znodes.", status.Service.Tree.Count),
+        new("ephemerals_count", "The number of ephemeral znodes.", status.Service.Tree.EphemeralCount),
+        new("approximate_data_size", "The size of all znodes in bytes.", status.Service.Tree.ApproximateSize),
+        new("global_sessions", "The number of sessions in the ensemble.", status.Service.Sessions.Count),
+        new("watch_count", "The number of watches at this server.", status.Watches.Sum(c => c.Value.Count)),
+    ];
+
+    /// <summary>Returns the metrics of the process. Like ZooKeeper, this server reports its open files under two
+    /// names.</summary>
+    private static IEnumerable<Metric> OfProcess()
+    {
+        foreach (var metric in ProcessMetrics.Read())
+        {
+            yield return metric;
+            if (metric.Name == "process_open_fds") yield return metric with { Name = "open_file_descriptor_count" };
+            if (metric.Name == "process_max_fds") yield return metric with { Name = "max_file_descriptor_count" };
+        }
+    }
+}

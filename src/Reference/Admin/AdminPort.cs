@@ -1,0 +1,157 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Reference.Hosting.Monitoring;
+using UserError = Reference.Hosting.UserError;
+
+namespace Reference.Admin;
+
+/// <summary>Serves the HTTP pages with which operators monitor a server. No request to these pages changes the
+/// server.</summary>
+public sealed class AdminPort : IHttpApplication<HttpContext>, IDisposable
+{
+    private const string Index = """
+        /health   200 while this process works
+        /ready    200 while this server can serve clients, and otherwise 503 with the reason
+        /metrics  the metrics in the format of Prometheus
+        /state    the state of the protocols as JSON
+        """;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    private readonly KestrelServer _kestrel;
+    private readonly Func<IMonitored> _server;
+    private readonly ILogger _log;
+    private readonly SemaphoreSlim _largePages = new(2);
+
+    private AdminPort(IPEndPoint address, Func<IMonitored> server, ILogger log)
+    {
+        (_server, _log) = (server, log);
+        var options = new KestrelServerOptions { AddServerHeader = false };
+        options.Limits.MaxRequestBodySize = 0;
+        options.Limits.RequestHeadersTimeout = Patience;
+        options.Listen(address, listen => listen.Protocols = HttpProtocols.Http1);
+        var sockets = new SocketTransportFactory(
+            Options.Create(new SocketTransportOptions { MaxReadBufferSize = 64 * 1024 }), NullLoggerFactory.Instance);
+        _kestrel = new(Options.Create(options), new AdminConnections(sockets), NullLoggerFactory.Instance);
+    }
+
+    /// <summary>The address of the pages, such as <c>http://127.0.0.1:8080</c>.</summary>
+    public string Url => _kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single();
+
+    /// <summary>Opens the admin port. If the address is null, this method opens no port and returns null.</summary>
+    /// <exception cref="UserError">The process can't listen at this address.</exception>
+    public static async Task<AdminPort?> OpenAsync(IPEndPoint? address, Func<IMonitored> server, ILogger log)
+    {
+        if (address is null) return null;
+        var port = new AdminPort(address, server, log);
+        try
+        {
+            await port._kestrel.StartAsync(port, CancellationToken.None);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            throw new UserError(e.InnerException is AddressInUseException
+                ? $"the admin port {address} is in use by another process: stop that process, or choose another "
+                    + "admin.serverPort"
+                : $"the admin port {address} can't be opened ({e.Message}): correct admin.serverAddress or "
+                    + "admin.serverPort");
+        }
+        log.LogInformation("the admin port serves /health, /ready, /metrics and /state at {Url}", port.Url);
+        return port;
+    }
+
+    /// <inheritdoc/>
+    public async Task ProcessRequestAsync(HttpContext context)
+    {
+        try
+        {
+            await Respond(context, _server());
+        }
+        catch (TimeoutException)
+        {
+            await Text(context, 503, $"this server hasn't responded for {Patience.TotalSeconds} s");
+        }
+        catch (OperationCanceledException)
+        {
+            if (!context.Response.HasStarted) await Text(context, 503, "this server is stopping");
+        }
+    }
+
+    /// <inheritdoc/>
+    public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
+
+    /// <inheritdoc/>
+    public void DisposeContext(HttpContext context, Exception? exception)
+    {
+        if (exception is not null) _log.LogError(exception, "the page {Path} has failed", context.Request.Path);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _kestrel.Dispose();
+
+    private Task Respond(HttpContext context, IMonitored server) => context.Request.Path.Value switch
+    {
+        _ when context.Request.Method is not ("GET" or "HEAD") => RefuseMethod(context),
+        "/health" => Health(context, server),
+        "/ready" => server.WhyNotReady is { } why ? Text(context, 503, why) : Text(context, 200, "ready"),
+        "/metrics" => LargePage(context, server.MetricsAsync, PrometheusPage.WriteAsync),
+        "/state" => LargePage(context, server.StateAsync, WriteJson),
+        "/" => Text(context, 200, Index),
+        _ => Text(context, 404, $"this page doesn't exist, but these do:\n{Index}"),
+    };
+
+    private static Task RefuseMethod(HttpContext context)
+    {
+        context.Response.Headers.Allow = "GET, HEAD";
+        return Text(context, 405, "the admin port never changes anything: use GET");
+    }
+
+    private static async Task Health(HttpContext context, IMonitored server)
+    {
+        await server.PingAsync().WaitAsync(Patience);
+        await Text(context, 200, "ok");
+    }
+
+    /// <summary>Sends a page that can be many megabytes long. To limit its memory, the server works on only two such
+    /// pages at a time.</summary>
+    private async Task LargePage<T>(HttpContext context, Func<Task<T>> read, Func<HttpContext, T, Task> write)
+    {
+        if (!await _largePages.WaitAsync(Patience, context.RequestAborted)) throw new TimeoutException();
+        try
+        {
+            // A client that doesn't read its page must not keep other clients waiting.
+            using var late = new CancellationTokenSource(2 * Patience);
+            await using var abort = late.Token.Register(context.Abort);
+            await write(context, await read().WaitAsync(Patience));
+        }
+        finally
+        {
+            _largePages.Release();
+        }
+    }
+
+    private static async Task WriteJson(HttpContext context, JsonObject json)
+    {
+        context.Response.ContentType = "application/json";
+        await using var writer = new Utf8JsonWriter(context.Response.Body, new() { Indented = true });
+        json.WriteTo(writer);
+    }
+
+    private static Task Text(HttpContext context, int status, string text)
+    {
+        (context.Response.StatusCode, context.Response.ContentType) = (status, "text/plain; charset=utf-8");
+        return context.Response.WriteAsync(text + "\n");
+    }
+}

@@ -1,0 +1,70 @@
+using System.Diagnostics;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+using Reference.Planning;
+
+namespace Reference.Commands;
+
+/// <summary>Measures what a topic with many partitions costs. The measurement kills a broker, so it uses a temporary
+/// cluster on this machine.</summary>
+internal static class CostSweep
+{
+    /// <summary>Measures the costs for each number of partitions. After a failure or Ctrl-C, the method returns the
+    /// costs that it has measured so far.</summary>
+    public static async Task<List<PartitionCosts>> RunAsync(IEnumerable<int> counts, PlannedLoad load,
+        CancellationToken ending)
+    {
+        load = load with { ReplicationFactor = Math.Min(load.ReplicationFactor, (short)LocalCluster.Size) };
+        List<PartitionCosts> rows = [];
+        DirectoryInfo? folder = null;
+        try
+        {
+            folder = Directory.CreateTempSubdirectory("reference-plan-");
+            await using var cluster = LocalCluster.OnFreePorts(folder.FullName);
+            cluster.Start();
+            await ClusterProbe.WaitUntilServing(cluster, ending);
+            foreach (var partitions in counts.Order())
+            {
+                Screen.Error($"measuring the costs of {PartitionPlan.Count(partitions)} in a temporary cluster");
+                rows.Add(await MeasureAsync(cluster, load, partitions, ending));
+            }
+        }
+        catch (Exception e) when (e is KafkaException or IOException or UnauthorizedAccessException or UserError
+            or OperationCanceledException)
+        {
+            Screen.Error($"the remaining costs aren't measured: {e.Message}");
+        }
+        finally
+        {
+            folder?.Delete(recursive: true);
+        }
+        return rows;
+    }
+
+    private static async Task<PartitionCosts> MeasureAsync(LocalCluster cluster, PlannedLoad load, int partitions,
+        CancellationToken ending)
+    {
+        await using var topic =
+            await TrialTopic.CreateAsync(() => ClusterProbe.Client(cluster.Bootstrap), load, partitions, ending);
+        var (latency, memory) = (await topic.LatencyAsync(), await topic.ProducerMemoryAsync());
+        var files = cluster.Brokers.Max(broker => ProcessMetrics.OpenFiles(broker.Pid));
+
+        // A controller's crash takes longer. To keep the rows comparable, the controller is spared if possible.
+        var victim = cluster.Brokers.Single(broker => broker.Id == topic.AnOrdinaryLeader());
+        var unavailable = Stopwatch.StartNew();
+        victim.Kill();
+        await victim.Ended;
+        try
+        {
+            // Without a second replica, the partitions are unavailable until their broker is back.
+            if (load.ReplicationFactor == 1) victim.Start();
+            await topic.WriteToEachAsync();
+            return new(partitions, files, unavailable.Elapsed, latency, memory);
+        }
+        finally
+        {
+            if (!victim.Runs) victim.Start();
+            await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
+        }
+    }
+}

@@ -1,0 +1,141 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+using Reference.Planning;
+using Reference.Wire.Batches;
+
+namespace Reference.Commands;
+
+/// <summary>The command <c>plan</c> measures a cluster, and says how many partitions a topic needs.</summary>
+public sealed class PlanCommand
+{
+    private readonly Option<string> _bootstrap = ClientCommands.Bootstrap();
+    private readonly Option<string> _acks = ClientCommands.Acks();
+    private readonly Option<string> _codec = ClientCommands.Codec("--codec");
+    private readonly Option<double> _throughput = new("--throughput")
+    {
+        Description = "How much data the topic must carry each second before compression, such as 200MB.",
+        Required = true,
+        CustomParser = argument => Size(argument, "--throughput", "1KB", "1000TB"),
+    };
+    private readonly Option<double> _recordSize = new("--record-size")
+    {
+        Description = "The size of a record, such as 100B or 1KB.",
+        DefaultValueFactory = _ => 1000,
+        CustomParser = argument => Size(argument, "--record-size", "1B", "10MB"),
+    };
+    private readonly Option<double> _batchSize = new("--batch-size")
+    {
+        Description = "The size of the producer's batches. Kafka's Java producer uses 16KiB, and librdkafka up to 1MB.",
+        DefaultValueFactory = _ => 500_000,
+        CustomParser = argument => Size(argument, "--batch-size", "1KB", "1MiB"),
+    };
+    private readonly Option<short> _factor = new("--replication-factor")
+    {
+        Description = "The number of replicas of each partition.",
+        DefaultValueFactory = _ => 3,
+        CustomParser = argument => NumberRange.Read(argument, "--replication-factor", (short)1, short.MaxValue),
+    };
+    private readonly Option<double> _seconds = new("--seconds")
+    {
+        Description = "How long each measurement writes. A measurement also ends after 1 GB.",
+        DefaultValueFactory = _ => 3,
+        CustomParser = argument => NumberRange.Read(argument, "--seconds", 0.1, 600),
+    };
+    private readonly Option<int[]> _sweep = new("--sweep")
+    {
+        Description = "The numbers of partitions whose costs are measured. Without numbers, no costs are measured.",
+        DefaultValueFactory = _ => [3, 30, 300, 1000],
+        Arity = ArgumentArity.ZeroOrMore,
+        AllowMultipleArgumentsPerToken = true,
+    };
+    private readonly Option<string> _svg = new("--svg")
+    {
+        Description = "The file for the chart of the costs.",
+        DefaultValueFactory = _ => "plan.svg",
+    };
+
+    public static Command Make() => new PlanCommand().Build();
+
+    private Command Build()
+    {
+        var command = new Command("plan", "Put a cluster under full load, and say how many partitions a topic needs. "
+            + "Example: plan --throughput 200MB. Exit code 1: the cluster is too small.")
+        {
+            _bootstrap, _throughput, _recordSize, _batchSize, _factor, _acks, _codec, _seconds, _sweep, _svg,
+        };
+        command.SetAction((parsed, _) =>
+            ClientCommands.WithCluster(parsed.GetValue(_bootstrap)!, cluster => RunAsync(parsed, cluster)));
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, ClusterClient cluster)
+    {
+        using var ending = new Ending(untilStdinEnds: false);
+        var load = new PlannedLoad((int)parsed.GetValue(_recordSize), parsed.GetValue(_factor),
+            ClientCommands.AcksOf(parsed.GetValue(_acks)!),
+            Enum.Parse<Compression>(parsed.GetValue(_codec)!, ignoreCase: true), (int)parsed.GetValue(_batchSize));
+        var (counts, svg) = (parsed.GetValue(_sweep)!, parsed.GetValue(_svg)!);
+        if (counts.Any(count => count is < 1 or > 10_000)) throw new UserError("--sweep: give numbers from 1 to 10000");
+        if (svg is "" || Directory.Exists(svg) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(svg))))
+            throw new UserError($"--svg {svg}: must name a file in a folder that exists");
+        var brokers = (await cluster.RefreshAsync([])).Brokers.Length;
+        if (load.ReplicationFactor > brokers)
+            throw new UserError($"{load.ReplicationFactor} replicas need as many brokers, but the cluster has "
+                + $"{brokers}: choose a smaller --replication-factor");
+
+        var plan = await PartitionPlan.FindAsync(parsed.GetValue(_throughput), brokers,
+            partitions => MeasureAsync(parsed, load, partitions, ending.Token));
+        var sentences = plan.Explain().ToArray();
+        if (counts.Length > 0 && await CostSweep.RunAsync(counts, load, ending.Token) is [_, ..] costs)
+            Show(costs, svg);
+        Screen.Line("");
+        Screen.Line($"The producer wrote log lines of {load.RecordBytes:N0} bytes, in batches of {load.BatchBytes:N0} "
+            + "bytes (--batch-size).");
+        foreach (var sentence in sentences[..^1]) Screen.Line(sentence);
+        Screen.Line(sentences[^1], "bold");
+        return plan.IsReached ? 0 : 1;
+    }
+
+    private async Task<Throughput> MeasureAsync(ParseResult parsed, PlannedLoad load, int partitions,
+        CancellationToken ending)
+    {
+        Screen.Error($"measuring the throughput of {PartitionPlan.Count(partitions)}");
+        var time = TimeSpan.FromSeconds(parsed.GetValue(_seconds));
+        await using var topic = await TrialTopic.CreateAsync(
+            () => ClusterProbe.Client(parsed.GetValue(_bootstrap)!, "plan"), load, partitions, ending);
+        // The first records are slow, because the clients and the brokers still allocate buffers and compile code.
+        if (partitions == 1) await topic.ThroughputAsync(time / 2);
+        var trial = await topic.ThroughputAsync(time);
+        Screen.Error($"  wrote {ByteSize.PerSecond(trial.Written)}, read {ByteSize.PerSecond(trial.Read)}");
+        return trial;
+    }
+
+    private static void Show(List<PartitionCosts> costs, string svg)
+    {
+        const string caption = "These costs were measured with three temporary brokers on the machine that ran plan.";
+        Screen.Line("");
+        Screen.Table(["partitions", .. PartitionCosts.Kinds.Select(cost => cost.Name)], [.. costs.Select(
+            string[] (row) => [$"{row.Partitions:N0}", .. PartitionCosts.Kinds.Select(cost => cost.Text(row))])]);
+        Screen.Line(caption);
+        try
+        {
+            File.WriteAllText(svg, CostChart.Svg(costs, caption));
+            Screen.Line($"The chart is in {svg}.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Screen.Error($"the chart can't be written ({e.Message}): choose another file with --svg");
+        }
+    }
+
+    private static double Size(ArgumentResult argument, string option, string least, string most)
+    {
+        var text = argument.Tokens[0].Value;
+        if (ByteSize.Parse(text) is { } bytes && bytes >= ByteSize.Parse(least) && bytes <= ByteSize.Parse(most))
+            return bytes;
+        argument.AddError($"{option} {text}: must be a size from {least} to {most}.");
+        return 0;
+    }
+}
