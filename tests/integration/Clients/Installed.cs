@@ -11,7 +11,8 @@ namespace Reference.Integration.Clients;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class InstalledFactAttribute : FactAttribute
 {
-    public InstalledFactAttribute(string client) => Skip = Installed.Missing(client);
+    public InstalledFactAttribute(params string[] clients) =>
+        Skip = clients.Select(Installed.Missing).FirstOrDefault(missing => missing is not null);
 }
 
 /// <summary>Marks a test with parameters that needs an external client, such as kcat. The test is skipped if the client
@@ -34,6 +35,10 @@ internal static class Installed
     public const string Node = "/usr/bin/node";
     public const string Kafkajs = "kafkajs";
     public const string ApacheZooKeeper = "zookeeper";
+    public const string Gcc = "/usr/bin/gcc";
+    public const string Prometheus = "/usr/bin/prometheus";
+    public const string Compose = "/usr/bin/docker-compose";
+    public const string KubernetesSchemas = "tests/integration/Operating/Schemas";
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
 
@@ -41,7 +46,10 @@ internal static class Installed
     /// missing.</summary>
     public static string? Missing(string client) => client switch
     {
-        Kcat => File.Exists(Kcat) ? null : "kcat isn't installed (package kcat)",
+        Kcat or Gcc or Prometheus or Compose =>
+            File.Exists(client) ? null : $"the package {Path.GetFileName(client)} isn't installed",
+        KubernetesSchemas => File.Exists(Node) && Directory.Exists(InRepository($"{client}/node_modules")) ? null
+            : $"the schemas of Kubernetes aren't installed (npm install --no-package-lock --prefix {client})",
         ZkCli => File.Exists(ZkCli) ? null : "zkCli.sh isn't installed (package zookeeper)",
         Kazoo => MissingModule("kazoo", Kazoo),
         KafkaPython => MissingModule("kafka", KafkaPython),
@@ -55,6 +63,8 @@ internal static class Installed
 
     /// <summary>Returns the path of a Node.js script that uses the client kafkajs.</summary>
     public static string KafkajsScript(string name) => Path.Combine(KafkajsFolder, name);
+
+    public static string InRepository(string path) => Path.GetFullPath(Path.Combine(SourceFolder(), "../../..", path));
 
     public static async Task<BufferedCommandResult> Run(string program, string input,
         params IEnumerable<string> arguments)

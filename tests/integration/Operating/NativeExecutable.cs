@@ -1,0 +1,89 @@
+using System.Text.Json.Nodes;
+using CliWrap;
+using CliWrap.Buffered;
+using Reference.Commands;
+using Reference.Integration.Clients;
+using Reference.Integration.Hosting;
+
+namespace Reference.Integration.Operating;
+
+/// <summary>Publishes the native executable once for all tests that need it.</summary>
+public sealed class Published : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private Task<BufferedCommandResult>? _publishing;
+
+    /// <summary>Returns the path of the executable. The test fails if publishing gives a warning or a second
+    /// file.</summary>
+    public async Task<string> FileAsync()
+    {
+        _publishing ??= Cli.Wrap("dotnet").WithValidation(CommandResultValidation.None)
+            .WithArguments(["publish", Installed.InRepository("src/Reference"), "--disable-build-servers",
+                "-o", _folder.Path]).ExecuteBufferedAsync().Task;
+        Assert.DoesNotContain("warning", Operator.Succeeded(await _publishing));
+        return Assert.Single(Directory.GetFileSystemEntries(_folder.Path));
+    }
+
+    public void Dispose() => _folder.Dispose();
+}
+
+[Collection(OwnProcesses.Name)]
+public sealed class NativeExecutable(Published published) : IClassFixture<Published>, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    [InstalledFact(Installed.Gcc)]
+    public async Task The_demo_loses_nothing_and_its_traces_replay_in_the_other_build()
+    {
+        Operator.Succeeded(await Run("demo", "--dir", _folder.Path));
+        Operator.Succeeded(await Installed.Run(ClusterProcess.OwnProgram, "", "replay",
+            _folder.At("broker-1/trace.1"), _folder.At("ensemble-1/trace.1")));
+    }
+
+    [InstalledFact(Installed.Gcc, Installed.Kcat, Installed.ZkCli)]
+    public async Task A_native_cluster_serves_kcat_zkCli_and_metrics_without_dotnet_or_OpenSSL()
+    {
+        var layout = LocalCluster.OnFreePorts(_folder.Path);
+        await using var cluster = new Background(await published.FileAsync(), "cluster", "--dir", _folder.Path,
+            "--ports", $"{layout.Brokers.First().Port}", "--ensemble-ports", $"{layout.Ensemble.First().Port}");
+        await cluster.UntilItPrints("^bootstrap: ");
+
+        string[] topic = ["-b", layout.Bootstrap, "-t", "numbers"];
+        Operator.Succeeded(await Installed.Run(Installed.Kcat, Operator.Lines(1000), [.. topic, "-P", "-z", "zstd"]));
+        var read = await Installed.Run(Installed.Kcat, "", [.. topic, "-C", "-e", "-q"]);
+        Assert.Equal(Operator.Lines(1000), Operator.Succeeded(read));
+        var listed = await Installed.Run(Installed.ZkCli, "addauth digest a:b\nls /brokers/ids\nquit\n",
+            "-server", layout.EnsembleAddresses);
+        Assert.Contains("[1, 2, 3]", listed.StandardOutput);
+        foreach (var process in layout.Processes)
+        {
+            Assert.Contains("process_open_fds", await process.Page("/metrics"));
+            Assert.Equal(process.Id, (int)JsonNode.Parse(await process.Page("/state"))!["id"]!);
+            var pid = File.ReadAllText(Path.Combine(process.Folder, "pid")).Trim();
+            Assert.DoesNotMatch("libcoreclr|libssl", File.ReadAllText($"/proc/{pid}/maps"));
+        }
+    }
+
+    [InstalledFact(Installed.Gcc)]
+    public async Task The_explorer_reaches_a_fixpoint()
+    {
+        Operator.Succeeded(await Run("explore", "oracle-2", "--json", _folder.At("result.json")));
+        Assert.True((bool)JsonNode.Parse(File.ReadAllText(_folder.At("result.json")))!["fixpoint"]!);
+    }
+
+    [InstalledFact(Installed.Gcc)]
+    public async Task Known_bugs_are_found_saved_and_replayed()
+    {
+        Operator.Succeeded(await Run("zoo", "A1", "D1", "E1", "--folder", _folder.Path));
+        Assert.Contains("the run still breaks", (await Run("replay", _folder.At("A1.json"))).StandardOutput);
+    }
+
+    [InstalledFact(Installed.Gcc)]
+    public async Task A_command_that_needs_a_compiler_says_how_to_run_it() =>
+        Assert.Contains("dotnet run", (await Run("break", "ZAB-SYNC-9", "--naive")).StandardError);
+
+    public void Dispose() => _folder.Dispose();
+
+    private async Task<BufferedCommandResult> Run(params string[] arguments) =>
+        await Installed.Run(await published.FileAsync(), "", arguments);
+}
