@@ -36,7 +36,9 @@ public class Registrar(RegistrarSettings settings)
     private static Step OnSessionLost(RegistrarState s, string? ended)
     {
         if (s.Phase == RegistrarPhase.Refused) return new(s, [], "this broker can't register");
-        var lost = s with { Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.SessionLost), Session = 0 };
+        var phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.SessionLost);
+        // A new leader of the ensemble renews all sessions, so the wait for another registration begins again.
+        var lost = s with { Phase = phase, Session = 0, Namesake = false };
         return ended is null || s.Epoch == BrokerEpoch.Unknown ? new(lost, [])
             : new(lost with { Epoch = BrokerEpoch.Unknown }, [new Unregistered(ended)]);
     }

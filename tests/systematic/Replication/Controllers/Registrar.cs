@@ -69,6 +69,16 @@ public class RegistrarTests
         Assert.NotNull(Registrar.Take(registering.State, new AlarmRang(new RegistrationDue())).Ignored);
     }
 
+    [Fact, Trait("Rule", "CTRL-REG-4")]
+    public void After_a_reconnection_a_broker_waits_the_whole_time_for_its_id_again()
+    {
+        var taken = new Found([Cluster, Entry("another's", session: 6)]);
+        var waiting = Registrar.Take(Looking(), taken).State;
+        var reconnected = Registrar.Take(Registrar.Take(waiting, new Disconnected()).State, new Connected(7)).State;
+
+        Assert.Equal("alarm in 6000 ms: registration is due", Effects(Registrar.Take(reconnected, taken)));
+    }
+
     [Fact, Trait("Rule", "CTRL-REG-5")]
     public void A_broker_registers_again_when_its_registration_disappears()
     {
