@@ -94,8 +94,8 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
         return wasThere ? link.Ended(other) : link;
     }
 
-    /// <summary>Drops all messages on their way to one end of the connection, and returns the remaining packets. Only
-    /// the notification that the connection has opened can remain.</summary>
+    /// <summary>Removes the messages that are in flight to one end of a connection. If that end hasn't yet been told
+    /// that the connection is open, this notification stays.</summary>
     private Sequence<Packet> Lost(int end) => !IsOpen(end) && Queue(end).Count > 0 && Queue(end)[0] is Packet.Up
         ? [Packet.IsUp] : [];
 

@@ -62,7 +62,8 @@ public static class Root
         }
     }
 
-    /// <summary>Creates a command that only explains why a native executable can't run it.</summary>
+    /// <summary>Creates a placeholder for a command that a native executable lacks. The placeholder tells the user how
+    /// to run the real command.</summary>
     private static Command NeedsCompiler(string name)
     {
         var advice = $"The command {name} compiles wrong rules while it runs, and a native executable has no compiler. "

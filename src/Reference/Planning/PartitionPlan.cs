@@ -18,7 +18,7 @@ public sealed record PartitionPlan(double Wanted, ImmutableArray<Throughput> Tri
 
     private const int MostPerBroker = 32;
 
-    /// <summary>The result of the formula max(t/p, t/c), rounded up.</summary>
+    /// <summary>The wanted throughput divided by the throughput of one partition, rounded up.</summary>
     public long AtLeast => (long)Math.Ceiling(Wanted / Trials[0].Carried);
 
     /// <summary>The measured topic that has carried the most.</summary>
@@ -27,10 +27,10 @@ public sealed record PartitionPlan(double Wanted, ImmutableArray<Throughput> Tri
     /// <summary>Whether a measured topic has carried the wanted throughput.</summary>
     public bool IsReached => Best.Carried >= Wanted;
 
-    /// <summary>Measures one partition, and then tries the number of partitions that the formula gives. If that number
-    /// leaves no reserve, the method doubles it as long as the throughput grows.</summary>
-    /// <remarks>The formula alone can promise too much, because partitions share processors, disks and
-    /// networks.</remarks>
+    /// <summary>Measures topics with more and more partitions, until a topic is 10 % faster than wanted. The search
+    /// also ends when more partitions no longer help.</summary>
+    /// <remarks>The formula max(t/p, t/c) gives the first number to try. The formula can promise too much, because
+    /// partitions share processors, disks and networks.</remarks>
     public static async Task<PartitionPlan> FindAsync(double wanted, int brokers, Func<int, Task<Throughput>> measure)
     {
         var plan = new PartitionPlan(wanted, [await measure(1)]);

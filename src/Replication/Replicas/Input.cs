@@ -157,8 +157,8 @@ public sealed partial record IsrWriteFailed(LeaderEpoch LeaderEpoch) : ReplicaIn
     public override string ToString() => $"ISR WRITE FAILED in epoch {LeaderEpoch}";
 }
 
-/// <summary>The leader has read the partition state from the metadata store. Earlier ISR changes of this leader can no
-/// longer overwrite the stored state.</summary>
+/// <summary>The leader has read the partition state from the metadata store. By now, each earlier ISR write of this
+/// leader has either succeeded or failed for good.</summary>
 /// <param name="LeaderEpoch">The leader epoch that <see cref="ReadState"/> named.</param>
 /// <param name="State">The partition state, or null if the partition no longer exists.</param>
 public sealed partial record StateRead(LeaderEpoch LeaderEpoch, PartitionState? State) : ReplicaInput

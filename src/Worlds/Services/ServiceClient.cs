@@ -61,7 +61,7 @@ public sealed partial record ServiceClient : IFingerprinted
     public ServiceClient Parted() =>
         this with { Connection = ConnectionId.None, IsOpen = false, MustSetWatches = false, Waiting = [] };
 
-    /// <summary>Returns the client after it has received a message from its server.</summary>
+    /// <summary>Handles a message from the server, and returns the client's new state.</summary>
     public ServiceClient Hears(Effect effect) => effect switch
     {
         AnswerConnect { TimeoutMs: > 0 } e =>
