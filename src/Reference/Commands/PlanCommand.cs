@@ -39,7 +39,7 @@ public sealed class PlanCommand
     };
     private readonly Option<double> _seconds = new("--seconds")
     {
-        Description = "How long each measurement writes. A measurement also ends after 1 GB.",
+        Description = "How long each measurement writes. Only a long measurement shows the limit of the disks.",
         DefaultValueFactory = _ => 3,
         CustomParser = argument => NumberRange.Read(argument, "--seconds", 0.1, 600),
     };
@@ -93,6 +93,10 @@ public sealed class PlanCommand
         Screen.Line("");
         Screen.Line($"The producer wrote log lines of {load.RecordBytes:N0} bytes, in batches of {load.BatchBytes:N0} "
             + "bytes (--batch-size).");
+        Screen.Line($"Each measurement wrote for {parsed.GetValue(_seconds)} s (--seconds). For a short time, the "
+            + "brokers' memory can hide slow disks.");
+        Screen.Line("For a lasting load, all disks together must write "
+            + $"{ByteSize.PerSecond(plan.Wanted * load.ReplicationFactor)}, or less with compression.");
         foreach (var sentence in sentences[..^1]) Screen.Line(sentence);
         Screen.Line(sentences[^1], "bold");
         return plan.IsReached ? 0 : 1;
@@ -106,7 +110,7 @@ public sealed class PlanCommand
         await using var topic = await TrialTopic.CreateAsync(
             () => ClusterProbe.Client(parsed.GetValue(_bootstrap)!, "plan"), load, partitions, ending);
         // The first records are slow, because the clients and the brokers still allocate buffers and compile code.
-        if (partitions == 1) await topic.ThroughputAsync(time / 2);
+        if (partitions == 1) await topic.ThroughputAsync(TimeSpan.FromSeconds(Math.Min(time.TotalSeconds, 1.5)));
         var trial = await topic.ThroughputAsync(time);
         Screen.Error($"  wrote {ByteSize.PerSecond(trial.Written)}, read {ByteSize.PerSecond(trial.Read)}");
         return trial;

@@ -16,9 +16,6 @@ public sealed class TrialTopic : IAsyncDisposable
 {
     private const int LatencySamples = 200;
 
-    /// <summary>A measurement ends after this many bytes, so that it doesn't fill the brokers' disks.</summary>
-    private const long MostBytes = 1_000_000_000;
-
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     // A waiting fetch delays later responses on its connection, so the consumer has its own connections.
@@ -69,7 +66,7 @@ public sealed class TrialTopic : IAsyncDisposable
         using var producer = NewProducer(new() { Acks = _load.Acks, LingerMs = 5, BatchBytes = _load.BatchBytes });
         Action<Delivery> check = Check;
         var clock = Stopwatch.StartNew();
-        for (long n = 0, bytes = 0; clock.Elapsed < time && bytes < MostBytes; n++, bytes += _load.RecordBytes)
+        for (long n = 0, bytes = 0; clock.Elapsed < time; n++, bytes += _load.RecordBytes)
         {
             _ending.ThrowIfCancellationRequested();
             var partition = (int)(bytes / _load.BatchBytes % Partitions);
