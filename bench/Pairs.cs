@@ -44,6 +44,7 @@ public static class Pairs
     private static async Task<List<Measurement>[]> TakeTurns(Load load, List<LocalCluster> clusters, int times,
         TimeSpan time, bool scrapes)
     {
+        if (scrapes) await WarmUpMetrics(clusters[0]);
         foreach (var cluster in clusters) await load.RunAsync(cluster, Load.WarmUp);
         var results = clusters.Select(_ => new List<Measurement>()).ToArray();
         for (var round = 0; round < times; round++)
@@ -67,6 +68,15 @@ public static class Pairs
             await Task.Delay(time / 2, CancellationToken.None);
             await Footprint.ScrapeAsync(cluster, over);
         }
+    }
+
+    /// <summary>Requests the metrics many times, so that the servers don't compile their HTTP code during the
+    /// measurement.</summary>
+    private static async Task WarmUpMetrics(LocalCluster cluster)
+    {
+        using var http = new HttpClient();
+        for (var round = 0; round < 300; round++)
+            await Task.WhenAll(cluster.Processes.Select(p => http.GetStringAsync(p.AdminUrl + "/metrics")));
     }
 
     private static void Print(Load load, IReadOnlyList<string> programs, List<Measurement>[] results)

@@ -5,7 +5,7 @@ namespace Reference.Checking;
 /// <remarks>If <paramref name="IsJudged"/> is false, a step that throws changes nothing and breaks no
 /// invariant.</remarks>
 public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
-    : IWorld<Guarded<TWorld>>, INarrator<Guarded<TWorld>>
+    : IWorld<Guarded<TWorld>>, IPlayable<Guarded<TWorld>>
     where TWorld : class, IWorld<TWorld>
 {
     private Broken? _thrown;
@@ -32,11 +32,35 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
     public void Moves(List<Move> moves) => World.Moves(moves);
 
     /// <inheritdoc/>
-    public Guarded<TWorld>? After(Move move)
+    public Guarded<TWorld>? After(Move move) => Guard(move, static (world, move) => world.After(move));
+
+    /// <inheritdoc/>
+    public Guarded<TWorld>? Play(Move move) =>
+        Guard(move, static (world, move) => ((IPlayable<TWorld>)world).Play(move));
+
+    /// <inheritdoc/>
+    public Picture Draw() => Playable.Draw();
+
+    /// <inheritdoc/>
+    public IEnumerable<Move> Offer() => Playable.Offer();
+
+    /// <inheritdoc/>
+    public Choice Describe(Move move) => Playable.Describe(move);
+
+    /// <inheritdoc/>
+    public string Dump() => Playable.Dump();
+
+    /// <inheritdoc/>
+    public Verdict? Explain() => _thrown is null ? Playable.Explain() : new("A server's code fails.",
+        new("A server must handle every input."), new("Yet this step has no result.", $"Here, {_thrown.Facts}"));
+
+    private IPlayable<TWorld> Playable => (IPlayable<TWorld>)World;
+
+    private Guarded<TWorld>? Guard(Move move, Func<TWorld, Move, TWorld?> take)
     {
         try
         {
-            return World.After(move) is { } after ? new(after, IsJudged) : null;
+            return take(World, move) is { } after ? new(after, IsJudged) : null;
         }
         catch (Exception e) when (Thrown.IsByCore(e))
         {

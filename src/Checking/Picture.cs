@@ -1,0 +1,69 @@
+namespace Reference.Checking;
+
+/// <summary>What a reader sees of a cluster at one moment: the nodes, and the messages in flight.</summary>
+/// <param name="Nodes">The servers and clients. Every picture of a run has the same nodes in the same order.</param>
+/// <param name="InFlight">The messages that were sent and haven't arrived. Older messages come first.</param>
+public sealed record Picture(ImmutableArray<NodePicture> Nodes, ImmutableArray<MessageInFlight> InFlight)
+{
+    /// <summary>A sentence about state that belongs to no single node, such as the present time.</summary>
+    public string? Caption { get; init; }
+}
+
+/// <summary>What a reader sees of one server or client.</summary>
+/// <param name="Name">The node's name inside a sentence, such as "server 1" or "the coordinator".</param>
+/// <param name="Badge">The one or two characters in the node's circle.</param>
+/// <param name="Role">Decides how the node's circle looks.</param>
+/// <param name="Status">What the node does now, such as "leads epoch 1".</param>
+public sealed record NodePicture(string Name, string Badge, NodeRole Role, string Status)
+{
+    /// <summary>The data that the node would lose in a power failure.</summary>
+    public ImmutableArray<Block> Memory { get; init; } = [];
+
+    /// <summary>The data that would survive a power failure. Epochs come before the entries of the log.</summary>
+    public ImmutableArray<Block> Disk { get; init; } = [];
+
+    /// <summary>Whether the node is one of a partition's in-sync replicas. Null if the node isn't a replica.</summary>
+    public bool? IsInIsr { get; init; }
+
+    /// <summary>How much of the node's session timeout is left, from 0 to 1. Null if the node has no session.</summary>
+    public double? SessionLeft { get; init; }
+
+    /// <summary>Whether the node has an epoch or a log entry that isn't on its disk yet.</summary>
+    public bool HasUnsyncedData => Memory.Any(block => block.Kind is BlockKind.Epoch or BlockKind.Entry);
+}
+
+public enum NodeRole
+{
+    Leader,
+
+    /// <summary>A server that runs and doesn't lead.</summary>
+    Follower,
+
+    Down,
+
+    /// <summary>A running client. The picture of a client shows no disk.</summary>
+    Client,
+
+    /// <summary>The whole ensemble, drawn as one node that stores the metadata of brokers.</summary>
+    Store,
+}
+
+/// <summary>One piece of a node's data, with a short text such as "epoch 1" or "1.1".</summary>
+public readonly record struct Block(BlockKind Kind, string Text);
+
+public enum BlockKind
+{
+    Epoch,
+
+    /// <summary>An entry of a log. Copies of the same entry have the same text on all nodes.</summary>
+    Entry,
+
+    /// <summary>A bar between the entries of a log. Consumers may read the entries before the bar.</summary>
+    HighWatermark,
+
+    /// <summary>Any other data, such as a vote or a watch.</summary>
+    Other,
+}
+
+/// <summary>A message between two nodes. The nodes are counted from 1.</summary>
+public sealed record MessageInFlight(int From, int To, string Text);

@@ -1,0 +1,73 @@
+namespace Reference.Checking.Playing;
+
+public enum RowKind
+{
+    /// <summary>A dot on the line of one node.</summary>
+    Note,
+
+    /// <summary>An arrow between two nodes.</summary>
+    Message,
+
+    /// <summary>An arrow that ends in a cross.</summary>
+    LostMessage,
+
+    /// <summary>A gap in the line of one node.</summary>
+    Fault,
+
+    /// <summary>Marks the place where a node ignored a rule of its protocol.</summary>
+    RuleIgnored,
+}
+
+/// <summary>One row in the drawing of a run. Time goes down, and each node has a vertical line.</summary>
+/// <param name="Kind">How the row looks.</param>
+/// <param name="Node">The node where the event happened, counted from 1.</param>
+/// <param name="From">The node at which the row's arrow begins, or 0 if the row has no arrow.</param>
+/// <param name="Text">The label of the row.</param>
+public sealed record RunRow(RowKind Kind, int Node, int From, string Text)
+{
+    /// <summary>Returns the rows that show one step. Every step has at least one row.</summary>
+    public static IReadOnlyList<RunRow> Of(Moment step)
+    {
+        List<RunRow> rows = [.. step.Events.Where(e => e.Brief is not null).Select(Of)];
+        if (rows.Count == 0 && step.Cause is { } cause)
+            rows.Add(new(cause.IsFault ? RowKind.Fault : RowKind.Note, Math.Max(1, cause.Node), 0, cause.Text));
+        return rows;
+    }
+
+    /// <summary>Divides the steps of a run into groups. A group of several steps contains only routine steps, which a
+    /// drawing can fold into one row.</summary>
+    public static IEnumerable<Moment[]> Fold(Moment last)
+    {
+        var path = last.Path();
+        for (int from = 1, to; from < path.Length; from = to)
+        {
+            to = from + 1;
+            while (to < path.Length && IsRoutine(path[from]) && IsRoutine(path[to])) to++;
+            yield return path[from..to];
+        }
+    }
+
+    /// <summary>Says in a few words what a group of folded steps has changed.</summary>
+    public static string Summary(Moment[] group)
+    {
+        var (before, after) = (group[0].Before!.Picture.Nodes, group[^1].Picture.Nodes);
+        var changed = after.Where((node, i) => node.Status != before[i].Status).MinBy(node => node.Role);
+        return changed is null ? Words.Count(group.Length, "routine step") : $"{changed.Name} {changed.Status}";
+    }
+
+    private static bool IsRoutine(Moment step) =>
+        step.Cause!.IsRoutine && !step.IgnoresRule
+        && (step.Broken is null || step.Broken.Invariant == step.Before!.Broken?.Invariant);
+
+    private static RunRow Of(RunEvent e)
+    {
+        var from = e.From == e.Node ? 0 : e.From;
+        var kind = e.Kind switch
+        {
+            RunEventKind.Difference => RowKind.RuleIgnored,
+            RunEventKind.Fault => from > 0 ? RowKind.LostMessage : RowKind.Fault,
+            _ => from > 0 ? RowKind.Message : RowKind.Note,
+        };
+        return new(kind, e.Node, from, e.Brief!);
+    }
+}
