@@ -5,6 +5,7 @@ using CliWrap;
 namespace Reference.Integration.Operating;
 
 /// <summary>Runs a program while a test goes on. Disposing this object kills the program and its children.</summary>
+/// <remarks>This class also reads the error output. Prometheus ends at its start if that output isn't read.</remarks>
 internal sealed class Background : IAsyncDisposable
 {
     private readonly CancellationTokenSource _kill = new();
@@ -13,11 +14,18 @@ internal sealed class Background : IAsyncDisposable
 
     public Background(string program, params string[] arguments) => _running = Cli.Wrap(program)
         .WithArguments(arguments).WithStandardOutputPipe(PipeTarget.ToDelegate(_lines.Enqueue))
-        .ExecuteAsync(_kill.Token).Task;
+        .WithStandardErrorPipe(PipeTarget.ToDelegate(_lines.Enqueue)).ExecuteAsync(_kill.Token).Task;
 
-    /// <summary>Waits until the program has printed a line that matches a regular expression.</summary>
-    public Task UntilItPrints(string pattern) =>
-        Operator.Until(() => Task.FromResult(_lines.Any(line => Regex.IsMatch(line, pattern))));
+    /// <summary>Waits until the program has printed a text that matches a regular expression, and returns this text.
+    /// The test fails if the program ends first.</summary>
+    public async Task<string> UntilItPrints(string pattern)
+    {
+        await Operator.Until(() => Task.FromResult(_running.IsCompleted || Printed() is not null));
+        return Printed()?.Value ?? throw new InvalidOperationException(
+            $"the program has ended:\n{string.Join('\n', _lines)}", _running.Exception);
+
+        Match? Printed() => _lines.Select(line => Regex.Match(line, pattern)).FirstOrDefault(match => match.Success);
+    }
 
     public async ValueTask DisposeAsync()
     {

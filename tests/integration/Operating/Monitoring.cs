@@ -74,7 +74,7 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
         Assert.Equal(0, await Cluster.Sum("kafka_controller_controllerstats_uncleanleaderelections_total"));
     }
 
-    [InstalledFact(Installed.Prometheus, Skip = "Times out before it sees six targets. The cause is unknown.")]
+    [InstalledFact(Installed.Prometheus)]
     public async Task Prometheus_scrapes_all_six_processes_and_its_rules_find_a_killed_broker()
     {
         using var folder = new TemporaryFolder();
@@ -83,6 +83,7 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
         var address = $"127.0.0.1:{LocalCluster.FreePorts(1)}";
         await using var prometheus = new Background(Installed.Prometheus, "--config.file", folder.At("prometheus.yml"),
             "--storage.tsdb.path", folder.At("data"), "--web.listen-address", address);
+        await prometheus.UntilItPrints("Server is ready");
         await Cluster.Run("produce --topic scraped", Operator.Lines(100));
         await Until("sum(up) == 6 and absent(ALERTS{alertname=~'BrokerDown|UnderReplicatedPartitions'})");
 
