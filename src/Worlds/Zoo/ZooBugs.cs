@@ -98,7 +98,9 @@ public static class ZooBugs
     private static ZooBug Late(
         string id, CoreClass type, string world, Func<Func<PeerSettings, Peer>, ImmutableArray<string>, HealWorld> make)
     {
-        return Explored(id, type.Name, world, 3, Make, Liveness.AllServeAsOne.Rule);
+        var bug = Explored(id, type.Name, world, 3, Make, Liveness.AllServeAsOne.Rule);
+        // From each state, the checker simulates whole recoveries. A state costs as much as 2,000 ordinary states.
+        return bug with { HuntAny = (seed, most) => bug.HuntAny(seed, most with { States = most.States / 2000 }) };
 
         HealWorld Make(bool isMutant, ImmutableArray<string> judged, bool tells)
         {
