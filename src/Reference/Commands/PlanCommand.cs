@@ -77,6 +77,7 @@ public sealed class PlanCommand
             ClientCommands.AcksOf(parsed.GetValue(_acks)!),
             Enum.Parse<Compression>(parsed.GetValue(_codec)!, ignoreCase: true), (int)parsed.GetValue(_batchSize));
         var (counts, svg) = (parsed.GetValue(_sweep)!, parsed.GetValue(_svg)!);
+        if (parsed.GetResult(_sweep) is { Implicit: false, Tokens: [] }) counts = [];
         if (counts.Any(count => count is < 1 or > 10_000)) throw new UserError("--sweep: give numbers from 1 to 10000");
         if (svg is "" || Directory.Exists(svg) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(svg))))
             throw new UserError($"--svg {svg}: must name a file in a folder that exists");

@@ -71,6 +71,10 @@ public sealed class OperatorCommands(LocalClusterFixture fixture)
         Assert.DoesNotContain("plan-", await Cluster.Run("topics --list"));
     }
 
+    [Fact]
+    public async Task A_sweep_without_numbers_measures_no_costs() =>
+        Assert.DoesNotContain("open files", await Cluster.Run("plan --throughput 1KB --seconds 0.1 --sweep"));
+
     [Theory]
     [InlineData("groups", 2, "exactly one of --list")]
     [InlineData("groups --delete", 2, "--group and --all-groups")]
