@@ -1,0 +1,88 @@
+using System.Globalization;
+
+namespace Reference.Checking.Playing;
+
+/// <summary>Everything that is needed to show one step of a run again. The page keeps this data in its web
+/// address.</summary>
+/// <param name="World">The name of the simulation.</param>
+/// <param name="Off">The wrong rules in the simulation, separated by commas.</param>
+/// <param name="Moves">The events of the run, in the notation of <see cref="MoveText"/>.</param>
+/// <param name="Step">The step that the reader looks at, or null for the last step.</param>
+/// <param name="Check">Two characters for each step, which tell whether a later version of the code still runs in the
+/// same way. The text may be empty.</param>
+public sealed record Address(string World, string Off, string Moves, int? Step = null, string Check = "")
+{
+    private const string Version = "1";
+    private const string Digits = "0123456789abcdefghijklmnopqrstuv";
+
+    /// <summary>Returns the address of the run that ends in the given state.</summary>
+    public static Address Of(string world, string off, Moment last)
+    {
+        var steps = last.Path()[1..];
+        return new(world, off, MoveText.Write(steps.Select(s => s.Move)), null, string.Concat(steps.Select(CheckOf)));
+    }
+
+    /// <summary>Reads the parameters that follow the question mark in a web address.</summary>
+    public static Dictionary<string, string> Parameters(string address)
+    {
+        var values = new Dictionary<string, string>();
+        foreach (var pair in address[(address.IndexOf('?', StringComparison.Ordinal) + 1)..].Split('&'))
+            if (pair.Split('=', 2) is [var name, var value]) values[name] = Uri.UnescapeDataString(value);
+        return values;
+    }
+
+    /// <exception cref="InvalidDataException">The text isn't the address of a run.</exception>
+    public static Address Parse(string address)
+    {
+        var values = Parameters(address);
+        if (values.GetValueOrDefault("v", Version) != Version)
+            throw new InvalidDataException("the address comes from a newer version of this page");
+        if (Value("world") is "") throw new InvalidDataException("the address names no simulation");
+        int? step = int.TryParse(Value("step"), CultureInfo.InvariantCulture, out var number) ? number : null;
+        return new(Value("world"), Value("off"), Value("moves"), step, Value("check"));
+
+        string Value(string name) => values.GetValueOrDefault(name, "");
+    }
+
+    /// <summary>Repeats the run as far as its events can happen. Also returns the number of the first step that is
+    /// now impossible or has another result, or null if the run is unchanged.</summary>
+    public (Moment Last, int? DiffersAt) Replay(Moment first)
+    {
+        var (at, differsAt) = (first, (int?)null);
+        foreach (var move in MoveText.Read(Moves))
+        {
+            if (at.After(move) is not { } next) return (at, differsAt ?? at.Number + 1);
+            var expected = Check.Length >= 2 * next.Number ? Check.Substring(2 * at.Number, 2) : null;
+            if (expected is not null && expected != CheckOf(next)) differsAt ??= next.Number;
+            at = next;
+        }
+        return (at, differsAt);
+    }
+
+    /// <summary>Returns the part of the web address that begins with <c>#</c>.</summary>
+    public override string ToString() => $"#play?v={Version}&world={World}&off={Off}&moves={Moves}"
+        + (Check is "" ? "" : $"&check={Check}") + (Step is null ? "" : $"&step={Step}");
+
+    /// <summary>Returns a hash of the roles, the logs and the messages in a picture. Other texts don't count, so
+    /// better wording doesn't make an old address invalid.</summary>
+    private static string CheckOf(Moment step)
+    {
+        var hash = new Fingerprint(0);
+        foreach (var node in step.Picture.Nodes)
+        {
+            hash.Add((int)node.Role);
+            AddLog(node.Memory);
+            AddLog(node.Disk);
+        }
+        foreach (var message in step.Picture.InFlight) hash.Add(message.From * 100 + message.To);
+        hash.Add(step.Broken is null);
+        return $"{Digits[(int)(hash.Value & 31)]}{Digits[(int)(hash.Value >> 5 & 31)]}";
+
+        void AddLog(ImmutableArray<Block> blocks)
+        {
+            foreach (var block in blocks)
+                if (block.Kind != BlockKind.Other) hash.Add(block.Text);
+            hash.Add(0);
+        }
+    }
+}
