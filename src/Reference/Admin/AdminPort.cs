@@ -3,15 +3,8 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 using Reference.Hosting.Monitoring;
 using UserError = Reference.Hosting.UserError;
 
@@ -19,7 +12,7 @@ namespace Reference.Admin;
 
 /// <summary>Serves the HTTP pages with which operators monitor a server. No request to these pages changes the
 /// server.</summary>
-public sealed class AdminPort : IHttpApplication<HttpContext>, IDisposable
+public sealed class AdminPort : HttpPort
 {
     private const string Index = """
         /health   200 while this process works
@@ -28,27 +21,12 @@ public sealed class AdminPort : IHttpApplication<HttpContext>, IDisposable
         /state    the state of the protocols as JSON
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
-    private readonly KestrelServer _kestrel;
     private readonly Func<IMonitored> _server;
     private readonly ILogger _log;
     private readonly SemaphoreSlim _largePages = new(2);
 
-    private AdminPort(IPEndPoint address, Func<IMonitored> server, ILogger log)
-    {
+    private AdminPort(IPEndPoint address, Func<IMonitored> server, ILogger log) : base(address) =>
         (_server, _log) = (server, log);
-        var options = new KestrelServerOptions { AddServerHeader = false };
-        options.Limits.MaxRequestBodySize = 0;
-        options.Limits.RequestHeadersTimeout = Patience;
-        options.Listen(address, listen => listen.Protocols = HttpProtocols.Http1);
-        var sockets = new SocketTransportFactory(
-            Options.Create(new SocketTransportOptions { MaxReadBufferSize = 64 * 1024 }), NullLoggerFactory.Instance);
-        _kestrel = new(Options.Create(options), new AdminConnections(sockets), NullLoggerFactory.Instance);
-    }
-
-    /// <summary>The address of the pages, such as <c>http://127.0.0.1:8080</c>.</summary>
-    public string Url => _kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single();
 
     /// <summary>Opens the admin port. If the address is null, this method opens no port and returns null.</summary>
     /// <exception cref="UserError">The process can't listen at this address.</exception>
@@ -58,7 +36,7 @@ public sealed class AdminPort : IHttpApplication<HttpContext>, IDisposable
         var port = new AdminPort(address, server, log);
         try
         {
-            await port._kestrel.StartAsync(port, CancellationToken.None);
+            await port.ListenAsync();
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -73,7 +51,7 @@ public sealed class AdminPort : IHttpApplication<HttpContext>, IDisposable
     }
 
     /// <inheritdoc/>
-    public async Task ProcessRequestAsync(HttpContext context)
+    public override async Task ProcessRequestAsync(HttpContext context)
     {
         try
         {
@@ -90,16 +68,10 @@ public sealed class AdminPort : IHttpApplication<HttpContext>, IDisposable
     }
 
     /// <inheritdoc/>
-    public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
-
-    /// <inheritdoc/>
-    public void DisposeContext(HttpContext context, Exception? exception)
+    public override void DisposeContext(HttpContext context, Exception? exception)
     {
         if (exception is not null) _log.LogError(exception, "the page {Path} has failed", context.Request.Path);
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _kestrel.Dispose();
 
     private Task Respond(HttpContext context, IMonitored server) => context.Request.Path.Value switch
     {
@@ -147,11 +119,5 @@ public sealed class AdminPort : IHttpApplication<HttpContext>, IDisposable
         context.Response.ContentType = "application/json";
         await using var writer = new Utf8JsonWriter(context.Response.Body, new() { Indented = true });
         json.WriteTo(writer);
-    }
-
-    private static Task Text(HttpContext context, int status, string text)
-    {
-        (context.Response.StatusCode, context.Response.ContentType) = (status, "text/plain; charset=utf-8");
-        return context.Response.WriteAsync(text + "\n");
     }
 }

@@ -10,6 +10,7 @@ public static class Root
 {
     private static readonly (string Name, Func<Command> Make)[] Commands =
     [
+        ("page", PageCommand.Make),
         ("cluster", ClusterCommand.Make),
         ("demo", DemoCommand.Make),
         ("chaos", ChaosCommand.Make),

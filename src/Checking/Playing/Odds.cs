@@ -1,0 +1,44 @@
+using System.Globalization;
+
+namespace Reference.Checking.Playing;
+
+/// <summary>Counts for the steps of a run how many random continuations break an invariant.</summary>
+/// <param name="Runs">The number of random continuations from each step.</param>
+/// <param name="Points">The counts. A long run has counts for only some of its steps.</param>
+public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Points)
+{
+    private const int MostPoints = 24, StepsPerRun = 30;
+
+    public static readonly Odds Unknown = new(0, []);
+
+    /// <summary>Returns ever more exact counts. Each result includes one more random run from each step.</summary>
+    public static IEnumerable<Odds> Estimate(PlayedRun run)
+    {
+        var points = Enumerable.Range(0, MostPoints + 1).Select(i => i * run.Climax / MostPoints).Distinct()
+            .Select(step => (Step: step, Broken: 0)).ToArray();
+        for (var runs = 1; ; runs++)
+        {
+            for (var i = 0; i < points.Length; i++)
+                if (run.Path[points[i].Step].BreaksInRandomRun((ulong)runs, StepsPerRun)) points[i].Broken++;
+            yield return new(runs, [.. points]);
+        }
+    }
+
+    /// <summary>Reads the text that <see cref="ToString"/> has written.</summary>
+    public static Odds Parse(string text)
+    {
+        var numbers = Array.ConvertAll(text.Split(' ', ':'), word => int.Parse(word, CultureInfo.InvariantCulture));
+        return new(numbers[0], [.. numbers[1..].Chunk(2).Select(pair => (pair[0], pair[1]))]);
+    }
+
+    /// <summary>Returns how many random runs from a step broke an invariant, or null if none started there.</summary>
+    public int? At(int step)
+    {
+        foreach (var point in Points)
+            if (point.Step == step) return point.Broken;
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public override string ToString() => $"{Runs}{string.Concat(Points.Select(p => $" {p.Step}:{p.Broken}"))}";
+}

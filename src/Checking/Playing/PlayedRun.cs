@@ -1,0 +1,56 @@
+namespace Reference.Checking.Playing;
+
+/// <summary>One branch of the states that a reader has played, from the start to the branch's last state.</summary>
+public sealed class PlayedRun(Moment last)
+{
+    public Moment Last => last;
+
+    /// <summary>All states of the run. The index of a state is the number of its step.</summary>
+    public IReadOnlyList<Moment> Path => field ??= last.Path();
+
+    /// <summary>For each invariant that the run breaks, the first state in which this invariant is false.</summary>
+    public IReadOnlyList<Moment> Findings =>
+        field ??= [.. Path.Where(step => step.Broken is not null).DistinctBy(step => step.Broken!.Invariant)];
+
+    /// <summary>The steps in which a node ignored a rule of its protocol.</summary>
+    public IReadOnlyList<Moment> Ignoring => field ??= [.. Path.Where(step => step.IgnoresRule)];
+
+    /// <summary>The first step that breaks an invariant, or the last step if the run breaks none.</summary>
+    public int Climax => (Findings is [var first, ..] ? first : last).Number;
+
+    /// <summary>Returns the latest finding up to the given step. Before the first finding, returns the first
+    /// finding.</summary>
+    public Moment? FindingAt(int step) =>
+        Findings.LastOrDefault(finding => finding.Number <= step) ?? (Findings is [var first, ..] ? first : null);
+
+    public IEnumerable<Move> MovesAfter(int step) => Path.Skip(step + 1).Select(later => later.Move);
+
+    /// <summary>Returns the run in which the given event follows the given step. If the reader has played this branch
+    /// before, the run also has the branch's later steps.</summary>
+    public PlayedRun Choose(int step, Move move)
+    {
+        if (step < last.Number && Path[step + 1].Move == move) return this;
+        var end = Path[step].After(move) ?? throw new ArgumentException("this event can't happen now", nameof(move));
+        while (end.Branches is [.., var latest]) end = latest;
+        return new(end);
+    }
+
+    /// <summary>Returns the run in which the messages from one node to another wait until the run's other events have
+    /// happened. Returns null if nothing else can happen first.</summary>
+    public PlayedRun? Delay(int step, int from, int to)
+    {
+        var (start, end) = (Path[step], Path[step]);
+        List<Move> postponed = [];
+        foreach (var later in Path.Skip(step + 1))
+        {
+            if (!Delivers(later.Cause!) && end.After(later.Move) is { } next) end = next;
+            else postponed.Add(later.Move);
+        }
+        if (end == start)
+            end = start.After(
+                start.Choices.Where(c => !c.Choice.IsFault && !Delivers(c.Choice)).Take(1).Select(c => c.Move));
+        return end == start ? null : new(end.After(postponed));
+
+        bool Delivers(Choice choice) => choice.Kind == ChoiceKind.Deliver && (choice.From, choice.Node) == (from, to);
+    }
+}

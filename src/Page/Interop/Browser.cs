@@ -1,0 +1,56 @@
+using System.Runtime.InteropServices.JavaScript;
+
+namespace Reference.Page.Interop;
+
+/// <summary>Calls the functions in <c>page.js</c>.</summary>
+public static partial class Browser
+{
+    private const string Script = "globalThis.page.";
+
+    /// <summary>Whether this code runs in a browser. The build also runs it, to draw the first picture.</summary>
+    public static bool IsPresent => OperatingSystem.IsBrowser();
+
+    /// <summary>Returns the part of the web address that begins with <c>#</c>.</summary>
+    [JSImport(Script + "address")]
+    public static partial string Address();
+
+    /// <summary>Changes the web address, and shows the view that the new address names.</summary>
+    [JSImport(Script + "open")]
+    public static partial void Open(string address);
+
+    /// <summary>Changes only the web address. If the change can be undone, it adds an entry to the browser's
+    /// history.</summary>
+    [JSImport(Script + "remember")]
+    public static partial void Remember(string address, bool canUndo);
+
+    [JSImport(Script + "onAddress")]
+    public static partial void OnAddress([JSMarshalAs<JSType.Function>] Action changed);
+
+    /// <summary>Sets the function that receives each key, together with the name of the server or message that has the
+    /// focus. The function returns whether it has used the key.</summary>
+    [JSImport(Script + "onKey")]
+    public static partial void OnKey(
+        [JSMarshalAs<JSType.Function<JSType.String, JSType.String, JSType.Boolean>>] Func<string, string, bool> handle);
+
+    /// <summary>Moves the line "now" in the drawing of the run.</summary>
+    [JSImport(Script + "markStep")]
+    public static partial void MarkStep(int step);
+
+    /// <summary>Returns the text of a data file that was loaded together with the page.</summary>
+    [JSImport(Script + "loaded")]
+    public static partial string Loaded(string file);
+
+    /// <exception cref="JSException">The request has failed.</exception>
+    [JSImport(Script + "fetch")]
+    public static partial Task<string> Fetch(string url, string method);
+
+    /// <summary>Starts a job in the web worker, and ends the previous job. The function receives each report of the
+    /// job as a kind (<c>progress</c>, <c>done</c> or <c>failed</c>) and a text.</summary>
+    [JSImport(Script + "work")]
+    public static partial void Work(string job, string address,
+        [JSMarshalAs<JSType.Function<JSType.String, JSType.String>>] Action<string, string> report);
+
+    /// <summary>Ends the job of the web worker, and makes sure that a worker is ready for the next job.</summary>
+    [JSImport(Script + "rest")]
+    public static partial void Rest();
+}

@@ -1,0 +1,141 @@
+// Connects the C# code with the browser: the address, the keys, the clipboard and the web worker.
+// Interop/Browser.cs describes each function of the object "page". No protocol is implemented here.
+const root = document.documentElement;
+const files = {};
+let handleKey, pendingAddress, addressTimer, markedStep, worker, job, jobs = 0;
+
+// Browsers limit how often a page may change its address, so quick steps change it only once.
+function flushAddress() {
+  if (pendingAddress) history.replaceState(history.state, '', pendingAddress);
+  pendingAddress = null;
+}
+
+function startWorker() {
+  worker = new Worker('worker.js', { type: 'module' });
+  worker.onerror = () => receive({ id: job?.id, kind: 'failed', text: "the web worker couldn't start" });
+  worker.onmessage = event => receive(event.data);
+}
+
+function stopWorker() {
+  worker?.terminate();
+  worker = null;
+  delete root.dataset.worker;
+}
+
+function receive({ id, kind, text }) {
+  if (kind === 'ready') root.dataset.worker = kind;
+  if (kind === 'failed') stopWorker();
+  if (!job || job.id !== id) return;
+  const { report } = job;
+  if (kind !== 'progress') job = null;
+  report(kind, text);
+}
+
+function scrollToStep(step) {
+  const cards = document.querySelector('.stage .cards'), bar = document.querySelector('.bar');
+  const isPhone = getComputedStyle(bar).position === 'sticky';
+  // On a phone, the reader may be looking at the text above the run, or at the choices below it.
+  if (isPhone && Math.abs(cards.getBoundingClientRect().top) > 1) return;
+  step.style.scrollMargin = `${cards.offsetHeight + 40}px 0 ${(isPhone ? bar.offsetHeight : 0) + 20}px`;
+  step.scrollIntoView({ block: 'nearest' });
+}
+
+globalThis.page = {
+  address: () => location.hash,
+  loaded: file => files[file],
+  onKey(handle) { handleKey = handle; },
+  open(address) { flushAddress(); location.hash = address; },
+
+  onAddress(changed) {
+    addEventListener('hashchange', event => {
+      pendingAddress = markedStep = null;
+      changed();
+      if (!(event.oldURL.includes('#play') && history.state?.canUndo)) scrollTo(0, 0);
+    });
+    root.dataset.state = 'ready';
+    performance.mark('playable');
+  },
+
+  remember(address, canUndo) {
+    clearTimeout(addressTimer);
+    if (canUndo) {
+      flushAddress();
+      history.pushState({ canUndo }, '', address);
+    } else {
+      pendingAddress = address;
+      addressTimer = setTimeout(flushAddress, 200);
+    }
+  },
+
+  markStep(at) {
+    const steps = [...document.querySelectorAll('.run .step')];
+    for (const step of steps) {
+      const number = +step.dataset.step, when = number < at ? 'past' : number === at ? 'now' : 'later';
+      if (step.dataset.when !== when) step.dataset.when = when;
+    }
+    const now = steps.find(step => step.dataset.when === 'now') ?? steps[0];
+    if (!now || now === markedStep) return;
+    markedStep = now;
+    if (now.matches('details > div')) now.parentNode.open = true;
+    scrollToStep(now.matches('[open] > summary') && at > 0 ? now.parentNode.lastElementChild : now);
+  },
+
+  async fetch(url, method) {
+    const response = await fetch(url, { method, cache: 'no-cache' }), text = await response.text();
+    if (!response.ok) throw new Error(text);
+    return text;
+  },
+
+  work(name, address, report) {
+    page.rest();
+    job = { id: ++jobs, name, report };
+    worker.postMessage({ id: job.id, name, address });
+  },
+
+  rest() {
+    // A search never pauses to read a message, so only the end of its worker stops it.
+    if (job?.name === 'search') stopWorker();
+    job = null;
+    if (worker) worker.postMessage({});
+    else startWorker();
+  },
+};
+
+addEventListener('keydown', event => {
+  const { key, target } = event;
+  if (target.matches('input:not([type=range]), select, textarea') || event.altKey) return;
+  if (event.ctrlKey || event.metaKey) {
+    if (key === 'z' && history.state?.canUndo) history.back();
+    return;
+  }
+  if (key === ' ' && target.matches('button, summary')) return;
+  if (document.querySelector('.bar') && handleKey?.(key, target.dataset.thing ?? '')) event.preventDefault();
+});
+
+addEventListener('click', async event => {
+  flushAddress();
+  const button = event.target.closest('[data-copy]');
+  if (!button) return;
+  const text = button.dataset.copy ? document.getElementById(button.dataset.copy).textContent
+    : new URL(document.querySelector('[data-share]')?.dataset.share ?? location.hash.replace(/\?token=.*/, ''),
+      location.href).href;
+  try {
+    await navigator.clipboard.writeText(text);
+    button.dataset.copied = '';
+    setTimeout(() => delete button.dataset.copied, 2000);
+  } catch {
+    prompt('Copy this text:', text);
+  }
+}, { capture: true });
+
+try {
+  const data = ['rules.txt', 'odds.txt'].map(async file => files[file] = await page.fetch(file, 'GET'));
+  const script = Object.assign(document.createElement('script'), { src: '_framework/blazor.webassembly.js' });
+  script.setAttribute('autostart', 'false');
+  await Promise.all([...data, new Promise((onload, onerror) =>
+    document.head.append(Object.assign(script, { onload, onerror })))]);
+  await Blazor.start();
+} catch (error) {
+  document.getElementById('blazor-error-ui').style.display = 'block';
+  throw error;
+}

@@ -1,0 +1,54 @@
+using System.Net;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+
+namespace Reference.Admin;
+
+/// <summary>A small HTTP server. It accepts few connections, and only requests without a body.</summary>
+public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
+{
+    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    private readonly KestrelServer _kestrel;
+
+    protected HttpPort(IPEndPoint address)
+    {
+        var options = new KestrelServerOptions { AddServerHeader = false };
+        options.Limits.MaxRequestBodySize = 0;
+        options.Limits.RequestHeadersTimeout = Patience;
+        options.Listen(address, listen => listen.Protocols = HttpProtocols.Http1);
+        var sockets = new SocketTransportFactory(
+            Options.Create(new SocketTransportOptions { MaxReadBufferSize = 64 * 1024 }), NullLoggerFactory.Instance);
+        _kestrel = new(Options.Create(options), new AdminConnections(sockets), NullLoggerFactory.Instance);
+    }
+
+    /// <summary>The address of the pages, such as <c>http://127.0.0.1:8080</c>.</summary>
+    public string Url => _kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single();
+
+    /// <summary>Sends a response that consists of a status code and a plain text.</summary>
+    public static Task Text(HttpContext context, int status, string text)
+    {
+        (context.Response.StatusCode, context.Response.ContentType) = (status, "text/plain; charset=utf-8");
+        return context.Response.WriteAsync(text + "\n");
+    }
+
+    /// <inheritdoc/>
+    public abstract Task ProcessRequestAsync(HttpContext context);
+
+    /// <inheritdoc/>
+    public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
+
+    /// <inheritdoc/>
+    public abstract void DisposeContext(HttpContext context, Exception? exception);
+
+    /// <inheritdoc/>
+    public void Dispose() => _kestrel.Dispose();
+
+    protected Task ListenAsync() => _kestrel.StartAsync(this, CancellationToken.None);
+}

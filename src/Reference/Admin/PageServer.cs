@@ -1,0 +1,79 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Http;
+using Reference.Hosting;
+
+namespace Reference.Admin;
+
+/// <summary>Serves the page to browsers on this machine.</summary>
+public sealed class PageServer : HttpPort
+{
+    /// <summary>Identifies this build, so that a browser downloads each file only once.</summary>
+    private static readonly string Tag = $"W/\"{typeof(PageServer).Module.ModuleVersionId:N}\"";
+
+    private readonly Func<HttpContext, Task>? _live;
+
+    private PageServer(int port, Func<HttpContext, Task>? live) : base(new(IPAddress.Loopback, port)) => _live = live;
+
+    /// <param name="port">The port on the loopback address, or 0 for any free port.</param>
+    /// <param name="live">Answers the requests for paths below <c>/live/</c>. Null if no cluster runs.</param>
+    /// <exception cref="UserError">The process can't listen on this port.</exception>
+    public static async Task<PageServer> OpenAsync(int port, Func<HttpContext, Task>? live = null)
+    {
+        var server = new PageServer(port, live);
+        try
+        {
+            await server.ListenAsync();
+            return server;
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            throw new UserError($"the page can't use port {port} ({e.GetBaseException().Message}): choose another");
+        }
+    }
+
+    /// <inheritdoc/>
+    public override Task ProcessRequestAsync(HttpContext context)
+    {
+        var (request, path) = (context.Request, context.Request.Path.Value ?? "");
+        // A foreign web site could otherwise point its own name to this machine, and then read the responses.
+        if (request.Host.Host is not ("127.0.0.1" or "localhost")) return Text(context, 403, $"use the address {Url}");
+        if (_live is not null && path.StartsWith("/live/", StringComparison.Ordinal)) return _live(context);
+        if (request.Method is not ("GET" or "HEAD")) return Text(context, 405, "these files can only be read: use GET");
+        return SendFile(context, (path.EndsWith('/') ? path + "index.html" : path).TrimStart('/'));
+    }
+
+    /// <inheritdoc/>
+    public override void DisposeContext(HttpContext context, Exception? exception)
+    {
+        if (exception is not null) Console.Error.WriteLine($"{context.Request.Path} has failed: {exception.Message}");
+    }
+
+    private static Task SendFile(HttpContext context, string name)
+    {
+        var (asked, response) = (context.Request.Headers, context.Response);
+        var takesBrotli = $"{asked.AcceptEncoding}".Split(',', StringSplitOptions.TrimEntries).Contains("br");
+        var packed = takesBrotli ? SiteFiles.Compressed(name) : null;
+        if ((packed ?? SiteFiles.Plain(name)) is not { } bytes) return Text(context, 404, "this page doesn't exist");
+        (response.Headers.ETag, response.Headers.CacheControl) = (Tag, "no-cache");
+        if (asked.IfNoneMatch == Tag)
+        {
+            response.StatusCode = StatusCodes.Status304NotModified;
+            return Task.CompletedTask;
+        }
+        if (packed is not null) response.Headers.ContentEncoding = "br";
+        (response.ContentType, response.ContentLength) = (ContentTypeOf(name), bytes.Length);
+        return response.Body.WriteAsync(bytes).AsTask();
+    }
+
+    private static string ContentTypeOf(string name) => Path.GetExtension(name) switch
+    {
+        ".html" => "text/html; charset=utf-8",
+        ".css" => "text/css",
+        ".js" => "text/javascript",
+        ".json" => "application/json",
+        ".svg" => "image/svg+xml",
+        ".wasm" => "application/wasm",
+        _ => "text/plain; charset=utf-8",
+    };
+}

@@ -1,0 +1,62 @@
+using System.Buffers;
+using System.IO.Compression;
+using Reference.Hosting;
+
+namespace Reference.Admin;
+
+/// <summary>The static files of the page. The build embeds them in this program (see <c>eng/Site</c>).</summary>
+public static class SiteFiles
+{
+    private const string Brotli = ".br";
+
+    private static readonly Lazy<Dictionary<string, byte[]>> All = new(Unpack);
+
+    /// <summary>Returns the content of a file, or null if the site has no such file.</summary>
+    /// <exception cref="UserError">This program was built without the page.</exception>
+    public static byte[]? Plain(string name) =>
+        Compressed(name) is { } packed ? Decompress(packed) : All.Value.GetValueOrDefault(name);
+
+    /// <summary>Returns a file compressed with Brotli, or null if the site has no compressed form of it.</summary>
+    public static byte[]? Compressed(string name) => All.Value.GetValueOrDefault(name + Brotli);
+
+    /// <summary>Writes all files into a folder. Large files also get a compressed copy, which some web servers
+    /// use.</summary>
+    public static void Export(string folder)
+    {
+        foreach (var (name, bytes) in All.Value)
+        {
+            var path = Path.Combine(folder, name);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllBytes(path, bytes);
+            if (Path.GetExtension(path) == Brotli) File.WriteAllBytes(path[..^Brotli.Length], Decompress(bytes));
+        }
+        // Without this file, GitHub Pages would hide the folder _framework.
+        File.WriteAllText(Path.Combine(folder, ".nojekyll"), "");
+    }
+
+    private static Dictionary<string, byte[]> Unpack()
+    {
+        using var pack = new BinaryReader(typeof(SiteFiles).Assembly.GetManifestResourceStream("site.pack")
+            ?? throw new UserError("this program has no page: build it again without -p:BuildPage=false"));
+        using var reader = new BinaryReader(new MemoryStream(Decompress(pack.ReadBytes((int)pack.BaseStream.Length))));
+        var files = new Dictionary<string, byte[]>();
+        while (reader.BaseStream.Position < reader.BaseStream.Length)
+            files[reader.ReadString()] = reader.ReadBytes(reader.ReadInt32());
+        return files;
+    }
+
+    // BrotliStream would add the large encoder to the native executable.
+    private static byte[] Decompress(ReadOnlySpan<byte> packed)
+    {
+        using var decoder = new BrotliDecoder();
+        var plain = new ArrayBufferWriter<byte>(4 * packed.Length);
+        while (true)
+        {
+            var status = decoder.Decompress(packed, plain.GetSpan(), out var read, out var written);
+            plain.Advance(written);
+            packed = packed[read..];
+            if (status == OperationStatus.Done) return plain.WrittenSpan.ToArray();
+            if (status != OperationStatus.DestinationTooSmall) throw new InvalidDataException("the page is damaged");
+        }
+    }
+}
