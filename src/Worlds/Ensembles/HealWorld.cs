@@ -6,8 +6,8 @@ namespace Reference.Worlds.Ensembles;
 /// all faults stopped now.</summary>
 /// <remarks>The check changes nothing in the ensemble. <paramref name="Schedules"/> says how many orders of events it
 /// tries. The first order is fixed, and the others are random.</remarks>
-public sealed record HealWorld(ZabWorld Ensemble, [NotInFingerprint("the same in every state of a run")] int Schedules)
-    : IWorld<HealWorld>, INarrator<HealWorld>
+public sealed partial record HealWorld(
+    ZabWorld Ensemble, [NotInFingerprint("the same in every state of a run")] int Schedules) : IWorld<HealWorld>
 {
     private static readonly int FaultsStop = ZabWorld.Kinds.Count;
 
@@ -34,37 +34,45 @@ public sealed record HealWorld(ZabWorld Ensemble, [NotInFingerprint("the same in
     [NotInFingerprint("it is for people")]
     public int Rounds { get; private init; }
 
+    /// <summary>The recovery that has failed in the last step, with the seed of its order of events. Null if no
+    /// recovery has failed.</summary>
+    [NotInFingerprint("a search ends when a recovery fails")]
+    private (Healed Recovery, ulong? Seed)? Failure { get; init; }
+
+    /// <summary>The ensemble from which the run continues. After a failed recovery, this is the ensemble that is
+    /// stuck.</summary>
+    private ZabWorld Present => Failure?.Recovery.World ?? Ensemble;
+
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
-        Ensemble.Moves(moves);
+        Present.Moves(moves);
         for (var schedule = 0; schedule < Schedules; schedule++) moves.Add(new(FaultsStop, 0, 0, schedule));
     }
 
     /// <inheritdoc/>
-    public HealWorld? After(Move move)
+    public HealWorld? After(Move move) =>
+        move.Kind == FaultsStop ? Checked(Present, move.Detail) : With(Present.After(move));
+
+    private HealWorld? With(ZabWorld? after) => after is null ? null : this with
     {
-        if (move.Kind != FaultsStop)
-            return Ensemble.After(move) is { } after
-                ? this
-                with { Ensemble = after, Broken = after.Broken, Reached = Reached | after.Reached, Trail = after.Trail }
-                : null;
-        var healed = Healing.Heal(Ensemble, move.Detail == 0 ? null : (ulong)move.Detail);
-        if (healed.Broken is not null)
-            healed = Healing.Heal(Ensemble, move.Detail == 0 ? null : (ulong)move.Detail, tell: true);
-        var goals = 1ul | (IsNewEpoch(healed.World) ? 4ul : 2ul) | (healed.Rings > 0 ? 8ul : 0ul);
-        if (healed.Broken is not null) goals = 0;
-        return this
-            with { Broken = healed.Broken, Reached = Reached | goals << ZabWorld.Goals.Count,
-                Trail = ["faults stop", .. healed.Story], Rounds = healed.Rounds };
+        Ensemble = after, Broken = after.Broken, Reached = Reached | after.Reached, Trail = after.Trail, Failure = null,
+    };
+
+    private HealWorld Checked(ZabWorld ensemble, int schedule)
+    {
+        ulong? seed = schedule == 0 ? null : (ulong)schedule;
+        var healed = Healing.Heal(ensemble, seed);
+        if (healed.Broken is not null) healed = Healing.Heal(ensemble, seed, tell: true);
+        var goals = healed.Broken is not null ? 0
+            : 1ul | (IsNewEpoch(healed.World) ? 4ul : 2ul) | (healed.Rings > 0 ? 8ul : 0ul);
+        return this with
+        {
+            Ensemble = ensemble, Broken = healed.Broken, Reached = Reached | goals << ZabWorld.Goals.Count,
+            Trail = ["faults stop", .. healed.Story], Rounds = healed.Rounds,
+            Failure = healed.Broken is null ? null : (healed, seed),
+        };
     }
-
-    /// <inheritdoc/>
-    public ImmutableArray<string> Facts => Ensemble.Facts;
-
-    /// <inheritdoc/>
-    public IEnumerable<RunEvent> Tell(HealWorld before, Move move, int number) => move.Kind == FaultsStop
-        ? RunEvent.OfTrail(Trail, move.Owner + 1, number) : Ensemble.Tell(before.Ensemble, move, number);
 
     private bool IsNewEpoch(ZabWorld healed) =>
         healed.Servers[0].State!.Epoch > Ensemble.Servers.Max(s => s.State?.Epoch ?? 0);

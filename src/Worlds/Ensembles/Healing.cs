@@ -12,7 +12,14 @@ namespace Reference.Worlds.Ensembles;
 /// another invariant on the way.</param>
 /// <param name="Story">Describes what happened in each round.</param>
 /// <param name="World">The ensemble after the last round.</param>
-public sealed record Healed(int Rounds, int Rings, Broken? Broken, IReadOnlyList<string> Story, ZabWorld World);
+public sealed record Healed(int Rounds, int Rings, Broken? Broken, IReadOnlyList<string> Story, ZabWorld World)
+{
+    /// <summary>The events of the recovery. The list is empty unless the caller has asked for a description.</summary>
+    public IReadOnlyList<HealingStep> Steps { get; init; } = [];
+}
+
+/// <summary>One event during the recovery of an ensemble, with the states before and after the event.</summary>
+public sealed record HealingStep(int Round, ZabWorld Before, Move Move, ZabWorld After);
 
 /// <summary>Checks whether an ensemble recovers after all faults have stopped. All servers must serve clients under one
 /// leader within a few election timeouts.</summary>
@@ -57,7 +64,12 @@ public static class Healing
     /// <summary>Lets an ensemble recover without further faults. Events happen in a fixed order, or in a random order
     /// if there is a seed.</summary>
     public static Healed Heal(ZabWorld world, ulong? seed = null, bool tell = false) =>
-        new Cure(world, seed, tell).Run();
+        new Cure(world, seed, tell).Run(Limit, int.MaxValue);
+
+    /// <summary>Lets an ensemble recover, and waits even for its longest timeout. The result shows how late a recovery
+    /// is.</summary>
+    internal static Healed HealLate(ZabWorld world, ulong? seed) =>
+        new Cure(world, seed, tell: false).Run(2 * Lengths.Max() * RoundsATimeout, mostEvents: 3000);
 
     /// <summary>Checks whether an ensemble would recover if all faults stopped now. Returns the broken invariant, or
     /// null.</summary>
@@ -71,11 +83,12 @@ public static class Healing
     {
         private readonly ulong? _seed;
         private readonly List<string>? _story;
+        private readonly List<HealingStep> _steps = [];
         private readonly int[] _pace, _due;
         private readonly List<Move> _round = [];
         private ZabWorld _world;
         private Draws _draws;
-        private int _now, _rings;
+        private int _now, _rings, _events;
         private (int Epoch, Zxid Zxid)? _asked;
 
         public Cure(ZabWorld world, ulong? seed, bool tell)
@@ -103,19 +116,19 @@ public static class Healing
             return _draws.Below(isSoon ? 2 * RoundsATimeout : RoundsOf(server, alarm) + 1);
         }
 
-        public Healed Run()
+        public Healed Run(int limit, int mostEvents)
         {
-            while (_world.Broken is null && !IsHealed() && _now < Limit)
+            while (_world.Broken is null && !IsHealed() && _now < limit && _events < mostEvents)
             {
                 Ask();
                 var round = Round();
-                _now = round.Count > 0 ? _now + 1 : NextRing();
+                _now = round.Count > 0 ? _now + 1 : NextRing(limit);
                 _story?.Add($"round {_now}");
                 foreach (var move in round) Do(move);
                 foreach (var move in RingsDue()) Do(move);
             }
             var broken = _world.Broken ?? (IsHealed() ? null : Late());
-            return new(Math.Min(_now, Limit), _rings, broken, _story ?? [], _world);
+            return new(Math.Min(_now, limit), _rings, broken, _story ?? [], _world) { Steps = _steps };
         }
 
         private Broken Late()
@@ -127,9 +140,9 @@ public static class Healing
 
         /// <summary>Returns the time at which the next alarm rings, counted in rounds of the simulation. Nothing
         /// happens before this time.</summary>
-        private int NextRing()
+        private int NextRing(int limit)
         {
-            var next = Limit;
+            var next = limit;
             for (var i = 0; i < _world.Servers.Length; i++)
                 for (var a = 0; a < Alarms; a++)
                     if ((_world.Servers[i].Alarms >> a & 1) != 0) next = Math.Min(next, _due[i * Alarms + a]);
@@ -231,7 +244,9 @@ public static class Healing
             _world = after
                 with { Servers = after.Servers.SetItem(i, after.Servers[i]
                     with { Alarms = before.Alarms & ~rings | set }) };
+            _events++;
             if (_story is null) return;
+            _steps.Add(new(_now, aside, move, after));
             foreach (var line in after.Trail) _story.Add(line);
         }
     }

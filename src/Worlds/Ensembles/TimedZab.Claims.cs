@@ -74,8 +74,7 @@ public sealed partial record TimedZab
     /// leader in time (ZAB-TIME-3).</summary>
     private Broken? Overdue()
     {
-        var n = Clocks.Length;
-        for (var i = 0; i < n; i++)
+        for (var i = 0; i < Clocks.Length; i++)
         {
             var alone = new Spell(Clocks[i].Alone, Setup.LeaderPeriod);
             if (Ensemble.Setup.Judges(Timeliness.LeadersWithoutAQuorumStepDown.Rule)
@@ -83,16 +82,23 @@ public sealed partial record TimedZab
                 return new(Timeliness.LeadersWithoutAQuorumStepDown.Rule,
                     Timeliness.LeadersWithoutAQuorumStepDown.Claim,
                     $"server {i + 1} has led without a quorum for more than {alone.Period} ticks");
-            if (!Ensemble.Setup.Judges(Timeliness.FollowersLeaveADeadLeader.Rule) || !IsUp(i)
-                || Ensemble.Servers[i].State is not { Following: { } term } follower) continue;
-            var leader = follower.Vote.Candidate.Value - 1;
-            var spell = new Spell(Gone[leader * n + i], term.Stage == FollowerStage.Serving ? Setup.ServingPeriod
-                : Setup.JoiningPeriod);
+            if (!Ensemble.Setup.Judges(Timeliness.FollowersLeaveADeadLeader.Rule)
+                || WaitOf(i) is not var (leader, spell)) continue;
             if (!Timeliness.FollowersLeaveADeadLeader.Holds(spell))
                 return new(Timeliness.FollowersLeaveADeadLeader.Rule, Timeliness.FollowersLeaveADeadLeader.Claim,
                     $"server {i + 1} follows {leader + 1}, which has been dead for more than {spell.Period} ticks");
         }
         return null;
+    }
+
+    /// <summary>Returns a follower's leader, and for how long this leader has been dead. Returns null if the server
+    /// isn't a running follower.</summary>
+    private (int Leader, Spell Spell)? WaitOf(int i)
+    {
+        if (!IsUp(i) || Ensemble.Servers[i].State is not { Following: { } term } follower) return null;
+        var leader = follower.Vote.Candidate.Value - 1;
+        var period = term.Stage == FollowerStage.Serving ? Setup.ServingPeriod : Setup.JoiningPeriod;
+        return (leader, new(Gone[leader * Clocks.Length + i], period));
     }
 
     private ulong GoalsOf(TimedZab next, int i)

@@ -101,13 +101,21 @@ public sealed partial record TimedZab(
                     Trail = [$"{i + 1} is paused{(move.Detail > 0 ? $" for {move.Detail} ticks" : "")}"],
                 }, -1)
                 : null;
+        return InEnsemble(move, static (ensemble, move) => ensemble.After(move));
+    }
+
+    /// <summary>Carries out an event of the ensemble, and sets deadlines for the new alarms, writes and
+    /// messages.</summary>
+    private TimedZab? InEnsemble(Move move, Func<ZabWorld, Move, ZabWorld?> take)
+    {
         if (!Allows(move)) return null;
+        var i = move.Owner;
 
         // The server's other alarms are removed meanwhile, so that the result shows which alarms the event sets.
         var rings = move.Kind is ZabMoves.Ring or ZabMoves.TimeOut ? 1 << move.Detail : 0;
         var before = Ensemble.Servers[i];
         var aside = Ensemble with { Servers = Ensemble.Servers.SetItem(i, before with { Alarms = rings }) };
-        if (aside.After(move) is not { } after) return null;
+        if (take(aside, move) is not { } after) return null;
         var set = after.Servers[i].Alarms;
         var kept = after.Servers[i].State is null || move.Kind == ZabMoves.Restart ? 0 : before.Alarms & ~rings;
         after = after with { Servers = after.Servers.SetItem(i, after.Servers[i] with { Alarms = kept | set }) };

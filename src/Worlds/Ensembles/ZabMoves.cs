@@ -91,7 +91,7 @@ public static class ZabMoves
         Break = 8, Snap = 9, SnapDone = 10, Name = 11, Follow = 12;
 
     /// <summary>Marks a crash after which the server's disk is empty.</summary>
-    private const int EmptyDisk = 2;
+    internal const int EmptyDisk = 2;
 
     /// <summary>The names of the kinds of event. The names of faults begin with '!'.</summary>
     public static readonly IReadOnlyList<string> Kinds =
@@ -293,14 +293,14 @@ public static class ZabMoves
                 for (var peer = 0; peer < f.Setup.Servers; peer++)
                     if (peer != i) f.OnLink(i, peer, LinkMove.Crash, Links.End(i, peer) | other << 1);
                 f.Do(i, LocalMove.Crash, move.Detail);
-                if (f.Setup.Grain is Grain.Oracle or Grain.Full && f.Setup.Reduced) f.Do(i, LocalMove.Start, 0);
+                if (f.Setup.RestartsAtOnce) f.Do(i, LocalMove.Start, 0);
                 break;
             case Crash when other == EmptyDisk && budgets.LostDisks > 0:
                 f.Budgets = budgets with { LostDisks = budgets.LostDisks - 1 };
                 for (var peer = 0; peer < f.Setup.Servers; peer++)
                     if (peer != i) f.OnLink(i, peer, LinkMove.Crash, Links.End(i, peer) | 2);
                 f.Do(i, LocalMove.Lose, 0);
-                if (f.Setup.Grain is Grain.Oracle or Grain.Full && f.Setup.Reduced) f.Do(i, LocalMove.Start, 0);
+                if (f.Setup.RestartsAtOnce) f.Do(i, LocalMove.Start, 0);
                 break;
             case Restart when server.State is null:
                 f.Do(i, LocalMove.Start, 0);
@@ -377,7 +377,7 @@ public static class ZabMoves
 
     /// <summary>Returns whether a server already follows the given leader.</summary>
     /// <remarks>Then the server also takes part in this leader's new round.</remarks>
-    private static bool Follows(ZabServer server, int leader) =>
+    internal static bool Follows(ZabServer server, int leader) =>
         server.State is { Following: not null } state && state.Vote.Candidate.Value == leader + 1;
 
     /// <summary>Makes a server stop leading or following, so that the server can take part in the next election

@@ -35,6 +35,10 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// evaluated.</summary>
     public ImmutableArray<string> Judged { get; init; } = [];
 
+    /// <summary>The numbers of invariants that aren't evaluated, because an earlier step has already broken
+    /// them.</summary>
+    internal ImmutableArray<string> AlreadyBroken { get; init; } = [];
+
     /// <summary>The parts of the ZAB protocol that the simulation runs.</summary>
     public Grain Grain { get; init; } = Grain.Whole;
 
@@ -81,7 +85,11 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     public bool AnyLeader { get; init; }
 
     /// <summary>Returns whether the invariant with the given number is checked.</summary>
-    public bool Judges(string invariant) => Judged.IsDefaultOrEmpty || Judged.Contains(invariant);
+    public bool Judges(string invariant) => (Judged.IsDefaultOrEmpty || Judged.Contains(invariant))
+        && (AlreadyBroken.IsEmpty || !AlreadyBroken.Contains(invariant));
+
+    /// <summary>Whether a crashed server restarts in the same step in which it crashes.</summary>
+    internal bool RestartsAtOnce => Grain is Grain.Oracle or Grain.Full && Reduced;
 
     /// <summary>The ids of all servers.</summary>
     public ImmutableSortedSet<NodeId> Members =>

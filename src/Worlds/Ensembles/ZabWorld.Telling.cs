@@ -1,196 +1,166 @@
 using System.Runtime.CompilerServices;
 using Reference.Checking;
-using Reference.Worlds.Breaking;
 using Reference.Zab;
+using static Reference.Checking.RunEventKind;
 
 namespace Reference.Worlds.Ensembles;
 
 /// <summary>Describes the events of a simulated ensemble in words, for example what each server decides and writes to
 /// its disk.</summary>
-public sealed partial record ZabWorld : INarrator<ZabWorld>
+public sealed partial record ZabWorld
 {
     /// <inheritdoc/>
-    public IEnumerable<RunEvent> Tell(ZabWorld before, Move move, int number)
+    public IEnumerable<RunEvent> Tell(ZabWorld before, Move move, int number) =>
+        RankedEvent.Numbered(EventsOf(before, move), number);
+
+    /// <summary>Lists everything that happened in the step that led to this state.</summary>
+    internal List<RankedEvent> EventsOf(ZabWorld before, Move move)
     {
-        var node = move.Owner + 1;
-        switch (move.Kind)
+        List<RankedEvent> events = [.. OutsideOfServers(before, move)];
+        for (var at = 0; at < Seen.Length; at++) events.AddRange(InServer(at, move));
+        if (IsShortcut(move)) events = RankedEvent.WithOneDifference(events);
+        else if (events is [var cause, ..] && (move.Kind != ZabMoves.Propose || !events.Exists(IsShown)))
         {
-            case ZabMoves.Crash:
-                var disk = before.Servers[move.Owner];
-                yield return new(number, RunEventKind.Fault, node, 0, "CRASH", []);
-                if (move.Detail > 0)
-                    yield return new(number, RunEventKind.Fault, node, 0,
-                        $"reached its disk just before: {string.Join(", ", disk.Pending.Take(move.Detail))}", []);
-                if (move.Detail < disk.Pending.Count)
-                    yield return new(number, RunEventKind.Fault, node, 0,
-                        $"never reached its disk: {string.Join(", ", disk.Pending.Skip(move.Detail))}", []);
-                yield return new(number, RunEventKind.Fault, node, 0,
-                    $"on its disk: {OnDisk(Servers[move.Owner].Disk)}", []);
-                foreach (var told in LostOnTheWay(before, number)) yield return told;
-                break;
-            case ZabMoves.Break:
-                yield return new(number, RunEventKind.Fault, node, move.Other + 1, "the link breaks", []);
-                foreach (var told in LostOnTheWay(before, number)) yield return told;
-                break;
-            case ZabMoves.Connect:
-                yield return new(number, RunEventKind.Note, node, move.Other + 1, "a link comes up", []);
-                break;
-            case ZabMoves.Name:
-                yield return new(number, RunEventKind.Note, node, 0, "the oracle names it as leader", []);
-                break;
-            case ZabMoves.Follow:
-                yield return new(number, RunEventKind.Note, node, 0, $"the oracle names {move.Other + 1} as its leader",
-                    []);
-                break;
+            var brief = before.ActionOf(move) ?? cause.Event.Brief;
+            events[0] = new(cause.Event with { Brief = brief }, Importance.Essential);
         }
-        foreach (var seen in Seen)
-            foreach (var told in StepTold(seen.Latest!.Value, move, number)) yield return told;
+        HideReplacedArrows(events);
+        return events;
+
+        static bool IsShown(RankedEvent e) => e.Importance != Importance.None;
     }
 
-    private IEnumerable<RunEvent> StepTold((NodeId Node, NodeState Before, Input Input,
-        Reference.Kernel.Step<NodeState, Effect> Step) latest, Move move, int number)
+    /// <summary>Hides the ordinary arrow of each message that the picture shows as a broken rule.</summary>
+    private static void HideReplacedArrows(List<RankedEvent> events)
     {
-        var (id, state, input, step) = latest;
-        var node = id.Value;
-        var core = Setup.Peers[node - 1];
-        var rules = Acting(core, state, input);
-        var ignored = step.Ignored is { } why ? $"  (ignored: {why})" : "";
-        switch (input)
+        for (var at = 0; at < events.Count; at++)
         {
-            case Received { From: var from, Message: var message }:
-                yield return new(number, RunEventKind.Message, node, from.Value, message + ignored, rules);
-                break;
-            case Connected or Disconnected when step.Effects.All(e => e is Send) && step.State.Phase == state.Phase:
-                break; // the event of the link says this already
-            case Disconnected d:
-                yield return new(number, RunEventKind.Note, node, 0, $"notices that {d.Peer} is gone", rules);
-                break;
-            case Persisted p:
-                yield return new(number, RunEventKind.Note, node, 0,
-                    $"now on its disk: {string.Join(", ", state.Outstanding.Writes.Take(p.Count))}", rules);
-                break;
-            case Started:
-                yield return new(number, RunEventKind.Note, node, 0, $"starts; on its disk: {OnDisk(state.Durable)}",
-                    rules);
-                break;
-            case AlarmRang when move.Kind is ZabMoves.Name or ZabMoves.Follow:
-                break; // the event of the oracle says this already
-            case AlarmRang alarm:
-                yield return new(number, RunEventKind.Note, node, 0, $"alarm {alarm.Alarm}{ignored}", rules);
-                break;
-            case Proposed:
-                yield return new(number, RunEventKind.Note, node, 0, $"its service proposes a transaction{ignored}",
-                    rules);
-                break;
-            default:
-                yield return new(number, RunEventKind.Note, node, 0, input + ignored, rules);
-                break;
+            if (events[at].Event is not { Kind: Difference, From: > 0 } wrong) continue;
+            var plain = events.FindIndex(at, e => e.Event.Kind == RunEventKind.Message && e.Event.From == wrong.From);
+            if (plain >= 0) events[plain] = events[plain] with { Importance = Importance.None };
         }
-        foreach (var text in Turns(state, step)) yield return new(number, RunEventKind.Note, node, 0, text, []);
-        if (DifferenceOf(core, state, input) is { } difference)
-            yield return new(number, RunEventKind.Difference, node, 0, difference, []);
+    }
+
+    /// <summary>Describes what the network, a fault or the simulation itself did in a step.</summary>
+    private IEnumerable<RankedEvent> OutsideOfServers(ZabWorld before, Move move)
+    {
+        var (node, peer) = (move.Owner + 1, move.Other + 1);
+        return move.Kind switch
+        {
+            ZabMoves.Crash => [.. OfCrash(before, move), .. LostOnTheWay(before)],
+            ZabMoves.Break => LostOnTheWay(before)
+                .Prepend(RankedEvent.Of(Fault, node, "the link breaks", "connection breaks", from: peer)),
+            ZabMoves.Connect => [RankedEvent.Of(Note, node, $"a link to {peer} comes up")],
+            ZabMoves.Name => [RankedEvent.Of(Note, node, "the oracle names it as leader")],
+            ZabMoves.Follow => [RankedEvent.Of(Note, node, $"the oracle names {peer} as its leader")],
+            _ => [],
+        };
+    }
+
+    private IEnumerable<RankedEvent> OfCrash(ZabWorld before, Move move)
+    {
+        var (node, pending) = (move.Owner + 1, before.Servers[move.Owner].Pending);
+        var kept = before.KeptWrites(move) > pending.Count ? 0 : before.KeptWrites(move);
+        yield return RankedEvent.Of(Fault, node, "CRASH");
+        if (kept > 0)
+            yield return RankedEvent.Of(Fault, node,
+                $"reached its disk just before: {string.Join(", ", pending.Take(kept))}");
+        if (kept < pending.Count)
+            yield return RankedEvent.Of(Fault, node,
+                $"never reached its disk: {string.Join(", ", pending.Skip(kept))}");
+        yield return RankedEvent.Of(Fault, node, $"on its disk: {ZabWords.InFull(Servers[move.Owner].Disk)}",
+            before.LossOf(move), Importance.High);
+    }
+
+    private IEnumerable<RankedEvent> LostOnTheWay(ZabWorld before)
+    {
+        foreach (var (from, to) in Pairs)
+        {
+            var arrived = Seen.Select(seen => seen.Latest!.Value).Where(step => step.Node.Value == to + 1)
+                .Select(step => (step.Input as Received)?.Message);
+            var kept = InFlight(from, to).Concat(arrived).ToHashSet(ReferenceEqualityComparer.Instance);
+            var lost = before.InFlight(from, to).Where(message => !kept.Contains(message)).ToList();
+            if (lost.Count == 0) continue;
+            var importance = Servers[to].State is null ? Importance.None : Importance.Medium;
+            yield return RankedEvent.Of(Fault, to + 1,
+                $"lost on the way from {from + 1} to {to + 1}: {string.Join(", ", lost)}",
+                ZabWords.Of(lost[0]) + (lost.Count > 1 ? $" and {lost.Count - 1} more" : ""), importance, from + 1);
+        }
+    }
+
+    /// <summary>Describes one step of a server's state machine. The parameter <c>at</c> is an index into
+    /// <c>Seen</c>.</summary>
+    private IEnumerable<RankedEvent> InServer(int at, Move move)
+    {
+        var (id, state, input, step) = Seen[at].Latest!.Value;
+        var (node, core) = (id.Value, Setup.Peers[id.Value - 1]);
+        var deviation = Deviation.Of(core, state, input);
+        if (OfInput(at, move) is { } cause)
+            yield return cause with { Event = cause.Event with { Rules = Acting(core, state, input) } };
+        foreach (var outcome in Outcome.Of(state, step))
+        {
+            var isRepeated = (move.Kind is ZabMoves.Name or ZabMoves.Follow && node == move.Owner + 1)
+                || deviation?.Brief().EndsWith(outcome.Brief, StringComparison.Ordinal) == true;
+            var brief = outcome.Brief + (outcome.Verb == "lead" ? Lacking(Seen[at], step.State) : "");
+            yield return RankedEvent.Of(Note, node, outcome.Text, isRepeated ? null : brief, outcome.Importance);
+        }
+        if (deviation is not null) yield return OfDeviation(deviation, at);
         if (Broken is null) yield break;
         foreach (var send in step.Effects.OfType<Send>())
-            yield return new(number, RunEventKind.Note, node, 0, $"sends {send.Message} to {send.To}", []);
+            yield return RankedEvent.Of(Note, node, $"sends {send.Message} to {send.To}");
     }
 
-    /// <summary>Describes in words what is on a server's disk.</summary>
-    public static string OnDisk(Durable disk) =>
-        disk == Durable.New || disk == Durable.Empty ? "nothing"
-            : $"promised epoch {disk.AcceptedEpoch}, entered epoch {disk.CurrentEpoch}, "
-            + $"history {InWords(disk.History)}";
+    private static string Lacking(EnsembleHistory seen, NodeState leader) =>
+        ZabVerdicts.LostBy(leader, seen).Select(entry => $" without {entry.Zxid}").FirstOrDefault("");
 
-    private static string InWords(History history)
+    /// <summary>Describes the input of a server's step. Returns null if another event already says the same.</summary>
+    private RankedEvent? OfInput(int at, Move move)
     {
-        if (history.Last == Zxid.Zero) return "empty";
-        var entries = history.Entries.Select(e => $"{e.Zxid}");
-        return string.Join(", ", history.Base == Zxid.Zero ? entries : entries.Prepend($"snapshot {history.Base}"));
+        var (id, state, input, step) = Seen[at].Latest!.Value;
+        var ignored = step.Ignored is { } why ? $"  (ignored: {why})" : "";
+        var isChosen = at == 0 && move is { Kind: ZabMoves.Deliver, Detail: 0 };
+        return input switch
+        {
+            Received r => RankedEvent.Of(RunEventKind.Message, id.Value, r.Message + ignored, ZabWords.Of(r.Message),
+                r.Message is Diff ? Importance.None : Importance.Low, r.From.Value),
+            Connected or Disconnected
+                when !isChosen && step.Effects.All(e => e is Send) && step.State.Phase == state.Phase => null,
+            Connected c => Noted($"is connected to {c.Peer}", NewsOf(Packet.IsUp, c.Peer.Value)),
+            Disconnected d => Noted($"notices that {d.Peer} is gone", NewsOf(Packet.IsDown, d.Peer.Value)),
+            Persisted p => Noted($"now on its disk: {string.Join(", ", state.Outstanding.Writes.Take(p.Count))}"),
+            Started => Noted($"starts; on its disk: {ZabWords.InFull(state.Durable)}"),
+            AlarmRang when move.Kind is ZabMoves.Name or ZabMoves.Follow => null,
+            AlarmRang alarm => Noted($"alarm {alarm.Alarm}{ignored}"),
+            Proposed => Noted($"its service proposes a transaction{ignored}"),
+            _ => Noted(input + ignored),
+        };
+
+        RankedEvent Noted(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
+    }
+
+    /// <summary>Describes a broken rule. An early acknowledgement becomes an arrow if it arrives in the same
+    /// step.</summary>
+    private RankedEvent OfDeviation(Deviation deviation, int at)
+    {
+        var (node, text) = (Seen[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.InFull()}");
+        return deviation.EarlyAck is { } ack
+            && Seen.Skip(at).Any(seen => seen.Latest!.Value.Input == new Received(node, ack.Message))
+            ? RankedEvent.Of(Difference, ack.To.Value, text, $"{ZabWords.Of(ack.Message)} from memory",
+                Importance.Essential, node.Value)
+            : RankedEvent.Of(Difference, node.Value, text, deviation.Brief(), Importance.Essential);
     }
 
     /// <summary>Returns the numbers of the rules that a step applies.</summary>
-    /// <remarks>Rules that every step applies are left out if there are others. A native executable can't record
-    /// rules, and returns none.</remarks>
+    /// <remarks>Rules that every step applies are left out if there are others. The result is empty in a native
+    /// executable, which can't record rules, and in a browser, where recording is too slow.</remarks>
     private static ImmutableArray<string> Acting(Peer core, NodeState state, Input input)
     {
+        if (OperatingSystem.IsBrowser()) return [];
         var log = new RuleLog();
         if (RuntimeFeature.IsDynamicCodeSupported) RuleRecorder.Over(core, log).Take(state, input);
         var rules = log.Steps.IsEmpty ? [.. log.Counts.Keys] : log.Steps;
         var telling =
             rules.RemoveAll(r => r is "ZAB-BEAT-1" or "ZAB-BEAT-2" or "ZAB-BEAT-3" or "ZAB-DISK-1" or "ZAB-DISK-2");
         return telling.IsEmpty ? rules : telling;
-    }
-
-    /// <summary>Describes in words what a step changed, for example that a server now leads.</summary>
-    private static IEnumerable<string> Turns(NodeState before, Reference.Kernel.Step<NodeState, Effect> step)
-    {
-        var after = step.State;
-        if (before.Leading is null && after.Leading is not null)
-            yield return "is elected: LEADS, but isn't established yet";
-        if (before.Following is null && after.Following is not null) yield return $"FOLLOWS {after.Vote.Candidate}";
-        if (before.Leading?.Epoch == 0 && after.Leading is { Epoch: > 0 } term)
-            yield return $"chooses epoch {term.Epoch} for its term";
-        if (before.Leading is not null && after.Leading is null) yield return $"STEPS DOWN: {Why(step)}";
-        if (before.Following is not null && after.Following is null) yield return $"LEAVES its leader: {Why(step)}";
-        if (!before.IsEstablished && after.IsEstablished)
-            yield return $"is ESTABLISHED as leader of epoch {after.Epoch}, with history "
-                + $"{InWords(after.Durable.History)}";
-        if (before.Following?.Stage != FollowerStage.Serving && after.Following?.Stage == FollowerStage.Serving)
-            yield return $"SERVES under {after.Vote.Candidate} in epoch {after.Epoch}";
-        var writes = string.Join(", ", step.Effects.OfType<Reference.Zab.Persist>().Select(p => p.Write));
-        if (writes.Length > 0) yield return $"begins to write: {writes}";
-        var delivered = string.Join(", ", step.Effects.OfType<Reference.Zab.Deliver>().Select(d => d.Zxid));
-        if (delivered.Length > 0) yield return $"its service applies {delivered}";
-        if (step.Effects.OfType<Restore>().FirstOrDefault() is { } restore)
-            yield return $"its service loads the snapshot {restore.Zxid}";
-    }
-
-    private static string Why(Reference.Kernel.Step<NodeState, Effect> step) =>
-        step.Effects.OfType<Depose>().FirstOrDefault()?.Why ?? step.Effects.OfType<Disconnect>().FirstOrDefault()?.Why
-            ?? "the link is closed";
-
-    /// <summary>Describes what a state machine with a wrong rule does differently from the correct state machine.
-    /// Returns null if both do the same.</summary>
-    private static string? DifferenceOf(Peer core, NodeState state, Input input)
-    {
-        if (core.GetType() == typeof(Peer)) return null;
-        var step = core.Take(state, input);
-        var right = new Peer(core.Settings).Take(state, input);
-        var (did, should) = (step.Effects.Select(InWords).ToList(), right.Effects.Select(InWords).ToList());
-        var (more, less) = (string.Join(", ", did.Except(should).Where(e => e.Length > 0)),
-            string.Join(", ", should.Except(did).Where(e => e.Length > 0)));
-        if (more.Length > 0)
-            return $"RULE BROKEN HERE: {more}; a correct server {(less.Length > 0 ? less : "doesn't do this here")}";
-        if (less.Length > 0) return $"RULE BROKEN HERE: a correct server {less}";
-        if (step.Ignored != right.Ignored)
-            return $"RULE BROKEN HERE: {(step.Ignored is null ? "accepts this" : "ignores this")}; a correct server "
-                + (right.Ignored is null ? "accepts it" : $"ignores it: {right.Ignored}");
-        return Reference.Kernel.Fingerprint.Of(step.State) == Reference.Kernel.Fingerprint.Of(right.State) ? null
-            : $"RULE BROKEN HERE: becomes {step.State}; a correct server becomes {right.State}";
-    }
-
-    private static string InWords(Effect effect) => effect switch
-    {
-        Send send => $"sends {send.Message} to {send.To}",
-        SendSnapshot send => $"sends SNAP to {send.To}",
-        Reference.Zab.Persist persist => $"writes {persist.Write}",
-        Reference.Zab.Deliver deliver => $"lets its service apply {deliver.Zxid}",
-        Disconnect disconnect => $"closes the link to {disconnect.Peer}",
-        SetAlarm => "",
-        _ => effect.ToString()!,
-    };
-
-    private IEnumerable<RunEvent> LostOnTheWay(ZabWorld before, int number)
-    {
-        for (var from = 0; from < Servers.Length; from++)
-            for (var to = 0; to < Servers.Length; to++)
-            {
-                if (from == to) continue;
-                var kept = Links.Queue(from, to).OfType<Packet.Carries>().Count();
-                var lost = before.Links.Queue(from, to).OfType<Packet.Carries>().Skip(kept).Select(c => c.Message)
-                    .Where(m => m is not Notification).ToList();
-                if (lost.Count > 0)
-                    yield return new(number, RunEventKind.Fault, from + 1, to + 1,
-                        $"lost on the way from {from + 1} to {to + 1}: {string.Join(", ", lost)}", []);
-            }
     }
 }

@@ -166,7 +166,7 @@ public sealed partial record ZabWorld(
         private EnsembleHistory _observed = origin.Observed;
         private Broken? _broken = origin.Broken;
         private ulong _reached = origin.Reached;
-        private readonly List<string> _trail = [];
+        private readonly LazyLines _trail = [];
         private ImmutableArray<EnsembleHistory> _seen = [];
         private EnsembleHistory? _seenBroken = origin.SeenBroken;
 
@@ -179,6 +179,8 @@ public sealed partial record ZabWorld(
 
         public bool IsNoticed { get; set; }
 
+        public readonly bool IsBroken => _broken is not null;
+
         public readonly ZabServer Server(int i) => _servers[i];
 
         public readonly Link Link(int a, int b) => _links.Between(a, b);
@@ -189,7 +191,7 @@ public sealed partial record ZabWorld(
             if (packet is not Packet.Carries) IsNoticed = true;
             var input = InputOf(packet, from);
             var step = _servers[to].Take(Setup, to, input);
-            Apply(to, step, input is Received r ? $"{from + 1}→{to + 1} {r.Message}" : $"{to + 1} {input}");
+            Apply(to, step, () => input is Received r ? $"{from + 1}→{to + 1} {r.Message}" : $"{to + 1} {input}");
         }
 
         public readonly bool OnlyWrites(int to, int from)
@@ -202,7 +204,7 @@ public sealed partial record ZabWorld(
         {
             var server = _servers[i];
             var step = server.After(Setup, i, move, number);
-            Apply(i, step, move switch
+            Apply(i, step, () => move switch
             {
                 LocalMove.Persist => $"{i + 1} disk: {string.Join(", ", server.Pending.Take(number))}",
                 LocalMove.Propose => $"{i + 1} proposes transaction {number}",
@@ -226,7 +228,7 @@ public sealed partial record ZabWorld(
         {
             _links = _links.With(a, b, After(_links.Between(a, b), move, detail));
             if (move == LinkMove.Crash) return;
-            _trail.Add($"{a + 1}—{b + 1} link {(move == LinkMove.Connect ? "up" : "breaks")}");
+            _trail.Add(() => $"{a + 1}—{b + 1} link {(move == LinkMove.Connect ? "up" : "breaks")}");
         }
 
         public readonly ZabWorld World() => origin with
@@ -241,7 +243,7 @@ public sealed partial record ZabWorld(
 
         /// <summary>Sends messages and closes connections as a server has requested in its latest step. Then checks all
         /// invariants.</summary>
-        private void Apply(int i, LocalStep local, string line)
+        private void Apply(int i, LocalStep local, Func<string> line)
         {
             _servers[i] = local.Next;
             foreach (var (peer, message) in local.Links)
@@ -252,7 +254,7 @@ public sealed partial record ZabWorld(
                 _trail.Add(line);
                 return;
             }
-            _trail.Add(step.Ignored is null ? line : $"{line} (ignored: {step.Ignored})");
+            _trail.Add(step.Ignored is null ? line : Ignored(line, step.Ignored));
             var observed = _observed.After(new(i + 1), before, input, step);
             _seen = _seen.Add(observed);
             _broken ??= Judge(Setup, i, before, input, step) ?? Judge(Setup, i, observed, step.State);
@@ -263,6 +265,8 @@ public sealed partial record ZabWorld(
             if (isReduced) IsNoticed |= ZabMoves.IsNoticed(local, IsOther(kept, _observed));
             _observed = kept;
         }
+
+        private static Func<string> Ignored(Func<string> line, string why) => () => $"{line()} (ignored: {why})";
     }
 
     private static bool IsOther(EnsembleHistory one, EnsembleHistory other) =>

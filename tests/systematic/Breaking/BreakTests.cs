@@ -81,8 +81,8 @@ public class BreakTests
         var text = new StringWriter();
         Diagram.Write(Promise.Value, text);
         foreach (var part in (string[])["CRASH", "never reached its disk: ACCEPTEPOCH 1", "RULE BROKEN HERE: sends "
-            + "ACKEPOCH", "NEWEPOCH 1", "BROKEN  ZAB-INV-12", "fact 1: epoch 1 was promised to",
-            "fact 2: epoch 1 was promised to"])
+            + "ACKEPOCH", "NEWEPOCH 1", "BROKEN  ZAB-INV-12", "fact 1: A majority has promised epoch 1 to",
+            "fact 2: Yet a majority has also promised it to"])
             Assert.Contains(part, text.ToString());
         Assert.StartsWith("sequenceDiagram\n    participant 1\n", Diagram.Mermaid(Promise.Value));
     }

@@ -1,0 +1,102 @@
+using Reference.Checking;
+using Reference.Zab;
+using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect>;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>A step in which a server with a wrong rule acts differently from a correct server.</summary>
+internal sealed class Deviation(NodeState before, Step wrong, Step right)
+{
+    /// <summary>Compares a server's step with the step of a correct server. Returns null if both do the same.</summary>
+    public static Deviation? Of(Peer core, NodeState state, Input input)
+    {
+        if (core.GetType() == typeof(Peer)) return null;
+        try
+        {
+            var (wrong, right) = (core.Take(state, input), new Peer(core.Settings).Take(state, input));
+            var isSame = wrong.Ignored == right.Ignored && wrong.Effects.SequenceEqual(right.Effects)
+                && Fingerprint.Of(wrong.State) == Fingerprint.Of(right.State);
+            return isSame ? null : new(state, wrong, right);
+        }
+        catch (Exception e) when (Thrown.IsByCore(e))
+        {
+            return null; // A correct server never reaches this state, so there is no step to compare.
+        }
+    }
+
+    /// <summary>An acknowledgement that only the wrong server sends, while it still has data to write. Null if there is
+    /// no such acknowledgement.</summary>
+    public Send? EarlyAck => wrong.State.Outstanding.Writes.IsEmpty ? null : wrong.Effects.Except(right.Effects)
+        .OfType<Send>().FirstOrDefault(send => send.Message is Ack
+            || (send.Message is AckNewLeader or AckEpoch && !right.Effects.OfType<Send>().Any()));
+
+    /// <summary>Describes the whole difference, for a terminal.</summary>
+    public string InFull()
+    {
+        var (more, less) = (Extra(wrong, right), Extra(right, wrong));
+        if (more.Length > 0) return $"{more}; a correct server {(less.Length > 0 ? less : "doesn't do this here")}";
+        if (less.Length > 0) return $"a correct server {less}";
+        if (wrong.Ignored != right.Ignored)
+            return $"{(wrong.Ignored is null ? "accepts this" : "ignores this")}; a correct server "
+                + (right.Ignored is null ? "accepts it" : $"ignores it: {right.Ignored}");
+        return wrong.Effects.SequenceEqual(right.Effects)
+            ? $"becomes {wrong.State}; a correct server becomes {right.State}" : Brief();
+    }
+
+    /// <summary>Names the most important difference. The words continue a sentence that begins with the server's
+    /// name.</summary>
+    public string Brief()
+    {
+        if (EarlyAck is not null) return "acknowledges from memory";
+        if (wrong.Effects.OfType<Deliver>().Any()
+            && right.Effects.Except(wrong.Effects).OfType<Deliver>().FirstOrDefault() is { } skipped)
+            return $"skips {skipped.Zxid}";
+        return Compare(step => Outcome.Of(before, step).Where(o => o.Importance != Importance.None))
+            ?? Compare(VoteOf) ?? Compare(step => step.Effects.Select(OutcomeOf).OfType<Outcome>()) ?? Subtlety();
+    }
+
+    private string? Compare(Func<Step, IEnumerable<Outcome>> outcomes)
+    {
+        if (outcomes(wrong).Except(outcomes(right)).FirstOrDefault() is { } extra) return $"wrongly {extra.Brief}";
+        return outcomes(right).Except(outcomes(wrong)).FirstOrDefault() is { } missing
+            ? $"fails to {missing.Verb} {missing.Rest}" : null;
+    }
+
+    private string Subtlety()
+    {
+        if (wrong.Effects.Except(right.Effects).OfType<Send>().FirstOrDefault() is { } send)
+            return $"sends a wrong {ZabWords.Of(send.Message)}";
+        if (wrong.Ignored is null != right.Ignored is null)
+            return wrong.Ignored is null ? "wrongly accepts this" : "wrongly ignores this";
+        if (wrong.State.Leading?.Position > right.State.Leading?.Position) return "counts its copy too early";
+        return wrong.Effects.SequenceEqual(right.Effects) ? "records this step wrongly" : "reacts in a wrong way";
+    }
+
+    private static IEnumerable<Outcome> VoteOf(Step step) =>
+        step.State.Phase == Phase.Election ? [new("vote", $"for server {step.State.Vote.Candidate}")] : [];
+
+    private static Outcome? OutcomeOf(Effect effect) => effect switch
+    {
+        Send e => new("send", ZabWords.Of(e.Message), $"{e.To}"),
+        SendSnapshot => new("send", "SNAP"),
+        Persist { Write: Truncate w } => new("cut", w.Zxid == Zxid.Zero ? "its whole log" : $"after {w.Zxid}"),
+        Persist e => new("write", ZabWords.Of(e.Write)),
+        TakeSnapshot e => new("take", $"snapshot {e.Zxid}"),
+        Disconnect e => new("disconnect", $"server {e.Peer}"),
+        SetAlarm e => new("restart", "a timer", $"{e.Alarm}"),
+        _ => null,
+    };
+
+    private static string Extra(Step one, Step other) => string.Join(", ",
+        one.Effects.Where(e => e is not SetAlarm).Select(InFull).Except(other.Effects.Select(InFull)));
+
+    private static string InFull(Effect effect) => effect switch
+    {
+        Send send => $"sends {send.Message} to {send.To}",
+        SendSnapshot send => $"sends SNAP to {send.To}",
+        Persist persist => $"writes {persist.Write}",
+        Deliver deliver => $"lets its service apply {deliver.Zxid}",
+        Disconnect disconnect => $"closes the link to {disconnect.Peer}",
+        _ => $"{effect}",
+    };
+}

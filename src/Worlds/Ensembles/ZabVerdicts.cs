@@ -1,0 +1,205 @@
+using Reference.Checking;
+using Reference.Zab;
+using static Reference.Worlds.Ensembles.ZabWords;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>Explains each broken invariant of ZAB with two facts that contradict each other.</summary>
+/// <param name="seen">The history of the run, up to the server's step that broke the invariant.</param>
+/// <param name="servers">The servers as the reader sees them.</param>
+internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<ZabServer> servers)
+{
+    private NodeId Node => seen.Latest!.Value.Node;
+
+    private NodeState Before => seen.Latest!.Value.Before;
+
+    private Input Input => seen.Latest!.Value.Input;
+
+    private NodeState After => seen.Latest!.Value.Step.State;
+
+    private string Majority => $"A majority is {seen.Members.Count / 2 + 1} of the {seen.Members.Count} servers.";
+
+    public Verdict Of(string invariant) => invariant switch
+    {
+        "ZAB-INV-1" => GapInHistory(),
+        "ZAB-INV-2" => EpochWithoutPromise(),
+        "ZAB-INV-3" => PositionsOutOfOrder(),
+        "ZAB-INV-4" => ServesWithoutEpoch(),
+        "ZAB-INV-5" => UnclearRole(),
+        "ZAB-INV-6" => GoesBack(),
+        "ZAB-INV-7" => AppliedOtherwise(),
+        "ZAB-INV-8" => AppliedTooEarly(),
+        "ZAB-INV-9" => IsLost(),
+        "ZAB-INV-10" => CanBeLost(),
+        "ZAB-INV-11" => TwoLeaders(),
+        "ZAB-INV-12" => PromisedTwice(),
+        "ZAB-INV-13" => LeadsTooEarly(),
+        "ZAB-INV-14" => FalseAcknowledgement(),
+        "ZAB-INV-15" => WrongWinner(),
+        "ZAB-INV-16" => FollowsNoLeader(),
+        "ZAB-INV-17" => MissedProposal(),
+        "ZAB-INV-18" => LeadsAlone(),
+        "ZAB-INV-19" => TimeoutRestarted(),
+        "ZAB-INV-20" => ForeignNumber(),
+        _ => throw new ArgumentOutOfRangeException(nameof(invariant), invariant, "this invariant has no explanation"),
+    };
+
+    /// <summary>Returns the committed transactions that a leader must have, but lacks.</summary>
+    public static IEnumerable<Entry> LostBy(NodeState leader, EnsembleHistory seen) => seen.Log.Where(entry =>
+        entry.Zxid.Epoch <= leader.Epoch && entry.Zxid > leader.Durable.History.Base
+        && !leader.Durable.History.Entries.Contains(entry));
+
+    private Verdict AppliedOtherwise()
+    {
+        const string Headline = "Servers apply different transactions.";
+        var wrong = seen.Deliveries.First(d => (uint)d.Position >= seen.Log.Count || seen.Log[d.Position] != d.Entry);
+        var zxid = wrong.Entry.Zxid;
+        if ((uint)wrong.Position >= seen.Log.Count)
+            return new(Headline, new($"The servers have committed {Words.List(seen.Log)}."),
+                Here($"Yet the data of server {Node} includes {zxid}.",
+                    "Its data comes from a snapshot that doesn't match the committed transactions."));
+        var right = seen.Log[wrong.Position].Zxid;
+        var place = wrong.Position == 0 ? "first" : $"directly after {seen.Log[wrong.Position - 1]}";
+        return new(Headline, Committed(seen.Log[wrong.Position]) with { Text = $"Transaction {right} comes {place}." },
+            Here($"Yet server {Node} applies {(zxid == right ? "another " : "")}{zxid} in its place.",
+                "Clients now get different answers from different servers.", Applied(zxid)));
+    }
+
+    private Verdict AppliedTooEarly()
+    {
+        var zxid = seen.Deliveries.Last(d => d.IsFirst).Entry.Zxid;
+        return new("A transaction is applied before it is safe.",
+            Here($"Server {Node} has applied transaction {zxid}.", "Clients can now see its result.", $"{zxid}"),
+            TooFewDisks(zxid));
+    }
+
+    private Verdict IsLost()
+    {
+        var lost = LostBy(After, seen).First();
+        return new("A committed transaction is lost.", Committed(lost),
+            Here($"Yet server {Node} leads epoch {After.Epoch} without it.",
+                $"Followers must copy their leader's history, so {lost} will never come back.", $"{lost}"));
+    }
+
+    private Verdict CanBeLost()
+    {
+        var last = seen.Log[^1];
+        var voters = seen.Disks.Where(d => d.Value.HasVote).ToList();
+        var (winner, disk) = voters.Where(d => !Has(d.Value, last.Zxid)).OrderBy(d => Worth(d.Value)).Last();
+        var helpers = voters.Where(d => d.Key != winner && Worth(d.Value).CompareTo(Worth(disk)) <= 0)
+            .Select(d => d.Key).OrderBy(id => Has(seen.Disks[id], last.Zxid)).Take(seen.Members.Count / 2).ToList();
+        string[] reasons =
+        [
+            HasInMemory(winner, last.Zxid) ? $"It has {last} only in memory." : $"Its disk doesn't have {last}.",
+            .. helpers.Select(helper => WhyItVotes(helper, disk, last.Zxid)),
+            $"{Words.Capital(Servers(helpers.Append(winner).Order()))} are enough to elect a leader.",
+        ];
+        return new("A committed transaction can be lost.", Committed(last),
+            new($"Yet server {winner} can lead without it.", string.Join(' ', reasons), winner.Value, $"{last}"));
+    }
+
+    /// <summary>Says why a server would vote for a candidate that lacks a committed transaction.</summary>
+    private string WhyItVotes(NodeId voter, Durable candidate, Zxid zxid)
+    {
+        var disk = seen.Disks[voter];
+        if (!Has(disk, zxid))
+            return HasInMemory(voter, zxid) ? $"Server {voter} has {zxid} only in memory, which a power loss erases."
+                : $"Server {voter} doesn't have {zxid} either.";
+        return disk.CurrentEpoch < candidate.CurrentEpoch
+            ? $"Its epoch {candidate.CurrentEpoch} beats epoch {disk.CurrentEpoch} on the disk of server {voter}."
+            : $"Its last transaction is at least as recent as that of server {voter}.";
+    }
+
+    private Verdict TwoLeaders()
+    {
+        var (epoch, first) = (After.Epoch, seen.Established[After.Epoch].First(leader => leader != Node));
+        return new("One epoch has two leaders.",
+            new($"Server {first} became the leader of epoch {epoch}.", SupportOf(first), first.Value, Epoch(epoch)),
+            Here($"Yet server {Node} also leads epoch {epoch}.", SupportOf(Node), Epoch(epoch)));
+
+        string SupportOf(NodeId leader) => seen.Promises.TryGetValue((epoch, leader), out var supporters)
+            ? $"Only {Servers(supporters)} agreed to this." : "";
+    }
+
+    private Verdict PromisedTwice()
+    {
+        var leaders = seen.Holders[After.Epoch].OrderBy(leader => leader == After.Leader).ToList();
+        return new("One epoch is promised to two leaders.",
+            new($"A majority has promised epoch {After.Epoch} to server {leaders[0]}.",
+                "A server may promise each epoch only once.", leaders[0].Value),
+            new($"Yet a majority has also promised it to server {leaders[^1]}.",
+                "The two leaders could give the same number to different transactions.", leaders[^1].Value));
+    }
+
+    private Verdict LeadsTooEarly() => new("A leader starts without a majority.",
+        Here($"Server {Node} leads epoch {After.Epoch}.", "It believes that a majority has saved its history."),
+        TooFewDisks(After.Leading!.Initial));
+
+    private Verdict FalseAcknowledgement()
+    {
+        var (leader, disk) = (After.Vote.Candidate, seen.Disks[Node]);
+        var initial = seen.InitialHistories[(After.Epoch, leader)];
+        var block = disk.CurrentEpoch != After.Epoch ? Epoch(After.Epoch) : Entries(initial)
+            .Except(Entries(disk.History)).Concat(Entries(disk.History).Except(Entries(initial))).FirstOrDefault();
+        return new("A follower acknowledges a history that it hasn't saved.",
+            new($"Server {Node} says that its disk matches the history of server {leader}.",
+                $"This history is in epoch {After.Epoch}, and has {ZabWords.Of(initial)}.", leader.Value),
+            Here("Yet its disk is different.",
+                $"The disk is in epoch {disk.CurrentEpoch}, and has {ZabWords.Of(disk.History)}.", block));
+    }
+
+    private Verdict WrongWinner()
+    {
+        var ballots = Input is Received { Message: Notification m } r ? Before.Ballots.SetItem(r.From, m)
+            : Before.Ballots;
+        var voters = ballots.Where(b => b.Value.Round == After.Round && b.Value.Vote.Candidate == Node)
+            .Select(b => b.Key).ToList();
+        foreach (var voter in voters)
+        {
+            if (!seen.Stood.TryGetValue((voter, After.Round), out var own)
+                || (own.CurrentEpoch, own.LastZxid).CompareTo(Worth(After.Durable)) <= 0) continue;
+            var epoch = After.Durable.CurrentEpoch;
+            return new("A server with an outdated history is elected.",
+                Here($"Server {Node} wins the election.", $"It is in epoch {epoch}, and has {UpTo(After.LastZxid)}."),
+                new($"Yet its voter, server {voter}, has a newer history.",
+                    $"Server {voter} is in epoch {own.CurrentEpoch}, and has {UpTo(own.LastZxid)}.", voter.Value,
+                    own.CurrentEpoch > epoch ? Epoch(own.CurrentEpoch) : $"{own.LastZxid}"));
+        }
+        return new("A server is elected without a majority.",
+            Here($"Server {Node} wins round {After.Round} of the election."),
+            new($"Yet only {Servers(voters.Union([Node]).Order())} voted for it in this round.", Majority));
+    }
+
+    private Evidence Committed(Entry entry)
+    {
+        var text = $"Transaction {entry} is committed.";
+        for (var i = 0; i < servers.Length; i++)
+            if (servers[i].Service.Contains(entry))
+                return new(text, $"Server {i + 1} has applied it, so clients rely on it.", i + 1,
+                    entry.Zxid > servers[i].Disk.History.Base ? $"{entry}" : null);
+        return new(text, "A server applied it earlier in this run, so clients rely on it.");
+    }
+
+    /// <summary>Says that no majority has the present epoch and the given transaction on disk.</summary>
+    private Evidence TooFewDisks(Zxid zxid)
+    {
+        var epoch = Epoch(After.Epoch);
+        var disks = seen.Disks.ToLookup(d =>
+            d.Value.HasVote && d.Value.CurrentEpoch >= After.Epoch && Has(d.Value, zxid));
+        var (other, disk) = disks[false].First();
+        var holders = disks[true].Any() ? $"only {Servers(disks[true].Select(d => d.Key))}" : "no server";
+        return new($"Yet no majority has {(zxid == Zxid.Zero ? epoch : $"both {epoch} and {zxid}")} on disk.",
+            $"So far, {holders} saved this data. {Majority}", other.Value, Has(disk, zxid) ? epoch : $"{zxid}");
+    }
+
+    /// <summary>Returns a fact about the server whose step broke the invariant.</summary>
+    private Evidence Here(string text, string detail = "", string? block = null) =>
+        new(text, detail, Node.Value, block);
+
+    private bool HasInMemory(NodeId server, Zxid zxid) =>
+        servers[server.Value - 1].State is { } state && Has(state.Durable, zxid);
+
+    private static bool Has(Durable disk, Zxid zxid) => disk.History.Base >= zxid || disk.History.Contains(zxid);
+
+    private static (int, Zxid) Worth(Durable disk) => (disk.CurrentEpoch, disk.History.Last);
+}

@@ -1,0 +1,107 @@
+using Reference.Checking;
+using Reference.Zab;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>Gives the messages, writes and states of ZAB short names that fit into pictures and sentences.</summary>
+internal static class ZabWords
+{
+    public static string Of(Message message) => message switch
+    {
+        Notification { Standing: Standing.Looking } m => $"VOTE for {m.Vote.Candidate}",
+        Notification { Standing: Standing.Leading } => "“I lead”",
+        Notification { Standing: Standing.Following } m => $"“I follow {m.Vote.Candidate}”",
+        Notification => "“I can't vote”",
+        CEpoch => "CEPOCH",
+        AckEpoch => "ACKEPOCH",
+        Diff => "DIFF",
+        Trunc m => m.To == Zxid.Zero ? "TRUNC all" : $"TRUNC after {m.To}",
+        Snap m => $"SNAP {m.Zxid}",
+        NewLeader => "NEWLEADER",
+        AckNewLeader => "ACK",
+        UpToDate => "UPTODATE",
+        _ => $"{message}",
+    };
+
+    public static string Of(Write write) => write switch
+    {
+        AcceptEpoch w => Promise(w.Epoch),
+        EnterEpoch w => Epoch(w.Epoch),
+        Append w => $"{w.Zxid}",
+        Truncate => "a deletion",
+        InstallSnapshot w => Snapshot(w.Zxid),
+        _ => "its right to vote",
+    };
+
+    public static string Of(IEnumerable<Write> writes) => Words.List(writes.Select(Of));
+
+    public static string Of(History history) => Words.List(Entries(history), "no transaction");
+
+    public static string Epoch(int epoch) => $"epoch {epoch}";
+
+    public static string Promise(int epoch) => $"promise {epoch}";
+
+    public static string Applied(Zxid zxid) => $"applied {zxid}";
+
+    /// <summary>Names the snapshot and the transactions of a history, in their order.</summary>
+    public static IEnumerable<string> Entries(History history)
+    {
+        var entries = history.Entries.Select(e => $"{e.Zxid}");
+        return history.Base == Zxid.Zero ? entries : entries.Prepend(Snapshot(history.Base));
+    }
+
+    public static string UpTo(Zxid last) => last == Zxid.Zero ? "no transaction" : $"the transactions up to {last}";
+
+    /// <summary>Names some servers: "no server", "server 1" or "servers 1 and 2".</summary>
+    public static string Servers(IEnumerable<NodeId> servers) => servers.ToArray() switch
+    {
+        [] => "no server",
+        [var one] => $"server {one}",
+        var all => $"servers {Words.List(all)}",
+    };
+
+    /// <summary>Says what a server does now. The words continue a sentence that begins with the server's
+    /// name.</summary>
+    public static string Status(NodeState? state) => state switch
+    {
+        null => "is down",
+        { IsEstablished: true } => $"leads epoch {state.Epoch}",
+        { Leading: not null } => "is elected",
+        { Following.Stage: >= FollowerStage.Entered } => $"follows server {state.Vote.Candidate}",
+        { Following: not null } => $"joins server {state.Vote.Candidate}",
+        { HasVote: true, Vote.Candidate.Value: > 0 } => $"votes for server {state.Vote.Candidate}",
+        _ => "has no leader",
+    };
+
+    /// <summary>Says what a server does when one of its alarms rings.</summary>
+    public static string Of(Alarm alarm) => alarm switch
+    {
+        Alarm.ElectionResend => "repeats its vote",
+        Alarm.ElectionSettles => "stops waiting for votes",
+        Alarm.Discovery => "times out in discovery",
+        Alarm.Synchronization => "times out while syncing",
+        Alarm.Heartbeat => "pings its followers",
+        Alarm.QuorumCheck => "counts its live followers",
+        _ => "gives up on its leader",
+    };
+
+    /// <summary>Says what a server waits for while one of its alarms is set.</summary>
+    public static string Purpose(Alarm alarm) => alarm switch
+    {
+        Alarm.ElectionResend => "repeating its vote",
+        Alarm.ElectionSettles => "late votes",
+        Alarm.Discovery => "discovery",
+        Alarm.Synchronization => "synchronization",
+        Alarm.Heartbeat => "heartbeats",
+        Alarm.QuorumCheck => "counting followers",
+        _ => "a silent leader",
+    };
+
+    /// <summary>Describes everything that is on a server's disk.</summary>
+    public static string InFull(Durable disk) => disk == Durable.New || disk == Durable.Empty ? "nothing"
+        : $"promised epoch {disk.AcceptedEpoch}, entered epoch {disk.CurrentEpoch}, history {InFull(disk.History)}";
+
+    public static string InFull(History history) => string.Join(", ", Entries(history).DefaultIfEmpty("empty"));
+
+    private static string Snapshot(Zxid zxid) => $"snapshot {zxid}";
+}

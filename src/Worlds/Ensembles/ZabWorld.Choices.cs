@@ -1,0 +1,194 @@
+using Reference.Checking;
+using Reference.Zab;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>Lists the events that a reader can choose, and describes each of them in a sentence.</summary>
+public sealed partial record ZabWorld
+{
+    /// <summary>Values of <c>Move.Detail</c> for a connection that breaks. They say which of the two servers still
+    /// receives its messages: the one with the lower number, the other one, or both.</summary>
+    private const int KeepsLower = 1, KeepsHigher = 2, KeepsBoth = 3;
+
+    /// <inheritdoc/>
+    public IEnumerable<Move> Offer()
+    {
+        List<Move> listed = [], further = [];
+        Moves(listed);
+        WithoutLimits().Moves(further);
+        return listed.Union(further.Where(HasPurpose)).Union(Shortcuts()).Union(FaultsByHand())
+            .OrderBy(move => (Rank(move), move.Owner));
+    }
+
+    /// <inheritdoc/>
+    public Choice Describe(Move move)
+    {
+        var (node, peer) = (move.Owner + 1, move.Other + 1);
+        var choice = move.Kind switch
+        {
+            ZabMoves.Deliver when move.Detail == 0 => DescribeArrival(move),
+            ZabMoves.Deliver when move.Detail == UntilIdle =>
+                new(ChoiceKind.Act, node, $"Servers {node} and {peer} finish all their messages and writes"),
+            ZabMoves.Break => DescribeBreak(move),
+            _ => new(KindOf(move), node, $"Server {node} {ActionOf(move)}{DetailsOf(move)}"),
+        };
+        return choice with { IsRoutine = IsRoutine(move) };
+    }
+
+    private ZabWorld WithoutLimits() => this with
+    {
+        Setup = Setup with { Rounds = int.MaxValue, Epochs = int.MaxValue, AnyLeader = true },
+        Servers = [.. Servers.Select(server => server with { Joined = false })],
+        Proposals = 1, TimeOuts = ZabSetup.Unbounded, Turn = -1,
+    };
+
+    private bool HasPurpose(Move move) => move.Kind switch
+    {
+        ZabMoves.Follow => !ZabMoves.Follows(Servers[move.Owner], move.Other),
+        ZabMoves.Name => Servers[move.Owner].State!.Leading is null && CanBeElected(move.Owner),
+        _ => true,
+    };
+
+    private bool CanBeElected(int i) =>
+        Servers[i].State is { HasVote: true } state && Quorum.Holds(state.Connected.Add(new(i + 1)), Setup.Members);
+
+    private IEnumerable<Move> Shortcuts()
+    {
+        var frame = new Frame(this);
+        foreach (var (a, b) in Pairs)
+        {
+            Move promise = new(ZabMoves.Deliver, a, b, UntilPromised), all = promise with { Detail = UntilIdle };
+            var isBusy = !Links.Queue(a, b).IsEmpty || !Links.Queue(b, a).IsEmpty;
+            if (Setup.Grain == Grain.Oracle && NextOf(promise, frame) is not null) yield return promise;
+            if (a < b && isBusy && NextOf(all, frame) is not null) yield return all;
+        }
+    }
+
+    private IEnumerable<Move> FaultsByHand()
+    {
+        for (var i = 0; i < Servers.Length; i++)
+        {
+            if (Servers[i].State is null) continue;
+            yield return new(ZabMoves.Crash, i, PowerCut);
+            yield return new(ZabMoves.Crash, i, Killed);
+            if (SurvivesEmptyDisk) yield return new(ZabMoves.Crash, i, Wiped);
+        }
+        foreach (var (a, b) in Pairs.Where(p => p.From < p.To && Links.CanBreak(p.From, p.To)))
+        {
+            if (InFlight(a, b).Any()) yield return new(ZabMoves.Break, a, b, KeepsLower);
+            if (InFlight(b, a).Any()) yield return new(ZabMoves.Break, a, b, KeepsHigher);
+            yield return new(ZabMoves.Break, a, b, KeepsBoth);
+        }
+    }
+
+    /// <summary>Orders the choices. The most natural ways to continue a run have the lowest rank.</summary>
+    private int Rank(Move move) => move.Kind switch
+    {
+        ZabMoves.Deliver when move.Detail == UntilIdle => 2,
+        ZabMoves.Deliver or ZabMoves.Persist or ZabMoves.SnapDone or ZabMoves.Restart => 0,
+        ZabMoves.Connect or ZabMoves.Follow or ZabMoves.Propose => 1,
+        ZabMoves.Ring or ZabMoves.TimeOut when IsStale(move) => 7,
+        ZabMoves.Crash when move.Other == PowerCut => Servers[move.Owner].Pending.IsEmpty ? 5 : 4,
+        ZabMoves.Crash or ZabMoves.Break or ZabMoves.TimeOut => 6,
+        _ => 3,
+    };
+
+    /// <summary>Returns whether a server ignores an alarm, because the alarm belongs to an earlier phase.</summary>
+    private bool IsStale(Move alarm) => (Alarm)alarm.Detail switch
+    {
+        Alarm.ElectionResend or Alarm.ElectionSettles => Servers[alarm.Owner].State!.Phase != Phase.Election,
+        Alarm.Heartbeat => !Servers[alarm.Owner].State!.IsEstablished,
+        var timeOut => Servers[alarm.Owner].TimeOut != timeOut,
+    };
+
+    private static ChoiceKind KindOf(Move move) => move switch
+    {
+        { Kind: ZabMoves.Restart } => ChoiceKind.Restart,
+        { Kind: ZabMoves.Crash, Other: Killed } => ChoiceKind.Stop,
+        { Kind: ZabMoves.Crash, Other: PowerCut } => ChoiceKind.CutPower,
+        { Kind: ZabMoves.Crash, Other: Wiped } => ChoiceKind.EmptyDisk,
+        { Kind: ZabMoves.Crash } or { Kind: ZabMoves.TimeOut, Detail: not (int)Alarm.ElectionSettles } =>
+            ChoiceKind.OtherFault,
+        _ => ChoiceKind.Act,
+    };
+
+    /// <summary>Says in a few words what a server does in an event. Returns null if the event happens between two
+    /// servers.</summary>
+    private string? ActionOf(Move move) => move.Kind switch
+    {
+        ZabMoves.Deliver when move.Detail == UntilPromised => "answers its new leader",
+        ZabMoves.Persist => $"writes {ZabWords.Of(Servers[move.Owner].Pending.Take(move.Detail))} to disk",
+        ZabMoves.Connect => $"connects to server {move.Other + 1}",
+        ZabMoves.Propose => "gets a client's request",
+        ZabMoves.Ring or ZabMoves.TimeOut when IsStale(move) => "ignores an old timer",
+        ZabMoves.TimeOut when move.Detail == (int)Alarm.QuorumCheck && Setup.Grain != Grain.Whole =>
+            "hears from no follower",
+        ZabMoves.Ring or ZabMoves.TimeOut => ZabWords.Of((Alarm)move.Detail),
+        ZabMoves.Crash when move.Other == Killed => "is stopped",
+        ZabMoves.Crash when move.Other == PowerCut => "loses power",
+        ZabMoves.Crash when move.Other == Wiped => "loses its disk",
+        ZabMoves.Crash => Setup.RestartsAtOnce ? "crashes and restarts" : "crashes",
+        ZabMoves.Restart => "starts",
+        ZabMoves.Snap => "begins a snapshot",
+        ZabMoves.SnapDone => "finishes its snapshot",
+        ZabMoves.Name => CanBeElected(move.Owner) ? "is elected" : "tries to become leader",
+        ZabMoves.Follow => $"joins server {move.Other + 1}",
+        _ => null,
+    };
+
+    /// <summary>Returns the end of an event's sentence, which tells the event apart from similar events.</summary>
+    private string DetailsOf(Move move)
+    {
+        if (move.Kind is ZabMoves.Ring or ZabMoves.TimeOut && IsStale(move))
+            return $" for {ZabWords.Purpose((Alarm)move.Detail)}";
+        if (move.Kind != ZabMoves.Crash || IsCrashByHand(move)) return "";
+        var messages = move.Other == 0 ? ". Its messages in flight are lost" : "";
+        return LossOf(move) is { } loss ? $", and {loss}{messages}" : messages;
+    }
+
+    /// <summary>Says which data a server loses in a crash. Returns null if the server loses no data.</summary>
+    private string? LossOf(Move crash)
+    {
+        var (pending, kept) = (Servers[crash.Owner].Pending, KeptWrites(crash));
+        if (crash.Other is ZabMoves.EmptyDisk or Wiped) return "forgets everything";
+        if (kept > pending.Count) return "forgets all unsynced data";
+        return kept == pending.Count ? null : $"forgets {ZabWords.Of(pending.Skip(kept))}";
+    }
+
+    private Choice DescribeArrival(Move move)
+    {
+        var (node, peer) = (move.Owner + 1, move.Other + 1);
+        var packet = Links.Queue(move.Other, move.Owner)[0];
+        if (packet is not Packet.Carries { Message: Message message })
+            return new(ChoiceKind.Act, node, $"Server {node} {NewsOf(packet, peer)}");
+        var sender = ZabMoves.Follows(Servers[move.Owner], move.Other) ? "" : $" from server {peer}";
+        return new(ChoiceKind.Deliver, node, $"{ZabWords.Of(message)}{sender} reaches server {node}", peer);
+    }
+
+    private static string NewsOf(Packet packet, int peer) =>
+        packet is Packet.Up ? $"can now reach server {peer}" : $"loses touch with server {peer}";
+
+    private Choice DescribeBreak(Move move)
+    {
+        var breaks = $"The connection between servers {move.Owner + 1} and {move.Other + 1} breaks";
+        if (move.Detail == KeepsBoth) return new(ChoiceKind.OtherFault, move.Owner + 1, breaks);
+        if (move.Detail == 0) return new(ChoiceKind.OtherFault, move.Owner + 1, $"{breaks}, and loses all messages");
+        var (from, to) = move.Detail == KeepsLower ? (move.Owner, move.Other) : (move.Other, move.Owner);
+        return InFlight(from, to).FirstOrDefault() is { } first
+            ? new(ChoiceKind.Drop, to + 1, $"{breaks} before {ZabWords.Of(first)} reaches server {to + 1}", from + 1)
+            : new(ChoiceKind.OtherFault, to + 1, $"{breaks} at server {to + 1}");
+    }
+
+    private bool IsRoutine(Move move) => move.Kind switch
+    {
+        ZabMoves.Deliver when IsShortcut(move) => move.Detail == UntilPromised,
+        ZabMoves.Deliver => Links.Queue(move.Other, move.Owner)[0]
+            is not Packet.Carries { Message: Propose or Ack or Commit or NewLeader or AckNewLeader or Trunc or Snap },
+        ZabMoves.Persist => Servers[move.Owner].Pending.Take(move.Detail).All(write => write is AcceptEpoch or GainVote
+            || (write is EnterEpoch && Servers[move.Owner].State!.Leading is not null)),
+        ZabMoves.Name => Round == 0,
+        ZabMoves.TimeOut => IsStale(move),
+        ZabMoves.Connect or ZabMoves.Follow or ZabMoves.Ring or ZabMoves.Restart => true,
+        _ => false,
+    };
+}

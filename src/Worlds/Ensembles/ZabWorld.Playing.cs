@@ -1,0 +1,145 @@
+using Reference.Checking;
+using Reference.Zab;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>Carries out the events that a reader chooses, also beyond the limits of the simulation.</summary>
+public sealed partial record ZabWorld : IPlayable<ZabWorld>
+{
+    /// <summary>Values of <c>Move.Other</c> for crashes that a reader causes. The server stays down until the reader
+    /// restarts it.</summary>
+    internal const int Killed = 3, PowerCut = 4, Wiped = 5;
+
+    /// <summary>Values of <c>Move.Detail</c> that turn a delivery into a shortcut. In a shortcut, two servers exchange
+    /// messages and finish writes until they are idle, or until the follower has promised its leader's epoch.</summary>
+    private const int UntilIdle = 1, UntilPromised = 2;
+
+    /// <summary>A shortcut ends after this many events, because servers with a wrong rule may never be idle.</summary>
+    private const int LongestShortcut = 100;
+
+    /// <inheritdoc/>
+    public ZabWorld? Play(Move move)
+    {
+        if (!IsWellFormed(move)) return null;
+        var allowed = Allowing(move);
+        var setup = allowed.Setup with
+        {
+            AnyLeader = true,
+            AlreadyBroken = Broken is null ? [] : [.. StillBroken().Select(b => b.Broken.Invariant)],
+        };
+        if ((allowed with { Setup = setup, Broken = null, SeenBroken = null }).Take(move) is not { } after) return null;
+        after = after with { Setup = allowed.Setup };
+        return after.Broken is null && (Broken is not null || IsCrashByHand(move)) ? after.JudgedAgain() : after;
+    }
+
+    /// <inheritdoc/>
+    public Verdict? Explain() => Broken is null ? null : new ZabVerdicts(SeenBroken!, Servers).Of(Broken.Invariant);
+
+    /// <summary>Forgets which invariant the last step broke, and reports only an invariant that is still
+    /// false.</summary>
+    internal ZabWorld JudgedAgain()
+    {
+        var (broken, seen) = StillBroken().FirstOrDefault();
+        return this with { Broken = broken, SeenBroken = seen };
+    }
+
+    internal static bool IsShortcut(Move move) => move is { Kind: ZabMoves.Deliver, Detail: > 0 };
+
+    private static bool IsCrashByHand(Move move) => move is { Kind: ZabMoves.Crash, Other: >= Killed };
+
+    /// <summary>Returns whether the numbers of an event have a meaning. They may come from a mistyped web
+    /// address.</summary>
+    internal bool IsWellFormed(Move move)
+    {
+        if ((uint)move.Owner >= Servers.Length || move.Other < 0 || move.Detail < 0) return false;
+        var hasPeer = move.Other < Servers.Length && move.Other != move.Owner;
+        return move.Kind switch
+        {
+            ZabMoves.Deliver => hasPeer && move.Detail <= UntilPromised,
+            ZabMoves.Connect or ZabMoves.Follow => hasPeer && move.Detail == 0,
+            ZabMoves.Break => hasPeer && move.Owner < move.Other && move.Detail <= KeepsBoth,
+            ZabMoves.Persist => move is { Other: 0, Detail: > 0 },
+            ZabMoves.Ring or ZabMoves.TimeOut => move is { Other: 0, Detail: <= (int)Alarm.LeaderSilent },
+            ZabMoves.Crash => move is { Other: < ZabMoves.EmptyDisk } or { Other: <= Wiped, Detail: 0 },
+            _ => (uint)move.Kind < Kinds.Count && move is { Other: 0, Detail: 0 },
+        };
+    }
+
+    /// <summary>Raises the limits of the simulation just enough for one event.</summary>
+    private ZabWorld Allowing(Move move) => move.Kind switch
+    {
+        ZabMoves.Propose when Proposals == 0 =>
+            this with { Proposals = 1, Setup = Setup with { Proposals = Setup.Proposals + 1 } },
+        ZabMoves.Break when Breaks == 0 => this with { Breaks = 1 },
+        ZabMoves.TimeOut when TimeOuts == 0 && move.Detail != (int)Alarm.ElectionSettles => this with { TimeOuts = 1 },
+        ZabMoves.Name when Round >= Setup.Rounds => this with { Setup = Setup with { Rounds = Round + 1 } },
+        ZabMoves.Follow when !ZabMoves.Follows(Servers[move.Owner], move.Other) =>
+            this with { Servers = Servers.SetItem(move.Owner, Servers[move.Owner] with { Joined = false }) },
+        _ => this,
+    };
+
+    private ZabWorld? Take(Move move) =>
+        IsShortcut(move) ? AfterShortcut(move) : IsCrashByHand(move) ? AfterCrashByHand(move) : After(move);
+
+    private ZabWorld? AfterShortcut(Move shortcut)
+    {
+        var (frame, events) = (new Frame(this), 0);
+        for (; events < LongestShortcut && !frame.IsBroken && NextOf(shortcut, frame) is { } move; events++)
+            ZabMoves.Take(ref frame, move);
+        return events == 0 ? null : frame.World();
+    }
+
+    /// <summary>Returns the next event of a shortcut, or null if the shortcut is complete.</summary>
+    private static Move? NextOf(Move shortcut, in Frame frame)
+    {
+        var (a, b) = (shortcut.Owner, shortcut.Other);
+        if (frame.Server(a).State is not { } state || frame.Server(b).State is null) return null;
+        if (shortcut.Detail == UntilPromised
+            && (state.Phase != Phase.Discovery || !ZabMoves.Follows(frame.Server(a), b))) return null;
+        foreach (var (server, peer) in (ReadOnlySpan<(int, int)>)[(a, b), (b, a)])
+        {
+            if (frame.Server(server).Pending.Count is > 0 and var all) return new(ZabMoves.Persist, server, 0, all);
+            if (!frame.Link(a, b).Queue(Links.End(server, peer)).IsEmpty) return new(ZabMoves.Deliver, server, peer);
+        }
+        return null;
+    }
+
+    private ZabWorld? AfterCrashByHand(Move move)
+    {
+        var i = move.Owner;
+        if (Servers[i].State is null || (move.Other == Wiped && !SurvivesEmptyDisk)) return null;
+        var frame = new Frame(this with { Links = Links.Crash(i, keep: move.Other == Killed), Turn = -1 });
+        frame.Do(i, move.Other == Wiped ? LocalMove.Lose : LocalMove.Crash, KeptWrites(move));
+        if (Setup is { Reduced: true, Grain: not Grain.Whole }) ZabMoves.Settle(ref frame);
+        var after = frame.World();
+        if (move.Other == Wiped) return after with { LostDisks = 0 };
+        var disks = after.Observed.Disks.SetItem(new(i + 1), after.Servers[i].Disk);
+        return after with { Observed = after.Observed with { Disks = disks } };
+    }
+
+    /// <summary>Whether ZAB promises to survive the loss of a disk now. All earlier losses must be repaired.</summary>
+    private bool SurvivesEmptyDisk => Servers.Length > 2 && Servers.All(server => server.Disk.HasVote);
+
+    /// <summary>Returns how many unfinished writes survive a crash. A number above the count of these writes means that
+    /// the server loses them all, and also its page cache.</summary>
+    private int KeptWrites(Move crash) => crash.Other switch
+    {
+        Killed => Servers[crash.Owner].Pending.Count,
+        PowerCut when Servers[crash.Owner].Synced is not null => Servers[crash.Owner].Pending.Count + 1,
+        _ => crash.Detail,
+    };
+
+    /// <summary>Finds the invariants that are false even if no server takes a step.</summary>
+    private IEnumerable<(Broken Broken, EnsembleHistory Seen)> StillBroken()
+    {
+        for (var i = 0; i < Servers.Length; i++)
+        {
+            var state = Servers[i].State ?? Peer.Recover(Servers[i].Disk);
+            var idle = Observed with { Latest = (new(i + 1), state, new Started(), new(state, [])), Deliveries = [] };
+            var claims = EnsembleHistory.Invariants.Where(c => !c.Holds(idle)).Select(c => (c.Rule, c.Claim))
+                .Concat(NodeState.Invariants.Where(c => !c.Holds(state)).Select(c => (c.Rule, c.Claim)));
+            foreach (var (rule, claim) in claims)
+                if (Setup.Judges(rule)) yield return (new(rule, claim, "an earlier step broke it"), idle);
+        }
+    }
+}
