@@ -1,0 +1,81 @@
+namespace Reference.Checking;
+
+/// <summary>Collects what the nodes do in one step of a run, and marks the actions that come from a wrong
+/// rule.</summary>
+/// <param name="number">The number of the step, counted from 1.</param>
+public sealed class StepReport(int number)
+{
+    private const int RowsInPicture = 3;
+
+    private readonly List<(RunEvent Event, Importance Importance)> _events = [];
+
+    /// <summary>Adds an action. A message that is a fault gets lost.</summary>
+    public void Add(NodeAction action, bool isFault = false)
+    {
+        if (isFault) Add(action, RunEventKind.Fault, action.To > 0 ? "  (lost)" : "");
+        else Add(action, action.To > 0 ? RunEventKind.Message : RunEventKind.Note);
+    }
+
+    /// <summary>Adds that some time passes on a node's clock.</summary>
+    public void AddTime(int node, string duration) => Add(new(node, "run", $"for {duration}", Importance.High));
+
+    /// <summary>Adds a node's reaction to one input, and compares it with the reaction under the correct
+    /// rules.</summary>
+    public void AddReaction<TState, TEffect>(int node, Step<TState, TEffect> actual,
+        Func<Step<TState, TEffect>> takeCorrectly, Func<Step<TState, TEffect>, IEnumerable<NodeAction>> describe)
+        where TState : IFingerprinted
+    {
+        var correct = actual;
+        TolerateFailure(() => correct = takeCorrectly());
+        List<NodeAction> done = [.. describe(actual)], expected = [.. describe(correct)];
+        var omitted = expected.Except(done).MaxBy(action => action.Importance);
+        var wrong = done.Except(expected).MaxBy(action => action.Importance);
+        if (wrong?.Importance < omitted?.Importance) wrong = null;
+
+        var remark = omitted is null ? "  (against the rule)" : $"  (the correct code {omitted.Predicate})";
+        foreach (var action in done)
+        {
+            if (action == wrong) Add(action with { Importance = Importance.High }, RunEventKind.Difference, remark);
+            else Add(action);
+        }
+        if (wrong is not null) return;
+        if (omitted is not null) AddDifference(node, $"doesn't {omitted.Verb} {omitted.Rest}");
+        else if (Fingerprint.Of(actual.State) != Fingerprint.Of(correct.State)) AddDifference(node, "ignores a rule");
+    }
+
+    /// <summary>Runs a step that adds its actions to this report, and returns all events of the report. Only the most
+    /// important events get a text for pictures.</summary>
+    public IEnumerable<RunEvent> Record(Action takeStep)
+    {
+        TolerateFailure(takeStep);
+        if (_events.Exists(e => e.Importance > Importance.Fallback))
+            _events.RemoveAll(e => e.Importance == Importance.Fallback);
+        var shown = _events.Index().Where(e => e.Item.Importance > Importance.Detail).DistinctBy(e => e.Item.Event)
+            .OrderByDescending(e => e.Item.Event.Kind == RunEventKind.Difference)
+            .ThenByDescending(e => e.Item.Importance).Take(RowsInPicture).Select(e => e.Index).ToList();
+        return _events.Select((e, index) => shown.Contains(index) ? e.Event : e.Event with { Brief = null });
+    }
+
+    private void Add(NodeAction action, RunEventKind kind, string remark = "")
+    {
+        if (action.Importance == Importance.Hidden) return;
+        var (node, from, text) =
+            action.To > 0 ? (action.To, action.Node, action.Rest) : (action.Node, 0, action.Predicate);
+        _events.Add((new(number, kind, node, from, text + remark, []) { Brief = text }, action.Importance));
+    }
+
+    private void AddDifference(int node, string text) =>
+        _events.Add((new(number, RunEventKind.Difference, node, 0, text, []) { Brief = text }, Importance.High));
+
+    private static void TolerateFailure(Action takeStep)
+    {
+        try
+        {
+            takeStep();
+        }
+        catch (Exception e) when (Thrown.IsByCore(e))
+        {
+            // A wrong rule can lead to a state that even correct code can't handle. The report keeps what it has.
+        }
+    }
+}
