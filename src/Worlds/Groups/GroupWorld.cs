@@ -2,6 +2,7 @@ using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Worlds.Ensembles;
+using static Reference.Replication.Groups.GroupInvariants;
 
 namespace Reference.Worlds.Groups;
 
@@ -73,7 +74,7 @@ public sealed record GroupWorldMember(
 /// member. The log commits records in their order. When another broker becomes coordinator, any number of the records
 /// in flight may survive, and no member learns how many. The simulation stores the log as the state that a coordinator
 /// reads from it.</remarks>
-public sealed record GroupWorld : IWorld<GroupWorld>
+public sealed partial record GroupWorld : IWorld<GroupWorld>
 {
     private const string Name = "g";
     private const int Poll = 0, Beat = 1, Read = 2, Commit = 3, Store = 4, Due = 5, Evict = 6, Overdue = 7, Load = 8,
@@ -132,7 +133,11 @@ public sealed record GroupWorld : IWorld<GroupWorld>
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
-        if ((Group?.Generation ?? 0) > _setup.Generations) return;
+        if ((Group?.Generation ?? 0) <= _setup.Generations) AddMoves(moves);
+    }
+
+    private void AddMoves(List<Move> moves)
+    {
         for (var m = 0; m < _members.Length; m++)
         {
             if (!_members[m].IsUp) continue;
@@ -290,6 +295,7 @@ public sealed record GroupWorld : IWorld<GroupWorld>
     private GroupWorld Tell(int m, ConsumerInput input, string what = "")
     {
         var step = Member.Take(_members[m].State, input);
+        _narrator?.Add(m, _members[m].State, input, step, Member);
         var world = this
             with { _members = _members.SetItem(m, _members[m] with { State = step.State }), Trail = what.Length > 0
                 ? Line($"{m + 1} {what}") : Trail };
@@ -351,9 +357,17 @@ public sealed record GroupWorld : IWorld<GroupWorld>
     private GroupWorld Ask(GroupRequest request) =>
         Take(request, $"→coordinator {request.GetType().Name} of {(request.Token / Tokens) + 1}");
 
+    /// <summary>Passes an input to the coordinator's state machine.</summary>
+    private Step<CoordinatorState, GroupEffect> Coordinate(CoordinatorState state, GroupInput input)
+    {
+        var step = _setup.Rules.Take(state, input);
+        if (_narrator is not null) Narrate(state, input, step);
+        return step;
+    }
+
     private GroupWorld Take(GroupInput input, string what)
     {
-        var step = _setup.Rules.Take(_coordinator, input);
+        var step = Coordinate(_coordinator, input);
         var before = Group?.Generation ?? 0;
         var world = this with { _coordinator = Timeless(step.State), Trail = Line(what) };
         if (before > 0 && (world.Group?.Generation ?? 0) > before)
@@ -401,17 +415,8 @@ public sealed record GroupWorld : IWorld<GroupWorld>
                 var positions =
                     member.Positions.SetItems(
                         offsets.Offsets.Select(o => KeyValuePair.Create(o.Partition, o.Offset?.Offset ?? 0)));
-                var behind =
-                    offsets.Offsets.FirstOrDefault(o =>
-                        (o.Offset?.Offset ?? 0) < _acknowledged.GetValueOrDefault(o.Partition));
-                return this with
-                {
-                    _members = _members.SetItem(m, member with { Positions = positions }),
-                    Broken = behind.Partition.Topic is null ? Broken
-                        : Broken
-                        ?? Break(GroupInvariants.CommittedOffsetsAreReturned,
-                            (_acknowledged[behind.Partition], behind.Offset?.Offset ?? 0)),
-                };
+                return (this with { _members = _members.SetItem(m, member with { Positions = positions }) })
+                    .JudgedOffsets(m, offsets);
             default:
                 return this;
         }
@@ -442,11 +447,12 @@ public sealed record GroupWorld : IWorld<GroupWorld>
         foreach (var record in append.Records)
         {
             if (record is OffsetRecord { Value: { } value } offset
-                && world._log.Groups.GetValueOrDefault(Name)?.Offsets.GetValueOrDefault(offset.Partition) is { } before)
-                world = world with { Broken = world.Broken
-                    ?? Break(GroupInvariants.CommittedOffsetsNeverGoBack, (before.Offset, value.Offset)) };
+                && world._log.Groups.GetValueOrDefault(Name)?.Offsets.GetValueOrDefault(offset.Partition) is { } before
+                && world.Breaks(CommittedOffsetsNeverGoBack, (before.Offset, value.Offset)))
+                world = world.Failed(CommittedOffsetsNeverGoBack,
+                    Verdicts.OffsetWentBack(offset.Partition, before.Offset, value.Offset));
         }
-        return world with { _log = Timeless(_setup.Rules.Take(world._log, new RecordsRead(0, append.Records)).State) };
+        return world with { _log = Timeless(Coordinate(world._log, new RecordsRead(0, append.Records)).State) };
     }
 
     /// <summary>Another broker becomes the coordinator. The argument <c>kept</c> says how many of the old coordinator's
@@ -459,7 +465,7 @@ public sealed record GroupWorld : IWorld<GroupWorld>
         for (var k = 0; k < kept; k++) world = world.Written(_appends[k]);
         world = world
             with { _appends = [],
-                _coordinator = _setup.Rules.Take(CoordinatorState.Start, new Elected(_coordinator.Epoch + 1)).State };
+                _coordinator = Coordinate(CoordinatorState.Start, new Elected(_coordinator.Epoch + 1)).State };
         for (var m = 0; m < _members.Length; m++)
         {
             if (!_members[m].IsUp) continue;
@@ -478,32 +484,38 @@ public sealed record GroupWorld : IWorld<GroupWorld>
     {
         if (Broken is not null) return this;
         foreach (var claim in CoordinatorState.Invariants)
-            if (IsJudged(claim.Rule) && !claim.Holds(_coordinator))
-                return this with { Broken = new(claim.Rule, claim.Claim, $"{Group}") };
+            if (Breaks(claim, _coordinator)) return Failed(claim, Verdicts.Of(claim, Group!));
         for (var a = 0; a < _members.Length; a++)
             for (var b = a + 1; b < _members.Length; b++)
-                if (IsJudged(GroupInvariants.OneOwnerPerPartition.Rule)
-                    && !GroupInvariants.OneOwnerPerPartition.Holds((Of(a), Of(b))))
-                    return this
-                        with { Broken = new(GroupInvariants.OneOwnerPerPartition.Rule,
-                            GroupInvariants.OneOwnerPerPartition.Claim,
-                            $"in generation {_members[a].State.Generation}, {a + 1} owns "
-                            + $"{string.Join(' ', _members[a].State.Owned)}, {b + 1} owns "
-                            + $"{string.Join(' ', _members[b].State.Owned)}") };
+                if (Breaks(OneOwnerPerPartition, (Of(a), Of(b))))
+                    return Failed(OneOwnerPerPartition,
+                        GroupVerdicts.TwoOwners(a, b, Of(a).Generation, Of(a).Owned.Intersect(Of(b).Owned).Min));
         return this;
 
-        (int, ImmutableSortedSet<TopicPartition>) Of(int m) =>
+        (int Generation, ImmutableSortedSet<TopicPartition> Owned) Of(int m) =>
             _members[m] is { IsUp: true, State: { Phase: ConsumerPhase.Stable } state }
                 ? (state.Generation, state.Owned) : (-1, []);
     }
 
-    private bool IsJudged(string rule) => _setup.Judged.IsEmpty || _setup.Judged.Contains(rule);
-
-    private Broken? Break(Invariant<(long, long)> claim, (long Before, long After) of)
+    /// <summary>Checks that a member gets no offset that is older than an acknowledged commit.</summary>
+    private GroupWorld JudgedOffsets(int m, OffsetsAnswer answer)
     {
-        if (!IsJudged(claim.Rule) || claim.Holds(of)) return null;
-        var members = _members.Select(m => $"{m.State.Member} {m.State.Phase} in generation {m.State.Generation}");
-        return new(claim.Rule, claim.Claim,
-            $"offset {of.After} comes after offset {of.Before}; members: {string.Join("; ", members)}");
+        foreach (var (partition, offset) in answer.Offsets)
+        {
+            var (acknowledged, told) = (_acknowledged.GetValueOrDefault(partition), offset?.Offset ?? 0);
+            if (Breaks(CommittedOffsetsAreReturned, (acknowledged, told)))
+                return Failed(CommittedOffsetsAreReturned, Verdicts.OffsetForgotten(m, partition, acknowledged, told));
+        }
+        return this;
     }
+
+    /// <summary>Returns whether an invariant is checked and false, and no other invariant was broken before.</summary>
+    private bool Breaks<T>(Invariant<T> invariant, T of) =>
+        Broken is null && (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(of);
+
+    private GroupWorld Failed<T>(Invariant<T> invariant, Verdict verdict) => this with
+    {
+        Broken = new(invariant.Rule, invariant.Claim, $"{verdict.First.Text} {verdict.Second.Text}"),
+        _verdict = verdict,
+    };
 }

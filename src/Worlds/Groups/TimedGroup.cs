@@ -2,6 +2,7 @@ using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Worlds.Ensembles;
+using static Reference.Replication.Groups.GroupInvariants;
 
 namespace Reference.Worlds.Groups;
 
@@ -20,6 +21,11 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     /// <remarks>A member sends a heartbeat in each tick.</remarks>
     internal const int TickMs = 1_000, SessionMs = 3_000, MaxPollMs = 6_000;
 
+    /// <summary>The earliest time that the simulation stores, relative to the present.</summary>
+    internal const long LongAgoMs = -(2 * MaxPollMs) - (2 * TickMs);
+
+    internal static GroupSettings CoordinatorSettings { get; } = new(MinSessionTimeoutMs: 0, InitialDelayMs: 0);
+
     /// <summary>The numbers of the invariants to evaluate, such as GROUP-INV-7. If the list is empty, all invariants
     /// are evaluated.</summary>
     public ImmutableArray<string> Judged { get; init; } = [];
@@ -28,19 +34,18 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     public bool Tells { get; init; } = true;
 
     /// <summary>The state machine of the coordinator.</summary>
-    public Coordinator Coordinator { get; } =
-        Rules.New<Coordinator>(new GroupSettings(MinSessionTimeoutMs: 0, InitialDelayMs: 0));
+    public Coordinator Coordinator { get; } = Rules.New<Coordinator>(CoordinatorSettings);
 
     /// <summary>The state machine of each member.</summary>
     public ImmutableArray<GroupConsumer> Consumers { get; } =
-        [.. Enumerable.Range(1, Members)
-            .Select(m =>
-                Rules.New<GroupConsumer>(new ConsumerGroupSettings(["t"], [Assignor.Range], IsStatic ? $"i{m}"
-                    : null, SessionMs, TickMs, MaxPollMs)))];
+        [.. Enumerable.Range(0, Members).Select(m => Rules.New<GroupConsumer>(MemberSettings(m, IsStatic)))];
 
     /// <summary>The longest time that a rebalance may take, in milliseconds.</summary>
     /// <remarks>With static members, the coordinator may first wait until any member joins.</remarks>
     internal long LongestRebalanceMs => IsStatic ? 2 * MaxPollMs : MaxPollMs;
+
+    internal static ConsumerGroupSettings MemberSettings(int m, bool isStatic) =>
+        new(["t"], [Assignor.Range], isStatic ? $"i{m + 1}" : null, SessionMs, TickMs, MaxPollMs);
 }
 
 /// <summary>A simulated consumer group with clocks. The coordinator and the members run the real code, with their
@@ -48,7 +53,7 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
 /// <remarks>A message takes less than a tick. Each member looks at its clock once a tick, and its application may or
 /// may not poll in a tick. The simulation stores all times relative to the present. So the same situation is the same
 /// state, whenever it occurs. Every alarm rings at its time, even if a later alarm has replaced it.</remarks>
-public sealed record TimedGroup : IWorld<TimedGroup>
+public sealed partial record TimedGroup : IWorld<TimedGroup>
 {
     private const string Name = "g";
     private const int Tick = 0, Ring = 1, Look = 2, Poll = 3, Crash = 4, Die = 5;
@@ -97,7 +102,11 @@ public sealed record TimedGroup : IWorld<TimedGroup>
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
-        if ((Group?.Generation ?? 0) > _setup.Generations) return;
+        if ((Group?.Generation ?? 0) <= _setup.Generations) AddMoves(moves);
+    }
+
+    private void AddMoves(List<Move> moves)
+    {
         if (CanTick()) moves.Add(new(Tick, _members.Length));
         if (IsTimeUp) moves.Add(new(Ring, _members.Length));
         for (var m = 0; m < _members.Length; m++)
@@ -115,7 +124,7 @@ public sealed record TimedGroup : IWorld<TimedGroup>
         {
             Tick => CanTick() ? world.Later() : null,
             Ring => IsTimeUp ? world.Rings() : null,
-            Look => world.With(m, _members[m] with { HasLooked = true }).Tell(m, new Ticked(0), ""),
+            Look => world.Looks(m),
             Poll => world.Tell(m, new Polled(0), "polls"),
             Crash => (world with { _crashes = _crashes - 1, Trail = Line($"{m + 1} is killed") })
                 .With(m, _members[m] with { IsUp = false }),
@@ -166,12 +175,13 @@ public sealed record TimedGroup : IWorld<TimedGroup>
 
     private TimedGroup With(int m, TimedMember member) => this with { _members = _members.SetItem(m, member) };
 
+    private TimedGroup Looks(int m) => With(m, _members[m] with { HasLooked = true }).Tell(m, new Ticked(0), "");
+
     /// <summary>Advances the clock of the simulation by one tick.</summary>
     /// <remarks>Times that are too old to matter become equal, so that the explorer finds fewer states.</remarks>
     private TimedGroup Later()
     {
-        const long longAgo = -(2 * TimedGroupSetup.MaxPollMs) - (2 * TimedGroupSetup.TickMs);
-        static long Shift(long ms) => Math.Max(ms - TimedGroupSetup.TickMs, longAgo);
+        static long Shift(long ms) => Math.Max(ms - TimedGroupSetup.TickMs, TimedGroupSetup.LongAgoMs);
         var coordinator = Group is not { } g ? _coordinator : _coordinator.With(g with
         {
             SinceMs = Shift(g.SinceMs), RebalanceMs = Shift(g.RebalanceMs), Pending =
@@ -209,6 +219,7 @@ public sealed record TimedGroup : IWorld<TimedGroup>
     private TimedGroup Tell(int m, ConsumerInput input, string what)
     {
         var step = _setup.Consumers[m].Take(_members[m].State, input);
+        _narrator?.Add(m, _members[m].State, input, step, new(TimedGroupSetup.MemberSettings(m, _setup.IsStatic)));
         var world = With(m, _members[m] with { State = step.State with { Request = 0 } });
         if (what.Length > 0) world = world.Says($"{m + 1} {what}");
         foreach (var effect in step.Effects) world = world.Run(m, effect);
@@ -263,6 +274,7 @@ public sealed record TimedGroup : IWorld<TimedGroup>
     {
         var before = Group;
         var step = _setup.Coordinator.Take(_coordinator, input);
+        if (_narrator is not null) Narrate(input, step);
         var world = (this with { _coordinator = step.State }).Says(what);
         if (before is { Generation: > 0 } && (world.Group?.Generation ?? 0) > before.Generation)
             world = world with { Reached = world.Reached | Rebalanced };
@@ -301,12 +313,11 @@ public sealed record TimedGroup : IWorld<TimedGroup>
                 var told = answer.Body.Error;
                 var slow = told == GroupError.None && -member.State.PolledMs > TimedGroupSetup.SessionMs ? SlowInTime
                     : 0;
-                var world = this
-                    with { Reached = Reached | slow, Broken = Broken
-                        ?? Judge(GroupInvariants.HeartbeatsNeedTheCurrentGeneration,
-                            (told, member.State.Generation, Group?.Generation ?? -1), () =>
-                            $"member {m + 1} is in generation {member.State.Generation}, the group in "
-                                + $"{Group?.Generation}") };
+                var world = this with { Reached = Reached | slow };
+                var (named, present) = (member.State.Generation, Group?.Generation ?? -1);
+                if (Breaks(HeartbeatsNeedTheCurrentGeneration, (told, named, present)))
+                    world =
+                        world.Failed(HeartbeatsNeedTheCurrentGeneration, Verdicts.StaleHeartbeat(m, named, present));
                 return world.Tell(m, new BeatTold(member.State.Generation, told, 0), "");
             default:
                 return this;
@@ -325,36 +336,36 @@ public sealed record TimedGroup : IWorld<TimedGroup>
             for (var m = 0; m < _members.Length; m++)
                 if (_members[m].IsUp && _members[m].State.Beats && _members[m].State.Member == id) holder = m;
             if (holder < 0) world = world with { Reached = world.Reached | SessionEnded };
-            else world = world
-                with { Broken = world.Broken
-                    ?? Judge(GroupInvariants.PollingMembersStay,
-                        (-_members[holder].State.PolledMs, TimedGroupSetup.MaxPollMs, TimedGroupSetup.TickMs), () =>
-                        $"member {holder + 1} ({id}) polled {-_members[holder].State.PolledMs} ms ago") };
+            else if (world.Breaks(PollingMembersStay,
+                (-_members[holder].State.PolledMs, TimedGroupSetup.MaxPollMs, TimedGroupSetup.TickMs)))
+                world = world.Failed(PollingMembersStay, Verdicts.HealthyMemberRemoved(holder, _members[holder].State));
         }
         return world;
     }
 
     private TimedGroup JudgedWhole()
     {
-        var broken = Broken;
-        foreach (var claim in CoordinatorState.Invariants) broken ??= Judge(claim, _coordinator, () => $"{Group}");
+        foreach (var claim in CoordinatorState.Invariants)
+            if (Breaks(claim, _coordinator)) return Failed(claim, Verdicts.Of(claim, Group!));
         for (var m = 0; m < _members.Length; m++)
-            if (_members[m] is { IsUp: true, HasLooked: true, State: var s })
-                broken ??= Judge(GroupInvariants.StalledMembersOwnNothing,
-                    (-s.PolledMs, TimedGroupSetup.MaxPollMs, s.Owned.Count), () =>
-                    $"member {m + 1} polled {-s.PolledMs} ms ago, and owns {string.Join(' ', s.Owned)}");
+            if (_members[m] is { IsUp: true, HasLooked: true, State: var s }
+                && Breaks(StalledMembersOwnNothing, (-s.PolledMs, TimedGroupSetup.MaxPollMs, s.Owned.Count)))
+                return Failed(StalledMembersOwnNothing, GroupVerdicts.StalledOwner(m, s));
         if (!IsTimeUp && Group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance } g
-            && g.Members.Values.Any(m => m.IsWaiting))
-            broken ??= Judge(GroupInvariants.RebalancesEnd, (-g.SinceMs, _setup.LongestRebalanceMs),
-                () =>
-                $"{g.Phase} for {-g.SinceMs} ms; members {string.Join(' ', g.Members.Keys)}, pending "
-                    + $"{string.Join(' ', g.Pending.Keys)}");
-        return ReferenceEquals(broken, Broken) ? this : this with { Broken = broken };
+            && g.Members.Values.Any(m => m.IsWaiting) && Breaks(RebalancesEnd, (-g.SinceMs, _setup.LongestRebalanceMs)))
+            return Failed(RebalancesEnd, Verdicts.EndlessRebalance(g, _setup.LongestRebalanceMs));
+        return this;
     }
 
-    private Broken? Judge<T>(Invariant<T> claim, T of, Func<string> facts) =>
-        (_setup.Judged.IsEmpty || _setup.Judged.Contains(claim.Rule)) && !claim.Holds(of)
-            ? new(claim.Rule, claim.Claim, facts()) : null;
+    /// <summary>Returns whether an invariant is checked and false, and no other invariant was broken before.</summary>
+    private bool Breaks<T>(Invariant<T> invariant, T of) =>
+        Broken is null && (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(of);
+
+    private TimedGroup Failed<T>(Invariant<T> invariant, Verdict verdict) => this with
+    {
+        Broken = new(invariant.Rule, invariant.Claim, $"{verdict.First.Text} {verdict.Second.Text}"),
+        _verdict = verdict,
+    };
 }
 
 /// <summary>One consumer in <c>TimedGroup</c>, which simulates a consumer group and its timeouts.</summary>

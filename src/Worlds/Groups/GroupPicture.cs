@@ -1,0 +1,73 @@
+using Reference.Checking;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using static Reference.Worlds.Groups.GroupWords;
+
+namespace Reference.Worlds.Groups;
+
+/// <summary>Draws the members and the coordinator of a simulated consumer group.</summary>
+internal static class GroupPicture
+{
+    public static NodePicture OfMember(int m, ConsumerState state, bool isUp)
+    {
+        if (!isUp) return new(MemberName(m), $"{m + 1}", NodeRole.Down, "is down");
+        var texts = state.Owned.Select(partition => PartitionNames(partition));
+        return new(MemberName(m), $"{m + 1}", NodeRole.Client, Status(state))
+        {
+            Memory = Blocks(state.Generation < 0 ? texts : texts.Prepend(GenerationName(state.Generation))),
+        };
+    }
+
+    public static NodePicture OfCoordinator(CoordinatorPhase phase, Group? group) =>
+        new("the coordinator", "C", NodeRole.Leader, Status(phase, group))
+        {
+            Memory = group is null ? [] : Blocks([
+                GenerationName(group.Generation), .. group.Members.Keys.Select(MemberName),
+                .. group.Pending.Keys.Select(PendingName)]),
+        };
+
+    public static ImmutableArray<Block> Blocks(IEnumerable<string> texts, BlockKind kind = BlockKind.Other) =>
+        [.. texts.Distinct().Select(text => new Block(kind, text))];
+
+    /// <summary>Returns the states of the members and of the coordinator as text, for experts.</summary>
+    public static string Dump(IEnumerable<ConsumerState?> members, CoordinatorState coordinator) =>
+        string.Join('\n', members.Select((state, m) => $"{MemberName(m)}: {(state is null ? "down" : Dump(state))}")
+            .Append($"coordinator: {coordinator.Phase}, epoch {coordinator.Epoch}, {coordinator.Appends.Count} appends")
+            .Concat(coordinator.Groups.Values.SelectMany(Dump)));
+
+    private static string Dump(ConsumerState s) =>
+        $"{s.Phase}, id '{s.Member}', generation {s.Generation}, owns {PartitionNames(s.Owned)}, "
+        + $"polled at {s.PolledMs} ms, heartbeat at {s.BeatMs} ms, response at {s.HeardMs} ms, "
+        + $"must rejoin: {s.MustRejoin}, knows the coordinator: {s.KnowsCoordinator}";
+
+    private static IEnumerable<string> Dump(Group g) =>
+    [
+        $"  group: {g.Phase} since {g.SinceMs} ms, generation {g.Generation}, leader '{g.Leader}'",
+        .. g.Members.Values.Select(m => $"  id {m.Id}: session until {m.DeadlineMs} ms, waits: {m.IsWaiting}, "
+            + PartitionNames(ConsumerProtocol.ReadAssignment(m.Assignment) ?? [])),
+        .. g.Pending.Select(pending => $"  id {pending.Key}: pending until {pending.Value} ms"),
+        .. g.Offsets.Select(offset => $"  committed: {OffsetName(offset.Key, offset.Value.Offset)}"),
+    ];
+
+    private static string Status(ConsumerState state) => state switch
+    {
+        { Phase: ConsumerPhase.Outside } => "is outside the group",
+        { Phase: ConsumerPhase.Finding } => "seeks the coordinator",
+        { Phase: ConsumerPhase.Releasing } => "gives up partitions",
+        { Phase: ConsumerPhase.Joining } => "waits to join",
+        { Phase: ConsumerPhase.Syncing } => "waits for partitions",
+        { Phase: ConsumerPhase.Closed } => "is closed",
+        { MustRejoin: true } => "must join again",
+        _ => $"owns {Words.Count(state.Owned.Count, "partition")}",
+    };
+
+    private static string Status(CoordinatorPhase phase, Group? group) => (phase, group?.Phase) switch
+    {
+        (CoordinatorPhase.Idle, _) => "serves no group",
+        (CoordinatorPhase.Loading, _) => "reads its log",
+        (_, GroupPhase.PreparingRebalance) => "waits for all to join",
+        (_, GroupPhase.CompletingRebalance) => "completes a rebalance",
+        (_, GroupPhase.Stable) => $"coordinates {Words.Count(group!.Members.Count, "member")}",
+        _ => "coordinates no members",
+    };
+}

@@ -1,0 +1,82 @@
+using Reference.Checking;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using static Reference.Worlds.Groups.GroupWords;
+
+namespace Reference.Worlds.Groups;
+
+public sealed partial record GroupWorld
+{
+    /// <summary>A dead member starts again. Only a reader can choose this event.</summary>
+    private const int Restart = FailOver + 1;
+
+    /// <inheritdoc/>
+    public IEnumerable<Move> Offer()
+    {
+        var moves = new List<Move>();
+        WithLimitsRaisedBy(1).AddMoves(moves);
+        for (var m = 0; m < _members.Length; m++)
+            if (!_members[m].IsUp) moves.Add(new(Restart, m));
+        return moves.OrderBy(move => move.Kind switch { Store or Load => 0, Poll or Read => 1, _ => 2 });
+    }
+
+    /// <inheritdoc/>
+    public GroupWorld? Play(Move move)
+    {
+        if (!Offer().Contains(move)) return null;
+        var world = this with { Broken = null, _verdict = null, Trail = [] };
+        return move.Kind == Restart ? world.Restarts(move.Owner).Judged()
+            : world.WithLimitsRaisedBy(1).After(move)?.WithLimitsRaisedBy(-1);
+    }
+
+    /// <inheritdoc/>
+    public Choice Describe(Move move)
+    {
+        var node = move.Owner + 1;
+        return move.Kind switch
+        {
+            Poll => Act($"Member {node} polls, and asks to join the group", isRoutine: true),
+            Beat => Act($"Member {node} sends a heartbeat", isRoutine: true),
+            Read => Act($"Member {node} asks for the committed offsets", isRoutine: _acknowledged.IsEmpty),
+            Commit => Act($"Member {node} commits offset {NextOffset(move)} of partition {move.Detail}"),
+            Store => Act($"The coordinator stores {Contents(_appends[0])} in its log",
+                isRoutine: _appends[0].Records is [GenerationRecord]),
+            Load => Act("The new coordinator finishes reading its log"),
+            Due => new(IsDueForTheDead() ? ChoiceKind.Act : ChoiceKind.OtherFault, node, "The rebalance times out"),
+            Evict => DescribeExpiry(move.Other, move.Detail),
+            Overdue => new(ChoiceKind.OtherFault, node, $"Member {node} takes too long between two polls"),
+            Crash => new(ChoiceKind.Stop, node, $"Member {node} stops running"),
+            Restart => new(ChoiceKind.Restart, node, $"Member {node} starts again"),
+            _ => DescribeFailover(lost: _appends.Count - move.Detail),
+        };
+
+        Choice Act(string text, bool isRoutine = false) => new(ChoiceKind.Act, node, text) { IsRoutine = isRoutine };
+    }
+
+    private long NextOffset(Move commit) => _members[commit.Owner].Positions[new("t", commit.Detail)] + 1;
+
+    private Choice DescribeExpiry(int m, int life) =>
+        new(HolderOf(Id(m, life)) < 0 ? ChoiceKind.Act : ChoiceKind.OtherFault, CoordinatorNode,
+            $"The {(life == _members[m].Ids ? "session" : $"old session {life}")} of {MemberName(m)} expires");
+
+    private Choice DescribeFailover(int lost) => lost == 0
+        ? new(ChoiceKind.Stop, CoordinatorNode, "The coordinator stops, and another broker takes over")
+        : new(ChoiceKind.CutPower, CoordinatorNode,
+            $"The coordinator loses power and {Words.Count(lost, "unfinished write")}, and another broker takes over");
+
+    /// <summary>Changes how many commits and faults of each kind may still happen.</summary>
+    private GroupWorld WithLimitsRaisedBy(int more) => this with
+    {
+        _commits = Math.Max(0, _commits + more),
+        _crashes = Math.Max(0, _crashes + more),
+        _failovers = Math.Max(0, _failovers + more),
+        _slow = Math.Max(0, _slow + more),
+    };
+
+    private GroupWorld Restarts(int m) => this with
+    {
+        _coordinator = _coordinator.Abandon(token => token / Tokens == m),
+        _members = _members.SetItem(m,
+            _members[m] with { State = ConsumerState.Start, IsUp = true, Positions = _members[m].Positions.Clear() }),
+    };
+}

@@ -1,0 +1,93 @@
+using Reference.Checking;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using static Reference.Worlds.Groups.GroupWords;
+
+namespace Reference.Worlds.Groups;
+
+public sealed partial record TimedGroup
+{
+    /// <summary>Events that only a reader can choose. <c>Wait</c> lets some seconds pass, with all their heartbeats and
+    /// alarms.</summary>
+    private const int Wait = Die + 1, Restart = Die + 2;
+
+    /// <summary>A wrong rule can set the same alarm again and again. After this many alarms, time goes on.</summary>
+    private const int MostAlarmsPerTick = 32;
+
+    /// <inheritdoc/>
+    public IEnumerable<Move> Offer()
+    {
+        List<Move> moves = [WaitFor(seconds: 1)];
+        WithMoreCrashes(1).AddMoves(moves);
+        for (var m = 0; m < _members.Length; m++)
+            if (!_members[m].IsUp) moves.Add(new(Restart, m));
+        return moves.OrderBy(move => move.Kind != Poll);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>A story may also let several seconds pass in one step.</remarks>
+    public TimedGroup? Play(Move move)
+    {
+        var world = this with { Broken = null, _verdict = null, Trail = [] };
+        if (move.Detail is > 0 and <= TimedGroupSetup.MaxPollMs / TimedGroupSetup.TickMs
+            && move == WaitFor(move.Detail)) return world.Waits(move.Detail);
+        if (!Offer().Contains(move)) return null;
+        return move.Kind == Restart ? world.Restarts(move.Owner).JudgedWhole()
+            : world.WithMoreCrashes(1).After(move)?.WithMoreCrashes(-1);
+    }
+
+    /// <inheritdoc/>
+    public Choice Describe(Move move)
+    {
+        var node = move.Owner + 1;
+        return move.Kind switch
+        {
+            Wait => Act($"The group runs for {Words.Count(move.Detail, "second")} with heartbeats, but without polls"),
+            Tick => Act("The clock runs for 1 second", isRoutine: true),
+            Ring => Act($"The coordinator checks {NextTimer}", isRoutine: !IsTimeout(_alarms[0].Member)),
+            Look => Act($"Member {node} checks its timers",
+                isRoutine: _members[move.Owner].State is not { Beats: true, PolledMs: < -TimedGroupSetup.MaxPollMs }),
+            Poll => Act($"Member {node} polls for records"),
+            Crash => new(ChoiceKind.Stop, node, $"Member {node} stops running"),
+            Die => new(ChoiceKind.OtherFault, node, $"Member {node} asks for an id, and stops before it joins"),
+            _ => new(ChoiceKind.Restart, node, $"Member {node} starts again"),
+        };
+
+        Choice Act(string text, bool isRoutine = false) => new(ChoiceKind.Act, node, text) { IsRoutine = isRoutine };
+    }
+
+    private string NextTimer =>
+        _alarms[0].Member is "" ? "the rebalance timer" : $"{MemberName(_alarms[0].Member)}'s session";
+
+    /// <summary>Returns whether the session with the given id has timed out. An empty id stands for the
+    /// rebalance.</summary>
+    private bool IsTimeout(string id) => Group is { } group && (id is ""
+        ? group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance, RebalanceMs: <= 0 }
+        : group.Pending.ContainsKey(id)
+            || group.Members.GetValueOrDefault(id) is { IsWaiting: false, DeadlineMs: <= 0 });
+
+    private Move WaitFor(int seconds) => new(Wait, _members.Length, 0, seconds);
+
+    private TimedGroup WithMoreCrashes(int more) => this with { _crashes = Math.Max(0, _crashes + more) };
+
+    private TimedGroup Waits(int seconds)
+    {
+        var world = RunsTimers();
+        for (var second = 0; second < seconds; second++) world = world.Later().RunsTimers();
+        return world.JudgedWhole();
+    }
+
+    /// <summary>Lets every member check its timers, and rings all alarms that are due.</summary>
+    private TimedGroup RunsTimers()
+    {
+        var world = this;
+        for (var m = 0; m < _members.Length; m++)
+            if (world.Can(Look, m)) world = world.Looks(m);
+        for (var rung = 0; world.IsTimeUp && rung < MostAlarmsPerTick; rung++) world = world.Rings();
+        return world;
+    }
+
+    private TimedGroup Restarts(int m) =>
+        With(m, _members[m] with { State = ConsumerState.Start, IsUp = true })
+            with { _coordinator = _coordinator.Abandon(token => token / TokenKinds == m) };
+}

@@ -1,0 +1,78 @@
+using Reference.Checking;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using static Reference.Checking.Importance;
+using static Reference.Worlds.Groups.GroupWords;
+
+namespace Reference.Worlds.Groups;
+
+public sealed partial record TimedGroup : IPlayable<TimedGroup>
+{
+    [NotInFingerprint("it only listens while a step is described to a reader")]
+    private GroupNarrator? _narrator;
+
+    [NotInFingerprint("text for people")]
+    private Verdict? _verdict;
+
+    private int CoordinatorNode => _members.Length + 1;
+
+    private GroupVerdicts Verdicts => new(CoordinatorNode);
+
+    /// <inheritdoc/>
+    public Picture Draw() =>
+        new([.. _members.Select(DrawMember), GroupPicture.OfCoordinator(_coordinator.Phase, Group)], [])
+        {
+            Caption = $"C is the group's coordinator. A session ends after {Seconds(TimedGroupSetup.SessionMs)} "
+                + $"without a heartbeat. A member must poll at least every {Seconds(TimedGroupSetup.MaxPollMs)}.",
+        };
+
+    /// <inheritdoc/>
+    public Verdict? Explain() => _verdict;
+
+    /// <inheritdoc/>
+    public string Dump() => GroupPicture.Dump(_members.Select(m => m.IsUp ? m.State : null), _coordinator)
+        + string.Concat(_alarms.Select(alarm => $"\n  alarm '{alarm.Member}' in {alarm.AtMs} ms"));
+
+    /// <inheritdoc/>
+    public IEnumerable<RunEvent> Tell(TimedGroup before, Move move, int number)
+    {
+        var report = new StepReport(number);
+        if (move.Kind == Die) report.Add(NodeAction.Message(move.Owner + 1, CoordinatorNode, "JOIN", High));
+        if (before.FirstAction(move) is { } action) report.Add(action, isFault: move.Kind is Crash or Die);
+        if (move.Kind is Tick or Wait)
+            report.AddTime(CoordinatorNode, Words.Count(Math.Max(1, move.Detail), "second"));
+        return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
+    }
+
+    /// <summary>Returns the action with which an event begins, or null if only time passes.</summary>
+    private NodeAction? FirstAction(Move move) => move.Kind switch
+    {
+        Ring => new(CoordinatorNode, "check", NextTimer, Fallback),
+        Look => new(move.Owner + 1, "check", "its timers", Fallback),
+        Poll => new(move.Owner + 1, "poll", "for records", Low),
+        Crash => new(move.Owner + 1, "stop", "running", High),
+        Die => new(move.Owner + 1, "stop", "before it joins", High),
+        Restart => new(move.Owner + 1, "start", "again", High),
+        _ => null,
+    };
+
+    private int SenderOf(long token) =>
+        token != AbandonedRequests.Token && _members[(int)token / TokenKinds].IsUp ? ((int)token / TokenKinds) + 1 : 0;
+
+    private void Narrate(GroupInput input, Step<CoordinatorState, GroupEffect> step) =>
+        _narrator?.Add(_coordinator, input, step,
+            () => new Coordinator(TimedGroupSetup.CoordinatorSettings).Take(_coordinator, input));
+
+    private NodePicture DrawMember(TimedMember member, int m)
+    {
+        var node = GroupPicture.OfMember(m, member.State, member.IsUp);
+        var isReading = member is { IsUp: true, State: { Phase: ConsumerPhase.Stable, MustRejoin: false } };
+        return node with
+        {
+            Status = isReading ? LastPoll(member.State) : node.Status,
+            SessionLeft = Group?.Members.GetValueOrDefault(Id(m, member.Ids)) is { } known
+                ? Math.Clamp((double)known.DeadlineMs / TimedGroupSetup.SessionMs, 0, 1)
+                : member.State.Member is "" ? null : 0,
+        };
+    }
+}
