@@ -11,6 +11,14 @@ public sealed partial record ServiceWorld
 
     private static ulong Goal(int own) => 1ul << (WitnessGoals.Length + own);
 
+    /// <summary>Returns the id of a client's connection. In hexadecimal, the second digit from the right names the
+    /// client, and the other digits count the client's connections.</summary>
+    private static ConnectionId ConnectionOf(int c, int number) => new(number / 16 * 256 + (c + 1) * 16 + number % 16);
+
+    private static int ClientOf(ConnectionId connection) => (int)(connection.Value / 16 % 16) - 1;
+
+    private static long NumberOf(ConnectionId connection) => connection.Value / 256 * 16 + connection.Value % 16;
+
     /// <summary>A client sends a request on its connection.</summary>
     private ServiceWorld Asked(int c, Request request)
     {
@@ -33,7 +41,7 @@ public sealed partial record ServiceWorld
     {
         var left = Clients[c];
         var number = left.Connects + 1;
-        var connection = new ConnectionId((c + 1) * 16 + number);
+        var connection = ConnectionOf(c, number);
         var client = left.Parted() with { Server = server, Connection = connection, Connects = number };
         var world = this
             with { ClientHistory = ClientHistory.Parts(left.Connection),
@@ -154,9 +162,9 @@ public sealed partial record ServiceWorld
 
     /// <summary>Passes an input to a server's state machine, carries out the effects, and checks all
     /// invariants.</summary>
+    /// <remarks>An event is completed even after it has broken an invariant, so that a reader can play on.</remarks>
     private ServiceWorld Step(int i, Input input)
     {
-        if (Broken is not null) return this;
         var before = Servers[i];
         Step<ServerState, Effect> step;
         try
@@ -165,11 +173,15 @@ public sealed partial record ServiceWorld
         }
         catch (InvalidOperationException contradiction)
         {
-            return this
-                with { Broken = new("COORD-INV-21",
+            return Broken is not null ? this : this with
+            {
+                Broken = new("COORD-INV-21",
                     "a committed transaction can always be applied to the state that the transactions before it left",
-                    $"server {i + 1}, {input}: {contradiction.Message}") };
+                    $"server {i + 1}, {input}: {contradiction.Message}"),
+                Verdicts = new(this, new(new(i + 1), before, input, new(before, []))),
+            };
         }
+        Narrator?.Add(i, before, input, step, NowMs);
         var world = this with
         {
             Servers = Servers.SetItem(i, step.State),
@@ -178,7 +190,9 @@ public sealed partial record ServiceWorld
             Trail = step.Ignored is null ? Trail : [.. Trail, $"{i + 1} ignores {input}: {step.Ignored}"],
         };
         foreach (var effect in step.Effects) world = world.Run(i, effect);
-        return world.Judge(i, before, input);
+        if (Broken is not null) return world;
+        world = world.Judge(i, before, input);
+        return world.Broken is null ? world : world with { Verdicts = new(this, world.ServiceHistory.Latest!) };
     }
 
     private ServiceWorld Run(int i, Effect effect) => effect switch

@@ -92,6 +92,7 @@ public sealed partial record ServiceWorld(
         for (var i = 0; i < Servers.Length; i++) MovesOf(i, moves);
         for (var c = 0; c < Clients.Length; c++) MovesOfClient(c, moves);
         if (Spent.Ticks < Setup.Ticks && MayTick) moves.Add(new(Tick, 0));
+        if (Down != 0) moves.RemoveAll(NeedsStoppedServer);
     }
 
     /// <inheritdoc/>
@@ -99,6 +100,7 @@ public sealed partial record ServiceWorld(
 
     private ServiceWorld? Moved(Move move)
     {
+        if (Down != 0 && NeedsStoppedServer(move)) return null;
         var (i, other, detail) = (move.Owner, move.Other, move.Detail);
         if (move.Kind is Ask or Connect or SetWatches)
         {
@@ -150,6 +152,7 @@ public sealed partial record ServiceWorld(
         f.Add(Spent.Losses);
         f.Add(Spent.Restarts);
         f.Add(Spent.Ticks);
+        if (Down != 0) f.Add((ulong)Down);
         return f.Value;
     }
 

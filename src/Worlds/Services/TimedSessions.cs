@@ -27,15 +27,15 @@ public sealed record SessionSetup(int Servers, int Clients, int TimeoutTicks, in
     public ImmutableArray<string> Judged { get; init; } = [];
 
     /// <summary>The state machine of each server.</summary>
-    public ImmutableArray<Server> Cores { get; } =
-        [.. Enumerable.Range(1, Servers)
-            .Select(id =>
-                Rules(new(new(id)) { MinSessionTimeoutMs = TickMs, MaxSessionTimeoutMs = 100 * TickMs,
-                    HeartbeatMs = TickMs }))];
+    public ImmutableArray<Server> Cores { get; } = CoresOf(Servers, Rules);
 
     /// <summary>The number of ticks within which the session of a dead client must expire (COORD-TIME-2).</summary>
     /// <remarks>The page spec/invariants.md explains each part of the sum.</remarks>
     public int Period => TimeoutTicks + 1 + 1 + MessageTicks + 1 + 1 + 1;
+
+    internal static ImmutableArray<Server> CoresOf(int servers, Func<Settings, Server> rules) =>
+        [.. Enumerable.Range(1, servers).Select(id => rules(
+            new(new(id)) { MinSessionTimeoutMs = TickMs, MaxSessionTimeoutMs = 100 * TickMs, HeartbeatMs = TickMs }))];
 }
 
 /// <summary>A simulated client, and what it knows of its session.</summary>
@@ -70,7 +70,7 @@ public sealed record TimedClient(int Server, ConnectionId Connection, SessionId 
 /// <param name="Connections">The number of connections so far.</param>
 /// <param name="Elections">The number of times that the leader may still change.</param>
 /// <param name="Deaths">The number of clients that may still die.</param>
-public sealed record TimedSessions(
+public sealed partial record TimedSessions(
     [NotInFingerprint("the same in every state of a run")] SessionSetup Setup,
     ImmutableArray<ServerState> Servers, ImmutableArray<ImmutableArray<(object What, int Left)>> Queues,
     ImmutableArray<int> Ticks, ImmutableArray<int> Heartbeats, ImmutableArray<TimedClient> Clients,
@@ -294,6 +294,7 @@ public sealed record TimedSessions(
     private TimedSessions Take(int i, Input input)
     {
         var step = Setup.Cores[i].Take(Servers[i], input);
+        Narrator?.Add(i, Servers[i], input, step, Now(i).NowMs);
         var next = this with { Servers = Servers.SetItem(i, step.State) };
         foreach (var effect in step.Effects) next = next.Run(i, effect);
         return next;

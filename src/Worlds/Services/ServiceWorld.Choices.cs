@@ -1,0 +1,137 @@
+using System.Numerics;
+using Reference.Checking;
+using Reference.Coordination;
+using static Reference.Worlds.Services.ServiceWords;
+
+namespace Reference.Worlds.Services;
+
+public sealed partial record ServiceWorld
+{
+    /// <summary>Events that only a reader can choose. In this simulation, a stopped process and a power failure both
+    /// lose only a server's memory.</summary>
+    private const int Drop = Tick + 1, Stop = Tick + 2, CutPower = Tick + 3, StartAgain = Tick + 4;
+
+    /// <summary>One bit for each server that a reader has stopped.</summary>
+    private uint Down { get; init; }
+
+    private ServiceWorld WithoutLimits() => this with
+    {
+        Setup = Setup with
+        {
+            Asks = int.MaxValue, Connects = int.MaxValue, Epochs = int.MaxValue, Losses = int.MaxValue,
+            Restarts = int.MaxValue, Ticks = int.MaxValue,
+        },
+    };
+
+    /// <inheritdoc/>
+    public IEnumerable<Move> Offer()
+    {
+        var moves = new List<Move>();
+        WithoutLimits().Moves(moves);
+        moves.AddRange([.. moves.Where(move => move.Kind == Deliver).Select(move => move with { Kind = Drop })]);
+        for (var i = 0; i < Servers.Length; i++)
+        {
+            if (IsDown(i)) moves.Add(new(StartAgain, i));
+            else moves.AddRange(new Move(Stop, i), new Move(CutPower, i));
+        }
+        return moves.OrderBy(move => move.Kind is SetWatches or StartAgain ? Join : move.Kind);
+    }
+
+    /// <inheritdoc/>
+    public ServiceWorld? Play(Move move)
+    {
+        // In a shortened run, a server may load a snapshot although it lacks no transaction.
+        if (!Offer().Contains(move is { Kind: Join, Detail: 1 } ? move with { Detail = 0 } : move)) return null;
+        var (i, world) = (move.Owner, WithoutViolations().WithoutLimits());
+        var next = move.Kind switch
+        {
+            Drop => world.Lost(ServerThatLeaves(move)),
+            Stop or CutPower => world.Restarted(i, replayed: 0) with { Down = Down | 1u << i },
+            StartAgain => world with { Down = Down & ~(1u << i) },
+            _ => world.After(move)!,
+        };
+        return next.Broken is null && IsStillBrokenIn(next)
+            ? next with { Setup = Setup, Broken = Broken, Verdicts = Verdicts } : next with { Setup = Setup };
+    }
+
+    /// <inheritdoc/>
+    public Choice Describe(Move move)
+    {
+        var (node, from) = (move.Owner + 1, move.Other + 1);
+        return move.Kind switch
+        {
+            Ask or Connect or SetWatches => Act(DescribeRequest(move.Owner - Servers.Length, move)),
+            Deliver => new(ChoiceKind.Deliver, node, $"“{Oldest(move)}” from server {from} reaches server {node}", from)
+            {
+                IsRoutine = Broadcast.Queue(move.Other, move.Owner)[0] is not Forward,
+            },
+            Drop => new(ChoiceKind.Drop, node, $"“{Oldest(move)}” from server {from} to server {node} is lost", from),
+            Commit => Act($"Server {node} commits and applies {ZxidText(Broadcast.Log[Broadcast.Committed].Zxid)}"),
+            Join => Act($"Server {node} {(move.Detail == 1 ? "loads a snapshot, and " : "")}follows server "
+                + $"{Broadcast.Leader + 1}", isRoutine: true),
+            Notice => Act($"Server {node} notices that connection {NumberOf(new(move.Detail)) + 1} of "
+                + $"{View.ClientName(new(move.Detail))} is closed", isRoutine: true),
+            Ring => Act($"Server {node} {HeartbeatText(Servers[move.Owner])}"),
+            Tick => Act($"The clock runs for {ServiceSetup.HeartbeatMs} ms", isRoutine: true),
+            Elect =>
+                new(Leads(Broadcast.Leader) ? ChoiceKind.OtherFault : ChoiceKind.Act, node, DescribeElection(move)),
+            Lose => new(ChoiceKind.OtherFault, node, $"Server {node} leaves epoch {Servers[move.Owner].Epoch}"),
+            RestartServer => new(ChoiceKind.OtherFault, node, $"Server {node} restarts from a snapshot"
+                + (move.Detail == 0 ? "" : $", and finds {move.Detail} of the snapshot's transactions in its log")),
+            Stop => new(ChoiceKind.Stop, node, $"Server {node} stops running"),
+            CutPower => new(ChoiceKind.CutPower, node, $"Server {node} loses power"),
+            _ => new(ChoiceKind.Restart, node, $"Server {node} starts again"),
+        };
+
+        Choice Act(string text, bool isRoutine = false) => new(ChoiceKind.Act, node, text) { IsRoutine = isRoutine };
+    }
+
+    private string DescribeRequest(int c, Move move)
+    {
+        if (move.Kind == Connect) return $"Client {Letter(c)} opens a new connection to server {move.Other + 1}";
+        var request = move.Kind == Ask ? Setup.Wishes[move.Detail].Make(Clients[c])! : Clients[c].Again();
+        return $"Client {Letter(c)} asks server {Clients[c].Server + 1} to {Purpose(request)}";
+    }
+
+    private string DescribeElection(Move move)
+    {
+        var lost = Broadcast.Log.Skip(Broadcast.Committed + move.Detail).Select(d => ZxidText(d.Zxid)).ToList();
+        return $"Server {move.Owner + 1} is elected, and leads epoch {Broadcast.Epoch + 1}"
+            + (lost.Count == 0 ? "" : $" without {Words.List(lost)}")
+            + (move.Other == 0 ? "" : $", but server {move.Other} doesn't notice");
+    }
+
+    private bool IsDown(int i) => (Down >> i & 1) != 0;
+
+    /// <summary>Returns whether an event is impossible because a reader has stopped servers. A commit and an election
+    /// each need a majority of running servers.</summary>
+    private bool NeedsStoppedServer(Move move)
+    {
+        var absent = BitOperations.PopCount(Down) + (move is { Kind: Elect, Other: > 0 } ? 1 : 0);
+        return move.Kind != Tick && IsDown(move.Owner) || move.Kind is Commit or Elect && 2 * absent >= Servers.Length;
+    }
+
+    /// <summary>Returns the server that leaves its epoch when a message is lost. A message is lost only together with
+    /// its connection.</summary>
+    private int ServerThatLeaves(Move drop) => Leads(drop.Owner) ? drop.Other : drop.Owner;
+
+    /// <summary>Forgets the violations in earlier steps, so that the next step is judged on its own.</summary>
+    private ServiceWorld WithoutViolations() => Broken is null ? this : this with
+    {
+        Broken = null,
+        Verdicts = null,
+        ClientHistory = ClientHistory with { Wrong = ClientHistory.Wrong.Clear() },
+        ServiceHistory = ServiceHistory with
+        {
+            Parted = 0, Repeated = null, WentBack = SessionId.None,
+            Conversations = ServiceHistory.Conversations
+                .ToImmutableSortedDictionary(c => c.Key, c => c.Value with { InOrder = true }),
+        },
+    };
+
+    /// <summary>Returns whether the broken invariant is about a server's state, and this state hasn't
+    /// changed.</summary>
+    private bool IsStillBrokenIn(ServiceWorld next) =>
+        Verdicts?.Server - 1 is { } i && ReferenceEquals(Servers[i], next.Servers[i])
+        && Invariants.OfServers.Any(invariant => invariant.Rule == Broken!.Invariant && !invariant.Holds(Servers[i]));
+}

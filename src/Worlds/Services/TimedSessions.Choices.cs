@@ -1,0 +1,50 @@
+using Reference.Checking;
+using static Reference.Worlds.Services.ServiceWords;
+
+namespace Reference.Worlds.Services;
+
+public sealed partial record TimedSessions
+{
+    /// <inheritdoc/>
+    /// <remarks>A reader can't drop messages here, because the invariants assume that messages arrive in
+    /// time.</remarks>
+    public IEnumerable<Move> Offer()
+    {
+        var moves = new List<Move>();
+        WithLimits(moreFaults: 1, horizon: int.MaxValue).Moves(moves);
+        return moves.OrderBy(move => move.Kind == Ping ? Connect + 1 : move.Kind);
+    }
+
+    /// <inheritdoc/>
+    public TimedSessions? Play(Move move) => !Offer().Contains(move) ? null
+        : (this with { Broken = null }).WithLimits(moreFaults: 1, horizon: int.MaxValue).After(move)
+            ?.WithLimits(moreFaults: -1, Setup.Horizon);
+
+    /// <inheritdoc/>
+    public Choice Describe(Move move)
+    {
+        var (server, from) = (move.Owner + 1, move.Other + 1);
+        var (client, name) = (ClientNode(move.Other), $"Client {Letter(move.Other)}");
+        Choice choice = move.Kind switch
+        {
+            Tick => new(ChoiceKind.Act, server, $"The clock of server {server} runs for {SessionSetup.TickMs} ms"),
+            Deliver when from == server => new(ChoiceKind.Act, server, $"Server {server} commits its oldest proposal"),
+            Deliver => new(ChoiceKind.Deliver, server,
+                $"“{Label(Oldest(move))}” from server {from} reaches server {server}", from),
+            Beat => new(ChoiceKind.Act, server, $"Server {server} {HeartbeatText(Servers[move.Owner])}"),
+            Ping => new(ChoiceKind.Act, client, $"{name} pings server {server}"),
+            Connect => new(ChoiceKind.Act, client, $"{name} opens a new connection to server {server}"),
+            Elect => new(ChoiceKind.OtherFault, server, $"Server {server} is elected, and leads epoch {Epoch + 1}"),
+            _ when move.Detail == 0 => new(ChoiceKind.CutPower, client, $"{name} loses power"),
+            _ => new(ChoiceKind.Stop, client, $"{name} stops running"),
+        };
+        return choice with { IsRoutine = move.Kind <= Ping };
+    }
+
+    private TimedSessions WithLimits(int moreFaults, int horizon) => this with
+    {
+        Setup = Setup with { Horizon = horizon },
+        Elections = Math.Max(0, Elections + moreFaults),
+        Deaths = Math.Max(0, Deaths + moreFaults),
+    };
+}
