@@ -1,0 +1,36 @@
+namespace Reference.Worlds.Stories;
+
+/// <summary>The stories about consumer groups.</summary>
+public static class GroupLessons
+{
+    public static ImmutableArray<Lesson> All { get; } =
+    [
+        new("alive-but-not-working", "Alive, but not working",
+            "A member of a consumer group sends heartbeats, but never asks for records. The member keeps its "
+            + "partition, so nobody reads that partition.", "GROUP-MEMBER-3", "E6")
+        {
+            Opening = "Two programs want to share a stream of records that is split into two partitions. They become "
+                + "members of a group. The group's coordinator, C, makes sure that each partition has one reader.",
+            Steps =
+            [
+                new("3", "Member 1 polls, which means that it asks for records. With its first poll it joins the "
+                    + "group, and gets both partitions."),
+                new("3.1", "Member 2 wants to join too. The group must divide its partitions again, which is called "
+                    + "a rebalance."),
+                new("6.2.0.1", "Every second, member 1 sends a heartbeat to show that it is alive. This time, the "
+                    + "coordinator replies that member 1 must join again."),
+                new("3", "Member 1 polls, and joins again. Now each member owns one partition."),
+                new("6.2.0.6", "Member 1 gets stuck in a record, but a background thread still sends its heartbeats. "
+                    + "So its session, shown as a ring, stays full."),
+                new("3.1", "A member must poll at least every 6 seconds. Member 2 polls just in time."),
+                new("6.2.0.1", "Member 1 has missed its limit, but sends another heartbeat instead of leaving. Member "
+                    + "2 can't take over, so nobody reads partition 0."),
+            ],
+            Question = "Which step leaves partition 0 with a member that looks alive, but has missed its time limit?",
+            Hint = "The coordinator would notice a crash, because the heartbeats would end. Keep member 1 running, "
+                + "and don't let it poll.",
+            Moral = "A heartbeat shows that a process runs, but not that it makes progress. With the rule, a member "
+                + "that hasn't polled in time leaves its group, and another member takes over its partitions.",
+        },
+    ];
+}
