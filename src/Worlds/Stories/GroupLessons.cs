@@ -20,9 +20,11 @@ public static class GroupLessons
                 new("6.2.0.1", "Every second, member 1 sends a heartbeat to show that it is alive. This time, the "
                     + "coordinator replies that member 1 must join again."),
                 new("3", "Member 1 polls, and joins again. Now each member owns one partition."),
-                new("6.2.0.6", "Member 1 gets stuck in a record, but a background thread still sends its heartbeats. "
-                    + "So its session, shown as a ring, stays full."),
+                new("6.2.0.5", "Member 1 hangs while it handles a record, but a background thread still sends "
+                    + "heartbeats. So its session, shown as a ring, stays full."),
                 new("3.1", "A member must poll at least every 6 seconds. Member 2 polls just in time."),
+                new("6.2.0.1", "Member 1 has now used up its 6 seconds. The coordinator sees only heartbeats, so both "
+                    + "members look healthy."),
                 new("6.2.0.1", "Member 1 has missed its limit, but sends another heartbeat instead of leaving. Member "
                     + "2 can't take over, so nobody reads partition 0."),
             ],
