@@ -67,7 +67,7 @@ internal static class GroupPicture
         (CoordinatorPhase.Loading, _) => "reads its log",
         (_, GroupPhase.PreparingRebalance) => "waits for all to join",
         (_, GroupPhase.CompletingRebalance) => "completes a rebalance",
-        (_, GroupPhase.Stable) => $"coordinates {Words.Count(group!.Members.Count, "member")}",
-        _ => "coordinates no members",
+        (_, GroupPhase.Stable) => $"serves {Words.Count(group!.Members.Count, "member")}",
+        _ => "serves no members",
     };
 }

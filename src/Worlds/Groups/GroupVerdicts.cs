@@ -63,7 +63,7 @@ internal sealed class GroupVerdicts(int coordinator)
             coordinator, group.Pending.Keys.Select(PendingName).FirstOrDefault()));
 
     private static string PollLimit =>
-        $"A member may take at most {Seconds(TimedGroupSetup.MaxPollMs)} between two polls for records.";
+        $"A member may take up to {Seconds(TimedGroupSetup.MaxPollMs)} between two polls for records.";
 
     private static IEnumerable<string> Missing(Group group) =>
         group.Members.Values.Where(m => !m.IsWaiting).Select(m => m.Id).Concat(group.Pending.Keys);

@@ -60,9 +60,9 @@ public sealed partial record GroupWorld
             $"The {(life == _members[m].Ids ? "session" : $"old session {life}")} of {MemberName(m)} expires");
 
     private Choice DescribeFailover(int lost) => lost == 0
-        ? new(ChoiceKind.Stop, CoordinatorNode, "The coordinator stops, and another broker takes over")
+        ? new(ChoiceKind.Stop, CoordinatorNode, "The coordinator stops, and moves to another broker")
         : new(ChoiceKind.CutPower, CoordinatorNode,
-            $"The coordinator loses power and {Words.Count(lost, "unfinished write")}, and another broker takes over");
+            $"The coordinator loses power and {Words.Count(lost, "unfinished write")}, and moves to another broker");
 
     /// <summary>Changes how many commits and faults of each kind may still happen.</summary>
     private GroupWorld WithLimitsRaisedBy(int more) => this with

@@ -50,7 +50,7 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
         Overdue => new(move.Owner + 1, "take", "too long", High),
         Crash => new(move.Owner + 1, "stop", "running", High),
         Restart => new(move.Owner + 1, "start", "again", High),
-        FailOver => new(CoordinatorNode, "start", "anew on another broker", High),
+        FailOver => new(CoordinatorNode, "move", "to another broker", High),
         _ => null,
     };
 

@@ -43,7 +43,7 @@ public sealed partial record TimedGroup
         return move.Kind switch
         {
             Wait => Act($"The group runs for {Words.Count(move.Detail, "second")} with heartbeats, but without polls"),
-            Tick => Act("The clock runs for 1 second", isRoutine: true),
+            Tick => Act("The clock runs for 1 second, but nobody reacts yet", isRoutine: true),
             Ring => Act($"The coordinator checks {NextTimer}", isRoutine: !IsTimeout(_alarms[0].Member)),
             Look => Act($"Member {node} checks its timers",
                 isRoutine: _members[move.Owner].State is not { Beats: true, PolledMs: < -TimedGroupSetup.MaxPollMs }),

@@ -46,7 +46,7 @@ internal sealed partial class ServiceVerdicts
         var input = (Requested)seen.Input;
         return new("A client's watch doesn't survive a new connection.",
             AtClient(input.Connection, $"asks to {Text(input.Request)}.",
-                $"The client must learn of changes after transaction "
+                "The client must learn of changes after transaction "
                 + $"{ZxidText(((SetWatchesRequest)input.Request).SeenZxid)}."),
             AtLastZxid($"Yet server {Server} won't report the first such change.",
                 $"The server's last transaction is {LastZxid}."));

@@ -111,7 +111,7 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
         var firstData = Facts(first).SequenceEqual(Facts(now)) ? "different data" : Contrast(first, now);
         return new("The same transactions lead to different data.",
             new($"After transaction {ZxidText(zxid)}, {firstServer} had {firstData}.",
-                "The same transactions must always lead to the same data.", other + 1, other < 0 ? null : block),
+                "A transaction must have the same effect each time.", other + 1, other < 0 ? null : block),
             new($"Yet after the same transaction, server {Server} now has {Contrast(now, first)}.", "", Server, block));
     }
 
