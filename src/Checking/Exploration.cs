@@ -14,6 +14,11 @@ public sealed record Bounds(long MaxStates = 100_000_000, int MaxDepth = int.Max
 {
     /// <summary>The explorer calls this function regularly to report its progress.</summary>
     public Action<Progress>? Watch { get; init; }
+
+    /// <summary>Before it expands a state, the explorer passes its depth and its number of states to this function. The
+    /// explorer stops if the function returns false.</summary>
+    /// <remarks>With this function, the explorer also stops in the middle of a level at a broken invariant.</remarks>
+    public Func<int, long, bool>? GoesOn { get; init; }
 }
 
 /// <summary>The progress of an exploration that is still running.</summary>

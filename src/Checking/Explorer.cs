@@ -182,7 +182,7 @@ public static class Explorer
                     var chunk = search._level[at];
                     for (var i = 0; i < chunk.Length; i++)
                     {
-                        if (chunk[i].Number == Origins.None) break;
+                        if (chunk[i].Number == Origins.None || IsInterrupted()) break;
                         (_parent, _step) = (chunk[i].Number, 0);
                         ExpandAll(chunk[i].State);
                     }
@@ -229,6 +229,14 @@ public static class Explorer
                 var sum = _sum;
                 _sum = 0;
                 return sum;
+            }
+
+            private bool IsInterrupted()
+            {
+                if (search._bounds.GoesOn is not { } goesOn) return false;
+                if (search._found is null && goesOn(search._depth, search._states + _counted)) return false;
+                search._stop = $"interrupted at depth {search._depth}";
+                return true;
             }
 
             private bool Enter(in TState state, ulong fingerprint, out uint number)
@@ -341,7 +349,7 @@ public static class Explorer
     private sealed class Origins
     {
         public const uint None = uint.MaxValue;
-        private const int BlockBits = 12;
+        private const int BlockBits = 16;
         private readonly uint[]?[] _parents = new uint[1 << (32 - BlockBits)][];
         private readonly ushort[]?[] _steps = new ushort[1 << (32 - BlockBits)][];
         private int _blocks;

@@ -22,6 +22,9 @@ public sealed class Rules
     /// All other state machines stay as they are.</summary>
     public Rules With(CoreClass player) => new(_players.SetItem(CoreOf(player.Type), player), _log);
 
+    /// <summary>Returns the subclass that replaces a state machine, or the given class if none replaces it.</summary>
+    public Type ClassOf(Type core) => _players.GetValueOrDefault(core)?.Type ?? core;
+
     /// <summary>Makes all state machines record in the given log which rules they apply.</summary>
     public Rules NotedIn(RuleLog log) => new(_players, log);
 

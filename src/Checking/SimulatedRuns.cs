@@ -100,10 +100,13 @@ public static class SimulatedRuns
 
     /// <summary>Removes unnecessary events from a run. The condition <c>holds</c> must still be true at the end of the
     /// shorter run.</summary>
+    /// <remarks>In a run of at most <c>longestForPairs</c> events, the method also tries to remove any two events at
+    /// once. This takes much more time.</remarks>
     public static ImmutableArray<Move> Shorten<TWorld>(Func<TWorld> make, ImmutableArray<Move> moves,
-        Func<TWorld, bool> holds) where TWorld : class, IWorld<TWorld>
+        Func<TWorld, bool> holds, int longestForPairs = 60) where TWorld : class, IWorld<TWorld>
     {
-        var best = moves;
+        List<TWorld> states = [make()]; // before and after each event of the best run
+        var best = Do(() => states[0], moves, (_, state) => states.Add(state)).Done;
         for (var before = int.MaxValue; best.Length < before;)
         {
             before = best.Length;
@@ -111,7 +114,7 @@ public static class SimulatedRuns
                 for (var from = best.Length - chunk; from > -chunk; from -= chunk)
                     if (from < best.Length)
                         Try(best.RemoveRange(Math.Max(0, from), Math.Min(chunk, best.Length - Math.Max(0, from))));
-            if (best.Length > LongestForPairs) continue;
+            if (best.Length > longestForPairs) continue;
             for (var first = best.Length - 1; first > 0 && best.Length == before; first--)
                 for (var second = first - 1; second >= 0 && best.Length == before; second--)
                     Try(best.RemoveAt(first).RemoveAt(second));
@@ -120,12 +123,12 @@ public static class SimulatedRuns
 
         void Try(ImmutableArray<Move> fewer)
         {
-            var (world, done) = Do(make, fewer);
-            if (done.Length < best.Length && holds(world)) best = done;
+            var same = fewer.AsSpan().CommonPrefixLength(best.AsSpan());
+            var tried = states[..(same + 1)];
+            var (world, rest) = Do(() => states[same], fewer[same..], (_, state) => tried.Add(state));
+            if (same + rest.Length < best.Length && holds(world)) (best, states) = ([.. best[..same], .. rest], tried);
         }
     }
-
-    private const int LongestForPairs = 60;
 
     internal static ulong RunSeed(ulong seed, long run)
     {

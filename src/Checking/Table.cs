@@ -7,10 +7,10 @@ namespace Reference.Checking;
 /// <remarks>The table tells values apart by their fingerprints.</remarks>
 public sealed class Table<T>(ulong seed) where T : class, IFingerprinted
 {
-    private const int ChunkBits = 12;
+    private const int ChunkBits = 13, Chunks = 1 << 15;
     private readonly ConcurrentDictionary<ulong, int> _numbers = new();
-    private readonly T[]?[] _values = new T[1 << 18][];
-    private readonly ulong[]?[] _hashes = new ulong[1 << 18][];
+    private readonly T[]?[] _values = new T[Chunks][];
+    private readonly ulong[]?[] _hashes = new ulong[Chunks][];
     private int _count;
 
     public int Count => Volatile.Read(ref _count);

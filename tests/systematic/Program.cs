@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Reference.Systematic.Architecture;
 using Reference.Systematic.Coyote;
+using Reference.Systematic.Playground;
 using Reference.Systematic.Scripts;
 using Reference.Systematic.Spec;
 
@@ -10,6 +11,7 @@ var root = new RootCommand("Ties rules, code and tests together, writes the gene
     CoyoteCommand.Make(),
     SpecCommand.Make(),
     ScriptCommand.Make(),
+    RunsCommand.Make(),
 };
 var parsed = root.Parse(args);
 var exit = parsed.Invoke();

@@ -59,7 +59,7 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
     public static IEnumerable<ComparedMutant> FromRules =>
         from world in ComparedWorld.All
         from form in RuleBreaking.Breakable.SelectMany(r => NaiveForm.Of(r)).DistinctBy(f => (f.Method, f.Name))
-        where world.Cores.Contains(form.Method.ReflectedType!) && !IsReplacedByOracle(form)
+        where world.Cores.Contains(form.Core) && !IsReplacedByOracle(form)
         select new ComparedMutant(world.Name, form.Id, (judged, reduced, bounds) =>
             Begun(() => world.Explore(Rules.True.With(form.Player), judged, reduced, bounds)));
 

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
@@ -13,11 +15,17 @@ namespace Reference.Worlds.Breaking;
 /// <param name="Name">The name of the mistake, such as <c>nothing</c> or <c>always</c>.</param>
 public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 {
-    private Type? _player;
+    private const int CallsBetweenStackChecks = 64, MostStackFrames = 500;
+    private static readonly ConcurrentDictionary<(NaiveForm Form, Type Parent), Type> Subclasses = [];
+    private static readonly ConcurrentDictionary<Type, ILookup<string, (NaiveForm Form, int Rules)>> ByCore = [];
+    private static int _calls;
+
+    /// <summary>The class of the correct state machine that carries out the rule.</summary>
+    public Type Core => Method.ReflectedType!;
 
     /// <summary>A generated subclass of the correct state machine. The subclass replaces one protocol rule with this
     /// deliberately wrong version.</summary>
-    public Type Player => _player ??= Emit();
+    public Type Player => Over(Core);
 
     /// <summary>The name that identifies this deliberately wrong rule in saved runs, such as
     /// <c>ZAB-SYNC-9/AnswerNewLeader/nothing</c>.</summary>
@@ -37,18 +45,44 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     /// <summary>Generates versions of a protocol rule that are wrong on purpose, for example a version that does
     /// nothing. Returns all these versions.</summary>
     /// <remarks>Methods that carry out few other rules come first.</remarks>
-    public static ImmutableArray<NaiveForm> Of(string rule) =>
-        [.. Cores.SelectMany(RuleRecorder.RuleMethods).Where(m => m.Rules.Contains(rule)).OrderBy(m => m.Rules.Length)
-            .ThenBy(m => Emitted.IsStep(m.Method.ReturnType))
-            .SelectMany(m => FormsOf(m.Method).Select(form => new NaiveForm(rule, m.Method, form)))];
+    public static ImmutableArray<NaiveForm> Of(string rule, IEnumerable<Type>? cores = null) =>
+        [.. (cores ?? Cores).SelectMany(core => FormsIn(core)[rule]).OrderBy(f => f.Rules)
+            .ThenBy(f => Emitted.IsStep(f.Form.Method.ReturnType)).Select(f => f.Form)];
+
+    /// <summary>Returns the numbers of a state machine's rules for which a wrong version can be generated.</summary>
+    public static IEnumerable<string> RulesOf(Type core) => FormsIn(core).Select(forms => forms.Key);
 
     /// <summary>Finds a deliberately wrong version of a protocol rule by its name. Returns null if no version has this
     /// name.</summary>
-    public static NaiveForm? Named(string id) => id.Split('/') is [var rule, _, _]
-        ? Of(rule).FirstOrDefault(f => f.Id == id) : null;
+    public static NaiveForm? Named(string id, IEnumerable<Type>? cores = null) => id.Split('/') is [var rule, _, _]
+        ? Of(rule, cores).FirstOrDefault(f => f.Id == id) : null;
 
     /// <summary>The types of all state machines that run in at least one simulation.</summary>
-    public static ImmutableArray<Type> Cores { get; } = [.. WorldCatalog.All.SelectMany(w => w.Cores).Distinct()];
+    public static ImmutableArray<Type> Cores => [.. WorldCatalog.All.SelectMany(w => w.Cores).Distinct()];
+
+    /// <summary>Returns a generated subclass with this wrong rule. Other rules may already be wrong in the parent
+    /// class.</summary>
+    public Type Over(Type parent)
+    {
+        lock (Subclasses) return Subclasses.GetOrAdd((this, parent), key => Emit(key.Parent));
+    }
+
+    /// <summary>Throws an exception if the stack is too deep. Without one of its rules, a state machine may call itself
+    /// forever.</summary>
+    /// <remarks>A browser's runtime may not notice that its stack is nearly full, so there this method also counts the
+    /// frames from time to time.</remarks>
+    public static void StopEndlessRecursion()
+    {
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        if (!OperatingSystem.IsBrowser() || ++_calls % CallsBetweenStackChecks != 0) return;
+        if (new StackTrace().FrameCount > MostStackFrames) throw new InsufficientExecutionStackException();
+    }
+
+    private static ILookup<string, (NaiveForm Form, int Rules)> FormsIn(Type core) => ByCore.GetOrAdd(core, _ =>
+        (from m in RuleRecorder.RuleMethods(core)
+         from name in FormsOf(m.Method)
+         from rule in m.Rules
+         select (Form: new NaiveForm(rule, m.Method, name), m.Rules.Length)).ToLookup(f => f.Form.Rule));
 
     private static IEnumerable<string> FormsOf(MethodInfo method)
     {
@@ -71,12 +105,14 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     private static bool IsRecord(Type type) =>
         type.IsClass && type.GetConstructors().Length == 1 && type.GetMethod("<Clone>$") is not null;
 
-    private Type Emit()
+    private Type Emit(Type parent)
     {
-        var type = Emitted.Class(Method.ReflectedType!, "Naive" + Method.ReflectedType!.Name);
-        var il = Emitted.Override(type, Method);
-        // Without its rule, a state machine may call itself forever. This call then throws an exception.
-        il.Emit(OpCodes.Call, typeof(RuntimeHelpers).GetMethod(nameof(RuntimeHelpers.EnsureSufficientExecutionStack))!);
+        var type = Emitted.Class(parent, "Naive" + Core.Name);
+        var inherited = parent.GetMethod(Method.Name,
+            BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic,
+            [.. Method.GetParameters().Select(p => p.ParameterType)])!;
+        var il = Emitted.Override(type, inherited);
+        il.Emit(OpCodes.Call, typeof(NaiveForm).GetMethod(nameof(StopEndlessRecursion))!);
         var returns = Method.ReturnType;
         switch (Name)
         {
@@ -87,7 +123,7 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
                         : nameof(Nothing))!.MakeGenericMethod(returns.GetGenericArguments()));
                 break;
             case "silent":
-                Emitted.CallBase(il, Method);
+                Emitted.CallBase(il, inherited);
                 il.Emit(OpCodes.Call, typeof(NaiveForm)
                     .GetMethod(nameof(Silent))!.MakeGenericMethod(returns.GetGenericArguments()));
                 break;

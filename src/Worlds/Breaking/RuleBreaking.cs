@@ -117,7 +117,7 @@ public static partial class RuleBreaking
     private const string Dear = "heal";
 
     private static IEnumerable<WorldEntry> WorldsOf(NaiveForm form) =>
-        WorldCatalog.All.Where(w => w.Cores.Contains(form.Method.ReflectedType!));
+        WorldCatalog.All.Where(w => w.Cores.Contains(form.Core));
 
     private static Noticed Kept(Stage stage, Finding found) =>
         new(NaiveForm.Named(stage.Mutant!)!.About, stage.World, Counterexample.Of(stage, stage.Shrink(found), "break"),

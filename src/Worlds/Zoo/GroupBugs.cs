@@ -37,7 +37,7 @@ public class OldGenerationHeartbeats(GroupSettings settings) : Coordinator(setti
 /// <summary>Bug E8: the coordinator accepts a committed offset from any member. So a member that no longer owns a
 /// partition can replace the partition's committed offset by a lower one.</summary>
 /// <remarks>Source: Kafka's group protocol.</remarks>
-public sealed class StaleCommitAccepted(GroupSettings settings) : Coordinator(settings)
+public class StaleCommitAccepted(GroupSettings settings) : Coordinator(settings)
 {
     /// <inheritdoc/>
     protected override Step OnCommitRequested(CoordinatorState s, CommitRequested i) =>
@@ -50,7 +50,7 @@ public sealed class StaleCommitAccepted(GroupSettings settings) : Coordinator(se
 /// <summary>Bug E9: a member that asks for its partitions during a rebalance gets the partitions that it had before. So
 /// two members can own the same partition.</summary>
 /// <remarks>Source: Kafka's group protocol.</remarks>
-public sealed class AssignedTwice(GroupSettings settings) : Coordinator(settings)
+public class AssignedTwice(GroupSettings settings) : Coordinator(settings)
 {
     /// <inheritdoc/>
     protected override Step OnSyncRequested(CoordinatorState s, SyncRequested i) =>
@@ -86,7 +86,7 @@ public class EvictedByLateAlarm(GroupSettings settings) : Coordinator(settings)
 /// <summary>Bug E12: a new coordinator responds before it has read its log. So a committed offset seems to be
 /// missing.</summary>
 /// <remarks>Source: KAFKA-5600.</remarks>
-public sealed class CoordinatorBeforeLoad(GroupSettings settings) : Coordinator(settings)
+public class CoordinatorBeforeLoad(GroupSettings settings) : Coordinator(settings)
 {
     /// <inheritdoc/>
     protected override GroupError? Refusal(CoordinatorState s, GroupRequest i) =>

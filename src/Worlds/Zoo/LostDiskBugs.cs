@@ -1,3 +1,4 @@
+using Reference.Worlds.Catalog;
 using Reference.Zab;
 using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect>;
 
@@ -38,5 +39,9 @@ public class NewByAQuorum(PeerSettings settings) : Peer(settings)
 /// <summary>Bug G4: after a restart, a server acknowledges transactions that it has read from the page cache, but that
 /// aren't synced to disk. If the power then fails, a committed transaction can be lost.</summary>
 /// <remarks>Source: an earlier version of our server. The code around the state machine carries out this rule
-/// (ZAB-DISK-6), so the simulation contains the bug. This class only marks it.</remarks>
-public class CountsWhatItRead(PeerSettings settings) : Peer(settings);
+/// (ZAB-DISK-6), so the simulation contains the bug.</remarks>
+public class CountsWhatItRead : Recovery
+{
+    /// <inheritdoc/>
+    public override bool SyncsWhatItReads => false;
+}

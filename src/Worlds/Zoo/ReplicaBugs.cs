@@ -9,7 +9,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug D1: a follower truncates its log to its own high watermark, which may be too low. If this follower
 /// becomes leader, an acknowledged record is lost.</summary>
 /// <remarks>Source: KIP-101.</remarks>
-public class TruncateToHighWatermark(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+public class TruncateToHighWatermark(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
     protected override Step BeginTruncation(ReplicaState s) => CutTo(s, s.HighWatermark).Then(Agree);
@@ -17,7 +17,7 @@ public class TruncateToHighWatermark(BrokerId me) : Replica(me, ReplicaSetup.Lag
 
 /// <summary>Bug D10: a leader acknowledges a record with <c>acks=all</c> as soon as the record is in its own log. If
 /// another replica becomes leader, the acknowledged record is lost.</summary>
-public class AckBeforeHw(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+public class AckBeforeHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
     protected override bool IsCommitted(ReplicaState s, Waiter waiter) => true;
@@ -25,7 +25,7 @@ public class AckBeforeHw(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
 
 /// <summary>Bug D12: consumers can read up to the end of the leader's log, instead of its high watermark. If another
 /// replica becomes leader, a record that was already read is lost.</summary>
-public class ReadsAboveHw(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+public class ReadsAboveHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
     public override long ReadableUpTo(ReplicaState s) => s.Log.End;

@@ -1,14 +1,11 @@
-using System.Diagnostics.CodeAnalysis;
-using Reference.Checking;
 using Reference.Coordination;
-using Reference.Worlds.Services;
 
 namespace Reference.Worlds.Zoo;
 
 /// <summary>Bug C8: a new leader doesn't restart the timeouts of sessions. So sessions expire at once, although their
 /// clients were active.</summary>
 /// <remarks>Source: ZooKeeper's new leader restarts the timeout of every session.</remarks>
-public sealed class SessionClockSurvivesLeader(Settings settings) : Server(settings)
+public class SessionClockSurvivesLeader(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override long DeadlineOnActivation(Session session, Moment at) => at.NowMs;
@@ -17,7 +14,7 @@ public sealed class SessionClockSurvivesLeader(Settings settings) : Server(setti
 /// <summary>Bug C9: a leader accepts requests of a session that is about to end. So an ephemeral znode can be created
 /// after its session has ended, and is never deleted.</summary>
 /// <remarks>Source: ZOOKEEPER-1367, -2355, -2926, -4837.</remarks>
-public sealed class SessionRevivedAfterClose(Settings settings) : Server(settings)
+public class SessionRevivedAfterClose(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override bool IsOpen(ServiceState proposed, SessionId session) => true;
@@ -26,7 +23,7 @@ public sealed class SessionRevivedAfterClose(Settings settings) : Server(setting
 /// <summary>Bug C10: when a session expires, the leader ends this session only in its own state, and doesn't inform the
 /// other servers. So the other servers keep the session's ephemeral znodes.</summary>
 /// <remarks>Source: in ZooKeeper, the end of a session is a transaction.</remarks>
-public sealed class EphemeralOutlivesSession(Settings settings) : Server(settings)
+public class EphemeralOutlivesSession(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override Step<ServerState, Effect> Expire(ServerState s, SessionId session, Moment at)
@@ -44,7 +41,7 @@ public sealed class EphemeralOutlivesSession(Settings settings) : Server(setting
 /// <summary>Bug C11: a client moves to another server, and sets its watch again. The new server doesn't report changes
 /// that happened during the move, so the client misses a change.</summary>
 /// <remarks>Source: ZOOKEEPER-1412.</remarks>
-public sealed class WatchLostOnMove(Settings settings) : Server(settings)
+public class WatchLostOnMove(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override WatchEventType? MissedOfData(Node? node, long seenZxid) => null;
@@ -53,7 +50,7 @@ public sealed class WatchLostOnMove(Settings settings) : Server(settings)
 /// <summary>Bug C12: a server accepts a client that has already seen more recent data on another server. So the client
 /// reads older data than before.</summary>
 /// <remarks>Source: ZooKeeper's guarantee of a single system image.</remarks>
-public sealed class ReadsGoBack(Settings settings) : Server(settings)
+public class ReadsGoBack(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override bool IsAhead(ServerState s, long lastZxidSeen) => false;
@@ -62,7 +59,7 @@ public sealed class ReadsGoBack(Settings settings) : Server(settings)
 /// <summary>Bug C13: a server numbers a new sequential znode by counting the parent's current children. So after a
 /// deletion, a new znode can get a name that was already used.</summary>
 /// <remarks>Source: ZOOKEEPER-1046.</remarks>
-public sealed class SequenceFromChildren(Settings settings) : Server(settings)
+public class SequenceFromChildren(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override int SequenceNumber(Node parent) => parent.Children.Count;
@@ -71,7 +68,7 @@ public sealed class SequenceFromChildren(Settings settings) : Server(settings)
 /// <summary>Bug C14: when a transaction with several operations fails, the leader forgets to undo the first operations.
 /// So the leader checks the next request against data that never existed.</summary>
 /// <remarks>Source: ZOOKEEPER-1624, -2052.</remarks>
-public sealed class MultiHalfApplied(Settings settings) : Server(settings)
+public class MultiHalfApplied(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override ServiceState StateAfterFailedMulti(ServiceState before, ServiceState partly) => partly;
@@ -80,7 +77,7 @@ public sealed class MultiHalfApplied(Settings settings) : Server(settings)
 /// <summary>Bug C15: a leader checks the expected version of a write only against committed data, and ignores
 /// outstanding writes. So two writes that expect the same version both succeed.</summary>
 /// <remarks>Source: ZooKeeper's leader keeps outstanding changes for this check.</remarks>
-public sealed class VersionCheckAtApply(Settings settings) : Server(settings)
+public class VersionCheckAtApply(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override ServiceState StateToJudgeBy(ServerState s, Leadership l) => s.Committed;
@@ -89,35 +86,8 @@ public sealed class VersionCheckAtApply(Settings settings) : Server(settings)
 /// <summary>Bug C16: after a restart, a server applies transactions again that its snapshot already contains. So its
 /// sequential znodes get other numbers than those on the other servers.</summary>
 /// <remarks>Source: ZOOKEEPER-3125, -3249.</remarks>
-public sealed class SnapshotReplaysTwice(Settings settings) : Server(settings)
+public class SnapshotReplaysTwice(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
     protected override bool IsNews(ServerState s, long zxid) => true;
-}
-
-/// <summary>The known bugs in sessions, watches and znodes.</summary>
-public static class ServiceBugs
-{
-    public static ImmutableArray<ZooBug> All { get; } =
-    [
-        Of<SessionClockSurvivesLeader>("C8", "service2t", "COORD-INV-14"),
-        Of<SessionRevivedAfterClose>("C9", "service2t", "COORD-INV-1"),
-        Of<EphemeralOutlivesSession>("C10", "service2t", "COORD-INV-10"),
-        Of<WatchLostOnMove>("C11", "service2", "COORD-INV-20"),
-        Of<ReadsGoBack>("C12", "service", "COORD-INV-12"),
-        Of<SequenceFromChildren>("C13", "service", "COORD-INV-11"),
-        Of<MultiHalfApplied>("C14", "service1", "COORD-INV-17"),
-        Of<VersionCheckAtApply>("C15", "service3", "COORD-INV-17"),
-        Of<SnapshotReplaysTwice>("C16", "service1r", "COORD-INV-10"),
-    ];
-
-    private static ZooBug Of<[DynamicallyAccessedMembers(CoreClass.Constructors)] TServer>(
-        string id, string world, params ImmutableArray<string> invariants)
-        where TServer : Server
-    {
-        var setup = ServiceWorlds.All[world];
-        return ZooBug.Of(id, typeof(TServer).Name, world, setup.Servers + setup.Clients,
-            (mutant, judged) =>
-                ServiceWorlds.Start(setup, mutant ? Rules.True.With(typeof(TServer)) : Rules.True, judged), invariants);
-    }
 }

@@ -1,16 +1,12 @@
-using Reference.Checking;
+using Reference.Worlds.Catalog;
 using Reference.Worlds.Ensembles;
-using Reference.Worlds.Partitions;
 using Reference.Zab;
 
 namespace Reference.Worlds.Zoo;
 
-/// <summary>The name and the settings of a simulated ensemble that contains a known bug.</summary>
-public sealed record ZooWorld(string Name, Func<Rules, ImmutableArray<string>, ZabSetup> Setup);
-
 /// <summary>The contents of the servers' disks at the start of a run. Correct servers could have written the same
 /// contents.</summary>
-public sealed record Beginning(string Name, params ImmutableArray<Durable> Disks);
+public sealed record Beginning(string Name, string About, params ImmutableArray<Durable> Disks);
 
 /// <summary>Creates small simulated ensembles for the known bugs of ZAB. Each ensemble is just large enough for its bug
 /// to do harm.</summary>
@@ -18,54 +14,57 @@ public sealed record Beginning(string Name, params ImmutableArray<Durable> Disks
 /// proposals, snapshots and rounds. The disks at the start may follow.</remarks>
 public static class ZooWorlds
 {
+    private const string AnyLeader = "a server may also join an outdated leader";
+
     /// <summary>Creates an ensemble without elections. The simulation may name any server as leader, even if this
     /// server lacks transactions.</summary>
-    public static ZooWorld Oracle(int crashes, int breaks, int proposals, int rounds = 3, int snapshots = 0,
+    public static WorldEntry Oracle(int crashes, int breaks, int proposals, int rounds = 3, int snapshots = 0,
         int servers = 3, Beginning? from = null, bool reduced = true, bool anyLeader = false) =>
-        new($"oracle-{Budgets(servers, crashes, breaks, proposals, snapshots)}-{rounds}{Suffix(from)}"
+        Entries.Ensemble($"oracle-{Budgets(servers, crashes, breaks, proposals, snapshots)}-{rounds}{Suffix(from)}"
             + (reduced ? "" : "-unreduced") + (anyLeader ? "-any" : ""),
-            (rules, judged) =>
-                EnsembleWorlds.Oracle(s => rules.New<Peer>(s), servers, rounds, crashes, breaks, proposals, snapshots,
-                    judged) with { Disks = from?.Disks ?? [], Reduced = reduced, AnyLeader = anyLeader });
+            EnsembleWorlds.Oracle(null, servers, rounds, crashes, breaks, proposals, snapshots)
+                with { Disks = from?.Disks ?? [], Reduced = reduced, AnyLeader = anyLeader },
+            anyLeader ? AnyLeader : from?.About);
 
     /// <summary>Creates an ensemble without elections, in which one server loses the data on its disk.</summary>
-    public static ZooWorld LostDisk(int proposals, int rounds, bool anyLeader = false) =>
-        new($"lost-disk-{proposals}-{rounds}{(anyLeader ? "-any" : "")}",
-            (rules, judged) =>
-                EnsembleWorlds.Oracle(s => rules.New<Peer>(s), rounds: rounds, crashes: 0, breaks: 0,
-                    proposals: proposals, judged: judged) with { LostDisks = 1, AnyLeader = anyLeader });
+    public static WorldEntry LostDisk(int proposals, int rounds, bool anyLeader = false) =>
+        Entries.Ensemble($"lost-disk-{proposals}-{rounds}{(anyLeader ? "-any" : "")}",
+            EnsembleWorlds.Oracle(rounds: rounds, crashes: 0, breaks: 0, proposals: proposals)
+                with { LostDisks = 1, AnyLeader = anyLeader }, anyLeader ? AnyLeader : null);
 
     /// <summary>Creates a new ensemble in which one server later loses the data on its disk.</summary>
-    public static ZooWorld NewEnsemble() =>
-        new("new-ensemble", (rules, judged) => EnsembleWorlds.LostDisk(s => rules.New<Peer>(s), judged)
-            with { Crashes = 0, Breaks = 0, Proposals = 1 });
+    public static WorldEntry NewEnsemble() => Entries.Ensemble("new-ensemble",
+        EnsembleWorlds.LostDisk() with { Crashes = 0, Breaks = 0, Proposals = 1 }, "all servers are new");
 
     /// <summary>Creates an ensemble in which restarted servers read data that isn't synced to disk yet.</summary>
     /// <remarks>With bug G4, a server doesn't sync this data.</remarks>
-    public static ZooWorld ReadFromCache() => new("read-from-cache", (rules, judged) =>
-    {
-        var setup = EnsembleWorlds.Oracle(s => rules.New<Peer>(s), rounds: 2, crashes: 2, breaks: 0, proposals: 1,
-            judged: judged);
-        return setup with { SyncsWhatItReads = setup.Peers[0] is not CountsWhatItRead };
-    });
+    public static WorldEntry ReadFromCache() =>
+        Entries.Ensemble("read-from-cache", EnsembleWorlds.Oracle(rounds: 2, crashes: 2, breaks: 0, proposals: 1));
+
+    /// <summary>Creates a new ensemble whose servers must soon serve clients.</summary>
+    public static WorldEntry Start() => WorldEntry.Of("start", Areas.Zab,
+        () => "the start of an ensemble: 3 servers that must soon serve clients",
+        3, v => LivenessWorlds.Start(Entries.Peers(v), v.Judged), typeof(Peer));
+
+    /// <summary>Creates a running ensemble whose servers must soon serve clients again after a crash.</summary>
+    public static WorldEntry Restart() => WorldEntry.Of("restart", Areas.Zab,
+        () => "the recovery of an ensemble: 3 servers that must soon serve clients again, at most 2 crashes",
+        3, v => LivenessWorlds.Restart(Entries.Peers(v), v.Judged), typeof(Peer));
 
     /// <summary>Creates a simulated ensemble whose servers run every phase of ZAB. Every heartbeat and every alarm is a
     /// separate event.</summary>
-    public static ZooWorld Whole(int crashes, int breaks, int proposals, int snapshots = 0, int servers = 3,
+    public static WorldEntry Whole(int crashes, int breaks, int proposals, int snapshots = 0, int servers = 3,
         uint lastCounter = uint.MaxValue) =>
-        new($"zab-{Budgets(servers, crashes, breaks, proposals, snapshots)}"
+        Entries.Ensemble($"zab-{Budgets(servers, crashes, breaks, proposals, snapshots)}"
             + (lastCounter == uint.MaxValue ? "" : $"-last{lastCounter}"),
-            (rules, judged) =>
-                new ZabSetup(servers, crashes, breaks, proposals, snapshots, s => rules.New<Peer>(s)) { Judged = judged,
-                    LastCounter = lastCounter });
+            new(servers, crashes, breaks, proposals, snapshots, s => new(s)) { LastCounter = lastCounter },
+            lastCounter == uint.MaxValue ? null : $"an epoch has only {lastCounter} transaction numbers");
 
     /// <summary>Creates an ensemble for a single round of an election. Nothing is simulated after the
     /// election.</summary>
-    public static ZooWorld Election(Beginning from) =>
-        new($"election-{Budgets(from.Disks.Length, 0, 0, 0, 0)}{Suffix(from)}",
-            (rules, judged) =>
-            EnsembleWorlds.Election(s => rules.New<Peer>(s), rounds: 1, crashes: 0, disks: from.Disks, late: [],
-                judged: judged));
+    public static WorldEntry Election(Beginning from) =>
+        Entries.Ensemble($"election-{Budgets(from.Disks.Length, 0, 0, 0, 0)}{Suffix(from)}",
+            EnsembleWorlds.Election(rounds: 1, crashes: 0, disks: from.Disks, late: []), from.About);
 
     private static string Budgets(int servers, int crashes, int breaks, int proposals, int snapshots) =>
         string.Create(System.Globalization.CultureInfo.InvariantCulture,

@@ -2,6 +2,7 @@ using Reference.Checking;
 using Reference.Commands;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
+using Reference.Worlds.Playground;
 using Reference.Worlds.Zoo;
 using Reference.Zab;
 
@@ -100,10 +101,11 @@ public class BreakTests
     [Theory, InlineData("ZAB-"), InlineData("REPL-IDEM-"), InlineData("GROUP-")]
     public void The_checks_notice_every_wrong_rule_that_is_not_a_listed_gap(string area)
     {
-        var reasons = EmbeddedSpec.Gaps();
         var index = EmbeddedSpec.Rules();
         var gaps = RuleBreaking.Breakable.Where(r => r.StartsWith(area, StringComparison.Ordinal))
+            .Except(EmbeddedSpec.Gaps().Keys)
+            .Where(r => SavedRuns.OfRule(r) is not { } run || SavedRuns.BrokenBy(run) is null)
             .Where(r => RuleBreaking.Hunt(r, index[r].Why, 1, 300, goalIsEnough: true) is null).ToList();
-        Assert.Empty(gaps.Except(reasons.Keys));
+        Assert.Empty(gaps);
     }
 }

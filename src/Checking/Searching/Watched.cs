@@ -1,0 +1,54 @@
+namespace Reference.Checking.Searching;
+
+/// <summary>A simulation that reports a broken invariant exactly when its run meets the conditions of a search. So the
+/// tools that look for bugs can look for any run.</summary>
+internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : class, IWorld<TWorld>
+{
+    private static readonly Broken Met = new("WANTED", "no run meets the conditions", "this run meets them");
+    private readonly Guarded<TWorld> _world;
+    private readonly Wanted _wanted;
+    private readonly Action<Broken?> _onStep;
+
+    /// <summary>Wraps a state. After each step, <c>onStep</c> receives the real broken invariant or null.</summary>
+    public Watched(Guarded<TWorld> world, Wanted wanted, Action<Broken?> onStep, ulong reachedBefore = 0)
+    {
+        (_world, _wanted, _onStep) = (world, wanted, onStep);
+        Reached = (reachedBefore | world.Reached) & wanted.Goals;
+        var hasHappened = Reached == wanted.Goals && (!wanted.IsBroken || world.Broken is not null);
+        Broken = hasHappened && (wanted.Shows is null || wanted.Shows(world.Draw())) ? Met : null;
+    }
+
+    public static IReadOnlyList<string> Kinds => TWorld.Kinds;
+
+    public static IReadOnlyList<string> Goals => TWorld.Goals;
+
+    public Broken? Broken { get; }
+
+    public ulong Reached { get; }
+
+    public IReadOnlyList<string> Trail => _world.Trail;
+
+    public bool IsPassing => _world.IsPassing;
+
+    public void Moves(List<Move> moves)
+    {
+        if (_world.Broken is null) _world.Moves(moves);
+    }
+
+    public Watched<TWorld>? After(Move move)
+    {
+        if (_world.Broken is not null || _world.After(move) is not { } next) return null;
+        _onStep(next.Broken);
+        return new(next, _wanted, _onStep, Reached);
+    }
+
+    /// <summary>Returns a hash that includes the wanted situations of the past. Two runs may lead to the same state,
+    /// although only one of them has reached such a situation.</summary>
+    public ulong Fingerprint(ulong seed)
+    {
+        var hash = new Fingerprint(_world.Fingerprint(seed));
+        hash.Add(Reached);
+        hash.Add(_world.Broken is null);
+        return hash.Value;
+    }
+}

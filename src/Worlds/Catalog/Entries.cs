@@ -1,0 +1,76 @@
+using Reference.Checking;
+using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
+using Reference.Replication.Replicas;
+using Reference.Worlds.Clusters;
+using Reference.Worlds.Ensembles;
+using Reference.Worlds.Groups;
+using Reference.Worlds.Partitions;
+using Reference.Zab;
+
+namespace Reference.Worlds.Catalog;
+
+/// <summary>Turns the settings of a simulation into a named simulation whose rules can be replaced.</summary>
+public static class Entries
+{
+    /// <summary>Describes an ensemble. The parameter <c>note</c> says what else a reader must know about it.</summary>
+    public static WorldEntry Ensemble(string name, ZabSetup limits, string? note = null)
+    {
+        var entry = WorldEntry.Of(name, Areas.Zab, () => Limits.Of(limits) + (note is null ? "" : $"; {note}"),
+            limits.Servers, v => ZabWorld.Start(Setup(v)), typeof(Peer), typeof(Recovery));
+        return limits.Grain == Grain.Whole ? entry : entry with
+        {
+            Packed = Setup, Proof = limits.Grain == Grain.Oracle ? Proof.Invariants : Proof.AllStates,
+        };
+
+        ZabSetup Setup(Variant v) => limits with
+        {
+            Rules = Peers(v), Judged = v.Judged, Reduced = v.Reduced ?? limits.Reduced,
+            SyncsWhatItReads = v.Rules.New<Recovery>().SyncsWhatItReads,
+        };
+    }
+
+    /// <summary>Returns a function that creates the state machine of a ZAB server.</summary>
+    public static Func<PeerSettings, Peer> Peers(Variant variant) => settings => variant.Rules.New<Peer>(settings);
+
+    /// <summary>Describes a partition without controllers. The simulation chooses the leaders itself.</summary>
+    public static WorldEntry Isr(string name, IsrSetup limits) =>
+        WorldEntry.Of(name, Areas.Replicas, () => Limits.Of(limits), limits.Brokers, v => IsrWorld.Start(
+            new(limits.Brokers, limits.MinInSync, limits.Epochs, limits.Records, limits.Shrinks, limits.Expands,
+                limits.Crashes, me => v.Rules.New<Replica>(me, ReplicaSetup.LagMs))
+            {
+                Judged = v.Judged, Tells = v.Tells, Reduced = v.Reduced ?? true, Oracle = v.Rules.New<Oracle>(),
+                OnlyKills = limits.OnlyKills, LostAnswers = limits.LostAnswers,
+            }), typeof(Replica), typeof(Oracle)) with { Proof = Proof.Invariants };
+
+    /// <summary>Describes a partition with real controllers.</summary>
+    public static WorldEntry Cluster(string name, Func<Rules, ClusterSetup> setup)
+    {
+        var limits = setup(Rules.True);
+        return WorldEntry.Of(name, Areas.Controllers, () => Limits.Of(limits), limits.Partition.Brokers, Start,
+            typeof(Replica), typeof(Controller), typeof(Registrar), typeof(ControllerFence))
+            with { Proof = Proof.Invariants };
+
+        ClusterWorld Start(Variant v)
+        {
+            var made = setup(v.Rules);
+            var partition = made.Partition with { Judged = v.Judged, Tells = v.Tells };
+            return ClusterWorld.Start(made with { Partition = partition, Reduced = v.Reduced ?? true });
+        }
+    }
+
+    /// <summary>Describes a consumer group without clocks.</summary>
+    public static WorldEntry Group(string name, GroupSetup limits) =>
+        WorldEntry.Of(name, Areas.Groups, () => Limits.Of(limits), limits.Members + 1, v => new GroupWorld(limits with
+        {
+            Rules = v.Rules.New<Coordinator>(new GroupSettings(InitialDelayMs: 0)), Judged = v.Judged, Tells = v.Tells,
+        }), typeof(Coordinator)) with { Proof = Proof.AllStates };
+}
+
+/// <summary>Stands for the code that reads a ZAB server's disk after a restart. This code isn't part of a state
+/// machine, so a simulation imitates it.</summary>
+public class Recovery
+{
+    /// <summary>Whether a restarted server syncs the data that it has read, as the rule ZAB-DISK-6 demands.</summary>
+    public virtual bool SyncsWhatItReads => true;
+}

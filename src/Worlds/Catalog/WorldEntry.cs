@@ -1,0 +1,100 @@
+using Reference.Checking;
+using Reference.Worlds.Ensembles;
+
+namespace Reference.Worlds.Catalog;
+
+/// <summary>The settings that can differ between two uses of the same simulation.</summary>
+/// <param name="Rules">Creates the state machines, whose rules may be wrong on purpose.</param>
+/// <param name="Judged">The invariants to evaluate. If the list is empty, all invariants are evaluated.</param>
+/// <param name="Tells">Whether the simulation must describe each event in words, which takes time.</param>
+/// <param name="Reduced">Whether to use simplifications that save time. Null keeps the simulation's default.</param>
+public sealed record Variant(Rules Rules, ImmutableArray<string> Judged, bool Tells = true, bool? Reduced = null);
+
+/// <summary>The names of the protocols that can be simulated.</summary>
+public static class Areas
+{
+    public const string Zab = "ZAB", Service = "Coordination service", Replicas = "Partition replicas",
+        Producers = "Producers", Controllers = "Controllers", Groups = "Consumer groups";
+}
+
+/// <summary>Says what the explorer has proved when it finds no new state in a simulation.</summary>
+public enum Proof
+{
+    /// <summary>The simulation is made for random runs. States with different pasts may have the same hash.</summary>
+    Nothing,
+
+    /// <summary>No run breaks an invariant. The explorer skips states that don't matter to any invariant.</summary>
+    Invariants,
+
+    /// <summary>The explorer has visited every state of the simulation.</summary>
+    AllStates,
+}
+
+/// <summary>A named simulation that can run with correct or wrong rules. Commands and files refer to the simulation by
+/// its name.</summary>
+/// <param name="Name">The name of the simulation in commands and files.</param>
+/// <param name="Area">The protocol that is simulated, as one of the names in <see cref="Areas"/>.</param>
+/// <param name="Cores">The types of the state machines that run in the simulation. Their rules can be replaced by wrong
+/// ones.</param>
+public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type> Cores)
+{
+    /// <summary>Describes the simulation and its limits in one line.</summary>
+    public abstract string About { get; }
+
+    /// <summary>The names of the situations that runs of this kind of simulation should reach.</summary>
+    public abstract IReadOnlyList<string> Goals { get; }
+
+    public Proof Proof { get; init; }
+
+    /// <summary>Returns the settings for <see cref="ZabModel"/>, which explores small ensembles especially fast. Null
+    /// for all other simulations.</summary>
+    public Func<Variant, ZabSetup>? Packed { get; init; }
+
+    /// <summary>Creates the entry for a simulation. The parameter <c>nodes</c> says how many nodes appear in the
+    /// diagram of a run.</summary>
+    public static WorldEntry Of<TWorld>(string name, string area, Func<string> about, int nodes,
+        Func<Variant, TWorld> start, params ImmutableArray<Type> cores) where TWorld : class, IWorld<TWorld> =>
+        new Typed<TWorld>(name, area, cores, about, nodes, start);
+
+    /// <summary>Creates the simulation. If <c>mutant</c> names wrong rules, an exception in a state machine counts as a
+    /// broken invariant.</summary>
+    public abstract Stage Make(Rules rules, ImmutableArray<string> judged, string? mutant);
+
+    /// <summary>Creates the simulation, and doesn't catch the exceptions of its state machines.</summary>
+    public abstract Stage Unguarded(Variant variant, string? mutant = null);
+
+    /// <summary>Visits the states of the simulation, until an invariant is broken or a bound is reached.</summary>
+    public abstract Exploration Explore(Variant variant, ulong seed, Bounds bounds);
+
+    private sealed record Typed<TWorld>(string Name, string Area, ImmutableArray<Type> Cores, Func<string> Describe,
+        int Nodes, Func<Variant, TWorld> Start) : WorldEntry(Name, Area, Cores) where TWorld : class, IWorld<TWorld>
+    {
+        public override string About => Describe();
+
+        public override IReadOnlyList<string> Goals => TWorld.Goals;
+
+        public override Stage Make(Rules rules, ImmutableArray<string> judged, string? mutant) =>
+            mutant is null ? Unguarded(new(rules, judged))
+                : new Stage<Guarded<TWorld>>(() => new(StartWrong(new(rules, judged))))
+                { World = Name, Mutant = mutant, Nodes = Nodes };
+
+        public override Stage Unguarded(Variant variant, string? mutant = null) =>
+            new Stage<TWorld>(() => Start(variant)) { World = Name, Mutant = mutant, Nodes = Nodes };
+
+        public override Exploration Explore(Variant variant, ulong seed, Bounds bounds) => Packed is null
+            ? Explorer.Run(new WorldModel<TWorld>(() => Start(variant with { Tells = false }), seed), bounds)
+            : Explorer.Run(new ZabModel(Packed(variant), seed), bounds);
+
+        private TWorld StartWrong(Variant variant)
+        {
+            try
+            {
+                return Start(variant);
+            }
+            catch (Exception e) when (Thrown.IsByCore(e) || e is MissingMethodException)
+            {
+                throw new InvalidDataException("the servers can't start without the rules that are switched off", e);
+            }
+        }
+    }
+}

@@ -1,0 +1,63 @@
+using Reference.Checking;
+using Reference.Checking.Searching;
+using Reference.Worlds.Catalog;
+
+namespace Reference.Worlds.Playground;
+
+/// <summary>The answer to a reader who asks for a run.</summary>
+/// <param name="Moves">The events of the run, or null if the search found no run.</param>
+/// <param name="Says">Tells the reader how the run was found, or how far the search has looked.</param>
+public sealed record SearchResult(ImmutableArray<Move>? Moves, string Says);
+
+/// <summary>Looks for a run that meets a reader's conditions, and says what the result proves.</summary>
+public static class RunSearch
+{
+    /// <summary>Searches on the caller's thread, and reports the progress about five times a second. By default, the
+    /// search gives up after three minutes.</summary>
+    /// <exception cref="InvalidDataException">A condition doesn't exist, or the simulation can't start.</exception>
+    public static SearchResult Find(
+        Scenario scenario, IReadOnlyList<string> conditionIds, Action<string> progress, TimeSpan? limit = null)
+    {
+        progress("The search begins.");
+        var wanted = conditionIds.Select(id => Named(scenario, id).Wanted).Aggregate(new Wanted(), Wanted.Both);
+        var (world, variant) = (scenario.Entry, scenario.Variant with { Tells = false });
+        if (!scenario.CanStart()) throw new InvalidDataException("the simulation can't start with these rules");
+
+        var finder = new RunFinder(wanted, limit ?? TimeSpan.FromMinutes(3), progress)
+        {
+            JudgesExceptions = variant.Judged.IsEmpty,
+            FasterExplorer = wanted.IsOnlyBroken && world.Packed is not null
+                ? bounds => world.Explore(variant, 0, bounds) : null,
+        };
+        var outcome = world.Unguarded(variant).Accept(finder);
+        return new(outcome.Moves, outcome.Moves is { } moves ? Found(moves.Length, outcome, world.Proof)
+            : NotFound(outcome, world.Proof, wanted));
+    }
+
+    private static Condition Named(Scenario scenario, string id) => scenario.Conditions.FirstOrDefault(c => c.Id == id)
+        ?? throw new InvalidDataException($"this simulation has no condition with the name {id}");
+
+    private static string Found(int steps, Outcome outcome, Proof proof)
+    {
+        if (steps == 0) return "The conditions are already true when the run begins.";
+        var length = Words.Count(steps, "step");
+        if (outcome.IsRandom)
+            return $"Random run number {outcome.Runs:N0} met the conditions before the explorer did, and was "
+                + $"shortened to {length}. A shorter run may exist.";
+        return $"The explorer found a run of {length} after {Words.Count(outcome.States, "state")}. "
+            + (proof == Proof.AllStates ? "No run within the limits of this simulation is shorter."
+                : "The explorer tries short runs first.");
+    }
+
+    private static string NotFound(Outcome outcome, Proof proof, Wanted wanted)
+    {
+        if (!outcome.IsFixpoint) return $"The search gave up, so such a run may still exist. {outcome.HowFar}";
+        var states = Words.Count(outcome.States, "state");
+        if (proof == Proof.Nothing || (proof == Proof.Invariants && !wanted.IsOnlyBroken))
+            return $"The explorer found no such run in {states}, and no further state. Such a run may still exist, "
+                + "because this simulation skips some states to save time.";
+        return outcome.HasCutRuns
+            ? $"The explorer found no such run in {states}. It didn't continue runs after a broken invariant."
+            : $"There is no such run in this simulation. The explorer visited all {states} within its limits.";
+    }
+}

@@ -1,0 +1,79 @@
+using System.Runtime.CompilerServices;
+using Reference.Checking;
+using Reference.Worlds.Breaking;
+using Reference.Worlds.Catalog;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Worlds.Playground;
+
+/// <summary>Finds and combines the wrong versions of rules. A version is either a known bug, such as <c>B2</c>, or a
+/// generated <see cref="NaiveForm"/>, such as <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
+internal static class WrongVersions
+{
+    public static ZooBug Bug(string id) =>
+        ZooBugs.Find(id) ?? throw new InvalidDataException($"there is no bug with the number {id}");
+
+    /// <summary>Returns the known bug that a version names, or null for a generated version.</summary>
+    public static ZooBug? BugOf(string version) => IsGenerated(version) ? null : Bug(version);
+
+    public static string RuleOf(string version) => BugOf(version)?.Rule ?? version.Split('/')[0];
+
+    public static IReadOnlyList<string> RulesIn(WorldEntry world)
+    {
+        var rules = ZooBugs.Each.Where(bug => bug.Fits(world)).Select(bug => bug.Rule);
+        if (RuntimeFeature.IsDynamicCodeSupported) rules = rules.Concat(world.Cores.SelectMany(NaiveForm.RulesOf));
+        return [.. rules.Distinct().Order(SpecRule.ById)];
+    }
+
+    /// <summary>Lists the wrong versions of a rule. Those that most likely do harm in the simulation come
+    /// first.</summary>
+    public static IEnumerable<string> Of(string rule, WorldEntry world)
+    {
+        var bugs = ZooBugs.Each.Where(bug => bug.Rule == rule && bug.Fits(world));
+        foreach (var bug in bugs.Where(bug => bug.World == world.Name)) yield return bug.Id;
+        foreach (var bug in bugs.Where(bug => bug.World != world.Name)) yield return bug.Id;
+        foreach (var version in Generated(rule, world)) yield return version;
+    }
+
+    /// <summary>Replaces a known bug by a generated version of the same rule, if there is such a version.</summary>
+    public static string AsGenerated(string version, WorldEntry world) =>
+        IsGenerated(version) ? version : Generated(RuleOf(version), world).FirstOrDefault(version);
+
+    /// <summary>Returns rules that contain all given versions. A state machine can contain one known bug, and any
+    /// number of generated versions in subclasses on top of each other.</summary>
+    public static Rules Combine(string[] versions, WorldEntry world)
+    {
+        var rules = Rules.True;
+        foreach (var version in versions)
+            if (BugOf(version) is { } bug) rules = WithBug(rules, bug, world);
+        foreach (var version in versions)
+            if (IsGenerated(version)) rules = WithGenerated(rules, version, world);
+        return rules;
+    }
+
+    private static bool IsGenerated(string version) => version.Contains('/', StringComparison.Ordinal);
+
+    private static IEnumerable<string> Generated(string rule, WorldEntry world)
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported) return [];
+        var harmful = SavedRuns.OfRule(rule)?.Off;
+        return NaiveForm.Of(rule, world.Cores).Select(form => form.Id).OrderBy(version => version != harmful);
+    }
+
+    private static Rules WithBug(Rules rules, ZooBug bug, WorldEntry world)
+    {
+        if (!bug.Fits(world)) throw new InvalidDataException($"the simulation {world.Name} can't have bug {bug.Id}");
+        if (bug.Classes.Select(wrong => Rules.CoreOf(wrong.Type)).Any(core => rules.ClassOf(core) != core))
+            throw new InvalidDataException($"bug {bug.Id} can't be combined with another bug in the same code");
+        return bug.AddTo(rules);
+    }
+
+    private static Rules WithGenerated(Rules rules, string version, WorldEntry world)
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+            throw new InvalidDataException($"a native executable can't compile the wrong rule {version}");
+        var form = NaiveForm.Named(version, world.Cores)
+            ?? throw new InvalidDataException($"the simulation {world.Name} has no wrong rule {version}");
+        return rules.With(form.Over(rules.ClassOf(form.Core)));
+    }
+}

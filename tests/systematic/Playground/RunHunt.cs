@@ -1,0 +1,76 @@
+using System.Diagnostics;
+using Reference.Checking;
+using Reference.Checking.Playing;
+using Reference.Worlds.Breaking;
+using Reference.Worlds.Catalog;
+using Reference.Worlds.Playground;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Systematic.Playground;
+
+/// <summary>Finds a run that breaks an invariant for each known bug, and for as many other rules as possible.</summary>
+public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
+{
+    public const string File = "src/Worlds/Playground/SavedRuns.txt";
+
+    private readonly List<Address> _runs = [];
+
+    private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
+        .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
+
+    public void Write()
+    {
+        foreach (var bug in ZooBugs.All) Add(bug.Id, IfBreaks(SavedRuns.OfBug(bug.Id)) ?? Traced(bug.Id) ?? Hunt(bug));
+        foreach (var rule in RuleBreaking.Breakable.Except(ZooBugs.All.Select(bug => bug.Rule)))
+            Add(rule, IfBreaks(SavedRuns.OfRule(rule)) ?? Hunt(rule));
+        System.IO.File.WriteAllText(Path.Combine(root, File), SavedRuns.Write(_runs));
+    }
+
+    private void Add(string name, Address? run)
+    {
+        if (run is not null) _runs.Add(run);
+        if (!SavedRuns.All.Contains(run)) log.WriteLine($"{name}: {run?.ToString() ?? "no run found"}");
+    }
+
+    private static Address? IfBreaks(Address? run) => run is null || SavedRuns.BrokenBy(run) is null ? null : run;
+
+    /// <summary>Returns the run that the specification shows for a bug, or null if it shows none.</summary>
+    private Address? Traced(string bug) => _traces.Find(trace => trace.Mutant == bug) is { } found
+        ? IfBreaks(new(found.World, bug, MoveText.Write(found.MovesIn(found.Stage())))) : null;
+
+    private static Address? Hunt(ZooBug bug) =>
+        bug.Hunt(3, Effort.Usual with { Workers = 1 }).Found is { } found ? Shortened(bug.Stage, found) : null;
+
+    /// <summary>Looks for a run that needs a rule. A run in which a state machine only throws an exception doesn't
+    /// count, because it says nothing about the protocol.</summary>
+    private Address? Hunt(string rule) => KnownRuns(rule).Concat(RandomRuns(rule))
+        .Where(run => run.Found is { Broken.Invariant: not Thrown.Claim })
+        .Select(run => Shortened(run.Stage, run.Found!)).FirstOrDefault();
+
+    /// <summary>Repeats the runs of other rules without this rule. These runs reach rare situations quickly.</summary>
+    private IEnumerable<(Stage Stage, Finding? Found)> KnownRuns(string rule) =>
+        from run in _runs.DistinctBy(run => (run.World, run.Moves)).OrderBy(run => run.Moves.Length)
+        from stage in Stages(rule, WorldCatalog.Find(run.World) ?? ZooBugs.All.First(b => b.World == run.World).Home)
+        let result = stage.Do(MoveText.Read(run.Moves))
+        select (stage, result.Broken is null ? null : new Finding(run.World, 0, result.Done, result.Broken));
+
+    /// <summary>Tries random runs. Each wrong version gets the same time in each simulation.</summary>
+    private IEnumerable<(Stage Stage, Finding? Found)> RandomRuns(string rule)
+    {
+        var stages = WorldCatalog.All.SelectMany(world => Stages(rule, world));
+        var turns = new PriorityQueue<Stage, double>(stages.Select(stage => (stage, 0.0)));
+        var clock = Stopwatch.StartNew();
+        for (ulong seed = 1; clock.Elapsed < timePerRule && turns.TryDequeue(out var stage, out var seconds); seed++)
+        {
+            var result = stage.Simulate(seed, runs: 1);
+            turns.Enqueue(stage, seconds + result.Seconds);
+            yield return (stage, result.Found);
+        }
+    }
+
+    private static IEnumerable<Stage> Stages(string rule, WorldEntry world) => NaiveForm.Of(rule, world.Cores)
+        .Select(form => new Scenario(world.Name, form.Id)).Where(s => s.CanStart()).Select(s => s.Stage());
+
+    private static Address Shortened(Stage stage, Finding found) =>
+        new(stage.World, stage.Mutant!, MoveText.Write(stage.Shrink(found).Moves));
+}

@@ -1,0 +1,25 @@
+using System.CommandLine;
+using Reference.Systematic.Architecture;
+
+namespace Reference.Systematic.Playground;
+
+/// <summary>The command <c>runs</c> updates the saved runs that the page shows for bugs and rules.</summary>
+public static class RunsCommand
+{
+    public static Command Make()
+    {
+        var seconds = new Option<double>("--seconds")
+        {
+            Description = "How long to search for each rule that has no run.",
+            DefaultValueFactory = _ => 1,
+        };
+        var command = new Command("runs",
+            $"Write {RunHunt.File}. Keep the runs that still break an invariant, and look for missing runs.")
+        {
+            seconds,
+        };
+        command.SetAction(parsed =>
+            new RunHunt(RuleIndex.Root(), TimeSpan.FromSeconds(parsed.GetValue(seconds)), Console.Out).Write());
+        return command;
+    }
+}

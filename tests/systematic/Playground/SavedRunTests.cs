@@ -1,0 +1,24 @@
+using Reference.Worlds.Playground;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Systematic.Playground;
+
+/// <summary>Tests the runs that the page shows for bugs and rules. The command <c>runs</c> repairs them.</summary>
+public class SavedRunTests
+{
+    [Fact]
+    public void Every_saved_run_breaks_an_invariant_in_its_last_step() =>
+        Assert.All(SavedRuns.All, run => Assert.NotNull(SavedRuns.BrokenBy(run)));
+
+    [Fact]
+    public void Every_known_bug_and_its_rule_have_a_saved_run() => Assert.All(ZooBugs.All, bug =>
+    {
+        Assert.Contains(SavedRuns.BrokenBy(SavedRuns.OfBug(bug.Id)!)!.Invariant, bug.Invariants);
+        var run = SavedRuns.OfRule(bug.Rule)!;
+        Assert.Equal([bug.Rule], new Scenario(run.World, run.Off).RulesOff);
+    });
+
+    [Fact]
+    public void No_saved_run_breaks_an_invariant_with_the_correct_rules() =>
+        Assert.All(SavedRuns.All, run => Assert.Null(SavedRuns.BrokenBy(run with { Off = "" })));
+}
