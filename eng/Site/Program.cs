@@ -1,11 +1,12 @@
 using Reference.Site;
+using Reference.Site.Spec;
 
 if (args is not [var repository, var site, var pack])
 {
     Console.Error.WriteLine("usage: Reference.Site REPOSITORY PUBLISHED_PAGE PACK");
     return 2;
 }
-File.WriteAllText(Path.Combine(site, "rules.txt"), repository[..0]);
-File.WriteAllText(Path.Combine(site, "odds.txt"), "0");
+await Task.WhenAll(
+    Task.Run(() => SpecSite.Write(repository, site)), FirstPicture.WriteAsync(site, SpecSite.RulesText(repository)));
 SitePack.Write(site, pack);
 return 0;

@@ -49,6 +49,7 @@ globalThis.page = {
   onAddress(changed) {
     addEventListener('hashchange', event => {
       pendingAddress = markedStep = null;
+      if (job) page.rest();
       changed();
       if (!(event.oldURL.includes('#play') && history.state?.canUndo)) scrollTo(0, 0);
     });
@@ -110,6 +111,7 @@ addEventListener('keydown', event => {
   }
   if (key === ' ' && target.matches('button, summary')) return;
   if (document.querySelector('.bar') && handleKey?.(key, target.dataset.thing ?? '')) event.preventDefault();
+  if (key === '?') document.querySelector('.help:has(dl)')?.scrollIntoView();
 });
 
 addEventListener('click', async event => {

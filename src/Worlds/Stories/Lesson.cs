@@ -28,6 +28,13 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     public required string Moral { get; init; }
 
     public IEnumerable<Move> Moves => Steps.SelectMany(step => MoveText.Read(step.Move));
+
+    /// <summary>Returns the text for a step. Step 0 is the first picture.</summary>
+    public string TextAt(int step) => step == 0 ? Opening : Steps[step - 1].Text;
+
+    /// <summary>Returns whether a reader's last step breaks the same invariant as the story's last step.</summary>
+    public bool IsAnsweredBy(Moment chosen) =>
+        chosen.Broken is { } broken && broken.Invariant == chosen.Before!.After(Moves.Last())?.Broken?.Invariant;
 }
 
 /// <summary>One step of a story: an event in the notation of <see cref="MoveText"/>, and its explanation.</summary>

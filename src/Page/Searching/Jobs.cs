@@ -1,0 +1,47 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices.JavaScript;
+using Reference.Checking.Playing;
+using Reference.Worlds.Playground;
+
+namespace Reference.Page.Searching;
+
+/// <summary>The long calculations of the page. The script <c>worker.js</c> calls them in a web worker.</summary>
+public static partial class Jobs
+{
+    private const int EnoughRuns = 200, ReportMs = 150, LongestMs = 15_000;
+
+    private static IEnumerator<Odds>? _odds;
+
+    /// <summary>Returns the address of a run that answers a query. If the search finds no run, the result is a text
+    /// that says how far the search has looked.</summary>
+    [JSExport]
+    public static string Search(string query, [JSMarshalAs<JSType.Function<JSType.String>>] Action<string> progress)
+    {
+        var (scenario, conditions, _) = Query.Parse(query);
+        var result = RunSearch.Find(scenario, conditions, progress);
+        if (result.Moves is not { } moves) return result.Says;
+        var run = new Address(scenario.World, scenario.Off, MoveText.Write(moves));
+        return $"{run}&note={Uri.EscapeDataString(result.Says)}";
+    }
+
+    /// <summary>Begins to estimate the curve on the timeline of a run.</summary>
+    [JSExport]
+    public static void BeginOdds(string address) => _odds = Reports(Address.Parse(address)).GetEnumerator();
+
+    /// <summary>Works for a short time, and returns a more exact curve. Returns null when the work is done.</summary>
+    [JSExport]
+    public static string? NextOdds() => _odds!.MoveNext() ? $"{_odds.Current}" : null;
+
+    private static IEnumerable<Odds> Reports(Address address)
+    {
+        var (last, _) = address.Replay(Moment.First(new Scenario(address.World, address.Off).Stage()));
+        var (clock, due) = (Stopwatch.StartNew(), 0L);
+        foreach (var odds in Odds.Estimate(new(last)).Take(EnoughRuns))
+        {
+            if (clock.ElapsedMilliseconds < due && odds.Runs < EnoughRuns) continue;
+            yield return odds;
+            due = clock.ElapsedMilliseconds + ReportMs;
+            if (due > LongestMs) yield break;
+        }
+    }
+}
