@@ -1,0 +1,26 @@
+namespace Reference.Checking.Drawing;
+
+/// <summary>The horizontal positions in the drawing of a run, in pixels. Each node has one column, and the nodes are
+/// counted from 1.</summary>
+internal sealed record Columns(int Count)
+{
+    /// <summary>The empty space around the drawing.</summary>
+    public const int Margin = 20;
+
+    /// <summary>The space left of the first column, which contains the numbers of the steps.</summary>
+    public const int Gutter = 68;
+
+    private const int Gap = 14;
+
+    /// <summary>The distance between the lines of two neighbouring nodes.</summary>
+    public int Distance => Math.Max(184, 750 / Count);
+
+    public int CardWidth => Distance - Gap;
+
+    public int TotalWidth => LeftOf(Count) + CardWidth + Margin;
+
+    public int LeftOf(int node) => Gutter + (node - 1) * Distance;
+
+    /// <summary>Returns the position of a node's circle and of its vertical line.</summary>
+    public int LineOf(int node) => LeftOf(node) + 14;
+}
