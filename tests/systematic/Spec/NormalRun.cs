@@ -1,5 +1,5 @@
-using System.Text;
 using Reference.Checking;
+using Reference.Checking.Playing;
 using Reference.Worlds.Ensembles;
 using Reference.Zab;
 
@@ -13,33 +13,18 @@ public static class NormalRun
 {
     private const int Steps = 400;
 
-    /// <summary>Returns the text of the page spec/generated/normal-run.md.</summary>
-    public static string Page()
+    /// <summary>Returns the page spec/generated/normal-run.md.</summary>
+    public static RunPage Page()
     {
         var stage = new Stage<ZabWorld>(Make) { World = "zab", Nodes = 3 };
-        var telling = stage.Tell(Moves());
-        var page = new StringBuilder($"""
-            # A run without faults
-
-            {SpecPages.Notice}
+        return new("normal-run", "A run without faults", """
             This run begins with three empty disks, and ends when every service has applied a transaction. The run has
             all phases of ZAB: election, discovery, synchronization and broadcast. The program found the run at random,
             and then removed every event that isn't needed.
 
-            An arrow shows when its message arrives. The brackets contain the rules that were applied, and
+            An arrow shows when its message arrives. The list of steps names the rules that were applied, and
             [zab.md](../zab.md) explains these rules.
-
-            ```mermaid
-            {Diagram.Mermaid(telling.Events, 3, [])}```
-
-            A terminal shows the same run like this:
-
-            ```
-
-            """);
-        foreach (var told in telling.Events)
-            foreach (var row in Diagram.Rows(told, 3)) page.Append(row).Append('\n');
-        return page.Append("```\n").ToString();
+            """, Moment.First(stage).After(Moves()));
     }
 
     private static ZabWorld Make() => EnsembleWorlds.Zab(crashes: 0, breaks: 0, proposals: 1, snapshots: 0);

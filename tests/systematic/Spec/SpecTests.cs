@@ -1,3 +1,4 @@
+using System.Xml.Linq;
 using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Spec;
@@ -13,7 +14,16 @@ public class SpecTests
     public void The_generated_pages_are_current() => Assert.Empty(SpecPages.Differences(RuleIndex.Root(), Pages.Value));
 
     [Fact]
-    public void A_page_that_was_edited_by_hand_is_reported()
+    public void Every_drawing_is_valid_XML_with_a_title_and_a_description()
+    {
+        foreach (var (_, text) in Pages.Value.Where(file => Path.GetExtension(file.Key) == ".svg"))
+            Assert.Equal(["title", "desc"], XElement.Parse(text).Elements().Take(2).Select(e => e.Name.LocalName));
+    }
+
+    [Theory]
+    [InlineData("spec/generated/phases.md", "Discovery --> Synchronization", "Discovery --> Broadcast")]
+    [InlineData("spec/generated/normal-run.svg", "NEWLEADER", "NEWEPOCH")]
+    public void A_generated_file_that_was_edited_by_hand_is_reported(string edited, string before, string after)
     {
         var root = Directory.CreateTempSubdirectory("pages-").FullName;
         try
@@ -24,10 +34,9 @@ public class SpecTests
                 File.WriteAllText(Path.Combine(root, file), text);
             }
             Assert.Empty(SpecPages.Differences(root, Pages.Value));
-            var phases = Path.Combine(root, "spec", "generated", "phases.md");
-            File.WriteAllText(phases, File.ReadAllText(phases)
-                .Replace("Discovery --> Synchronization", "Discovery --> Broadcast", StringComparison.Ordinal));
-            Assert.Equal("spec/generated/phases.md", Assert.Single(SpecPages.Differences(root, Pages.Value)));
+            File.WriteAllText(Path.Combine(root, edited),
+                Pages.Value[edited].Replace(before, after, StringComparison.Ordinal));
+            Assert.Equal(edited, Assert.Single(SpecPages.Differences(root, Pages.Value)));
         }
         finally
         {

@@ -1,5 +1,5 @@
-using System.Text;
 using Reference.Checking;
+using Reference.Checking.Playing;
 using Reference.Commands;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Zoo;
@@ -113,26 +113,17 @@ public sealed record SpecTrace(string Name, string Title, string Rule, string Mu
         Counterexample.Of(stage, found, Prey?.Engine ?? ZooBug.BySimulation).Save(Path.Combine(root, File));
     }
 
-    /// <summary>Returns the text of a page that shows the saved run as a diagram.</summary>
-    public string Page(string root)
+    /// <summary>Returns the page that shows the saved run.</summary>
+    public RunPage Page(string root)
     {
         var kept = CounterexampleFile.Load(Path.Combine(root, File));
         var stage = kept.Stage();
-        var (broken, done) = stage.Do(kept.MovesIn(stage));
-        if (broken is null) return $"# {Title}?\n\nThe run in {File} no longer breaks an invariant.\n";
-        var again = Counterexample.Of(stage, new(World, kept.Seed, done, broken), kept.Engine);
-        var text = new StringWriter { NewLine = "\n" };
-        Diagram.Write(again, text);
-        var page =
-            new StringBuilder($"# {Title}?\n\n{SpecPages.Notice}\nNo. This run shows what goes wrong, and the rule "
-                + $"{Rule} prevents it. The run is saved in "
-                + $"[{Path.GetFileName(File)}](../traces/{Path.GetFileName(File)}). To repeat it step by step, use "
-                + $"`replay {File} --step`.\n\n");
-        page.Append($"**Broken: {broken.Invariant}**, {broken.Claim}\n\n");
-        foreach (var fact in again.Facts) page.Append($"- {fact}\n");
-        page.Append(
-            $"\n```mermaid\n{Diagram.Mermaid(again)}```\n\nA terminal shows the same run like this:\n\n"
-            + $"```\n{text}```\n");
-        return page.ToString();
+        var last = Moment.First(stage).After(kept.MovesIn(stage));
+        var introduction = last.Broken is null ? $"The run in {File} no longer breaks an invariant." : $"""
+            No. This run shows what goes wrong, and the rule {Rule} prevents it.
+            The run is saved in [{Name}.json](../traces/{Name}.json).
+            To repeat it step by step, use `replay {File} --step`.
+            """;
+        return new(Name, $"{Title}?", introduction, last);
     }
 }
