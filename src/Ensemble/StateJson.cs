@@ -6,7 +6,7 @@ using Reference.Zab;
 namespace Reference.Ensemble;
 
 /// <summary>Describes the state of an ensemble server as JSON, for the page <c>/state</c> of the admin port.</summary>
-internal static class StateJson
+public static class StateJson
 {
     public static JsonObject Of(int id, NodeState broadcast, ServerState service) => new()
     {
@@ -16,7 +16,7 @@ internal static class StateJson
         ["service"] = Of(service),
     };
 
-    private static JsonObject Of(NodeState s) => new()
+    public static JsonObject Of(NodeState s) => new()
     {
         ["phase"] = s.Phase.ToString(),
         ["standing"] = s.Standing.ToString(),
@@ -27,6 +27,9 @@ internal static class StateJson
         ["acceptedEpoch"] = s.Durable.AcceptedEpoch,
         ["currentEpoch"] = s.Durable.CurrentEpoch,
         ["lastZxid"] = Hex(s.LastZxid.Value),
+        ["syncedEpoch"] = s.SyncedCurrentEpoch,
+        ["syncedZxid"] = Hex(LastSynced(s).Value),
+        ["epochEnds"] = s.Durable.History.EpochEnds().ToJson(end => Hex(end.Value)),
         ["committedZxid"] = Hex(s.Committed.Value),
         ["deliveredZxid"] = Hex(s.Delivered.Value),
         ["writesInFlight"] = s.Outstanding.Writes.Count,
@@ -57,6 +60,16 @@ internal static class StateJson
             ["connectedHere"] = s.Attached.ContainsKey(session.Key),
         }),
     };
+
+    /// <summary>Returns the last transaction of the history that is certainly on disk.</summary>
+    private static Zxid LastSynced(NodeState s) =>
+        s.Outstanding.Writes.FirstOrDefault(write => write is Append or InstallSnapshot) switch
+        {
+            null => s.LastZxid,
+            Append first when s.Durable.History.IndexAfter(new(first.Zxid.Value - 1)) is var before =>
+                before == 0 ? s.Durable.History.Base : s.Durable.History.Entries[before - 1].Zxid,
+            _ => Zxid.Zero,
+        };
 
     /// <summary>Writes a 64-bit number as text, because JavaScript would round such a large number.</summary>
     private static string Hex(long number) => $"0x{number:x}";

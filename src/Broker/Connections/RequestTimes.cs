@@ -26,6 +26,9 @@ public sealed class RequestTimes(IClock clock)
         _byType.GetOrAdd(type, _ => new()).Record(receivedUs, NowUs);
     }
 
+    /// <summary>Returns the times of the produce requests, or null if there were no such requests.</summary>
+    public DurationSummary? SummarizeProduce() => _byType.GetValueOrDefault(nameof(ApiKey.Produce))?.Summarize(NowUs);
+
     public IEnumerable<(string Type, DurationSummary Times)> Summarize() =>
         _byType.Select(entry => (entry.Key, entry.Value.Summarize(NowUs)));
 }

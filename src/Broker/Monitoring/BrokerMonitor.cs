@@ -54,15 +54,18 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     }
 
     /// <inheritdoc/>
-    public async Task<JsonObject> StateAsync() => new()
+    public async Task<JsonObject> StateAsync() =>
+        await StateAsync(await partitions.SnapshotAsync().ConfigureAwait(false)).ConfigureAwait(false);
+
+    private async Task<JsonObject> StateAsync(PartitionsReport replicas) => new()
     {
         ["kind"] = "broker",
         ["id"] = cluster.Self.Value,
         ["controllerId"] = cluster.View.Controller,
         ["registration"] = StateJson.Of(await registrar.StateAsync().ConfigureAwait(false)),
         ["controller"] = StateJson.Of(await controller.StateAsync().ConfigureAwait(false)),
-        ["replicas"] = (await partitions.SnapshotAsync().ConfigureAwait(false)).Partitions.OrderBy(p => p.Id)
-            .ToJson(StateJson.Of),
+        ["replicas"] = replicas.Partitions.OrderBy(p => p.Id).ToJson(StateJson.Of),
+        ["traffic"] = StateJson.Of(replicas.Traffic, server.Times.SummarizeProduce()),
         ["groups"] = (await groups.GroupsAsync().ConfigureAwait(false)).ToJson(StateJson.Of),
     };
 

@@ -1,14 +1,16 @@
 using System.Text.Json.Nodes;
 using Reference.Broker.Partitions;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Groups;
+using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Monitoring;
 
 /// <summary>Describes the state of a broker as JSON, for the page <c>/state</c> of the admin port.</summary>
-internal static class StateJson
+public static class StateJson
 {
     public static JsonObject Of(RegistrarState s) => new()
     {
@@ -29,16 +31,30 @@ internal static class StateJson
         ["partitions"] = s.Partitions.ToJson(p => Of(p.Key, p.Value.Replicas, p.Value.State)),
     };
 
+    public static JsonObject Of(Traffic traffic, DurationSummary? produceRequests) => new()
+    {
+        ["recordsIn"] = traffic.RecordsIn,
+        ["recordsOut"] = traffic.RecordsOut,
+        ["produceRequests"] = produceRequests?.Count ?? 0,
+        ["produceMs"] = produceRequests?.SumMs ?? 0,
+    };
+
     public static JsonObject Of(PartitionReport replica)
     {
-        var s = replica.State;
-        var json = Of(replica.Id, s.Replicas, s.Partition);
+        var json = Of(replica.Id, replica.State);
+        json["logBytes"] = replica.LogBytes;
+        return json;
+    }
+
+    public static JsonObject Of(PartitionId id, ReplicaState s)
+    {
+        var json = Of(id, s.Replicas, s.Partition);
         json["phase"] = s.Phase.ToString();
         json["logStartOffset"] = s.Log.Start;
         json["flushedOffset"] = s.Log.Flushed;
         json["highWatermark"] = s.HighWatermark;
         json["logEndOffset"] = s.Log.End;
-        json["logBytes"] = replica.LogBytes;
+        json["minInSyncReplicas"] = s.Settings.MinInSync;
         json["mayLackRecords"] = s.MayLackRecords || s.IsIncomplete;
         json["leaderEpochs"] = s.Log.Epochs.Entries
             .ToJson(e => new JsonObject { ["epoch"] = e.Epoch.Value, ["startOffset"] = e.StartOffset });
@@ -67,6 +83,7 @@ internal static class StateJson
         ["replicas"] = Of(replicas),
         ["leader"] = state?.Leader.Value,
         ["leaderEpoch"] = state?.LeaderEpoch.Value,
+        ["stateVersion"] = state?.Version,
         ["isr"] = Of(state?.Isr),
         ["eligibleLeaderReplicas"] = Of(state?.Elr),
     };

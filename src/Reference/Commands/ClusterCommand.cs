@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Reference.Admin;
+using Reference.Live;
 
 namespace Reference.Commands;
 
@@ -53,6 +55,8 @@ public static class ClusterCommand
             await using var cluster = LocalCluster.Prepare(folder, ports, ensemblePorts, trace, check);
             cluster.Start();
             var deaths = cluster.Processes.Select(ReportEnd).ToArray();
+            var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true);
+            using var page = await PageServer.OpenAsync(0, live.RespondAsync);
             try
             {
                 await ClusterProbe.WaitUntilServing(cluster, ending.Token);
@@ -62,7 +66,7 @@ public static class ClusterCommand
                 Screen.Line("stopping before the cluster was ready");
                 return 1;
             }
-            Describe(cluster);
+            Describe(cluster, $"{page.Url}/{live.Fragment}");
             await ending.Wait(Task.WhenAll(deaths));
             if (!ending.Token.IsCancellationRequested)
             {
@@ -89,12 +93,13 @@ public static class ClusterCommand
         }
     }
 
-    private static void Describe(LocalCluster cluster)
+    private static void Describe(LocalCluster cluster, string liveView)
     {
         Screen.Table(["process", "pid", "address", "admin port", "data and log"],
             [.. cluster.Processes.Select(p => new[] { p.Name, $"{p.Pid}", p.Address, p.AdminUrl, p.Folder })]);
         Screen.Line($"bootstrap: {cluster.Bootstrap}", "bold");
         Screen.Line($"ensemble: {cluster.EnsembleAddresses}", "bold");
+        Screen.Line($"live view: {liveView}", "bold");
         Screen.Line($"try: kcat -b {cluster.Brokers.First().Address} -L   |   zkCli.sh -server "
             + $"{cluster.Ensemble.First().Address} ls /brokers/ids   |   Ctrl-C stops all processes", "grey");
     }

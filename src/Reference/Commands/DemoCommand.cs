@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Reference.Admin;
 using Reference.Hosting;
+using Reference.Live;
 
 namespace Reference.Commands;
 
@@ -42,9 +44,13 @@ public static class DemoCommand
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-demo-").FullName;
         await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
         using var ending = new Ending(untilStdinEnds: false);
+        var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: false);
+        using var page = await PageServer.OpenAsync(0, live.RespondAsync);
+        Screen.Line($"live view: {page.Url}/{live.Fragment}", "bold");
         try
         {
             var verdict = await new DemoStory(cluster, lines, ending.Token).RunAsync();
+            if (live.WasWatched) await KeepLiveViewOpen(ending.Token);
             if (dir is null && verdict) Directory.Delete(folder, recursive: true);
             else Screen.Line($"everything is kept in {folder}: the log, the data and the traces of each process",
                 "grey");
@@ -55,6 +61,13 @@ public static class DemoCommand
             Screen.Error($"the demo was interrupted: its files are in {folder}");
             return 1;
         }
+    }
+
+    /// <summary>Gives a reader time to go back through the demo in the live view.</summary>
+    private static async Task KeepLiveViewOpen(CancellationToken ending)
+    {
+        Screen.Line("a browser has opened the live view, so it stays open until Ctrl-C", "grey");
+        await Task.Delay(Timeout.Infinite, ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }
 

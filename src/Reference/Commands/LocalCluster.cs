@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Reference.Hosting;
+using Reference.Live;
 
 namespace Reference.Commands;
 
@@ -201,7 +202,7 @@ public sealed class LocalCluster : IAsyncDisposable
 
 /// <summary>One process of a local cluster. The process is an ensemble server or a broker.</summary>
 public sealed class ClusterProcess(ServerKind kind, int id, int port, string folder, bool trace, bool checkInvariants)
-    : IDisposable
+    : ILocalServer, IDisposable
 {
     private Process? _process;
     private int _generation;

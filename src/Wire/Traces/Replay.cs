@@ -27,30 +27,58 @@ public static class Replay
     /// <exception cref="InvalidDataException">The stream doesn't contain a trace.</exception>
     public static ReplayReport Run(Stream trace)
     {
-        var magic = new byte[TraceWriter.Magic.Length];
-        if (trace.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false) < magic.Length
-            || !TraceWriter.Magic.SequenceEqual(magic))
-            throw new InvalidDataException("this isn't a trace in the format of this build");
-
+        ReadMagic(trace);
         List<IReplayedCore> cores = [];
         var codec = new TraceCodec();
         string? difference = null;
         var end = trace.Position;
         while (difference is null && ReadFrame(trace) is { } frame)
         {
-            difference = Take(codec, cores, frame);
+            difference = Take(codec, cores, frame, _ => true);
             end = trace.Position;
         }
         return new([.. cores.Select(c => (c.Kind, c.Name, c.Steps))], difference is null ? trace.Length - end
             : 0, difference);
     }
 
-    private static string? Take(TraceCodec codec, List<IReplayedCore> cores, byte[] frame)
+    /// <summary>Replays the steps of one state machine in the first <c>length</c> bytes of a trace. Returns the last
+    /// state, or null if these bytes don't contain the state machine.</summary>
+    /// <exception cref="InvalidDataException">The stream doesn't contain a trace, or a result differs.</exception>
+    public static TState? StateAt<TState, TInput, TEffect>(Stream trace, long length,
+        TracedCore<TState, TInput, TEffect> kind, string name)
+        where TState : class, IFingerprinted
+        where TInput : class
+        where TEffect : class
+    {
+        ReadMagic(trace);
+        List<IReplayedCore> cores = [];
+        var codec = new TraceCodec();
+        Predicate<IReplayedCore> isWanted = core => core.Kind == kind.Kind && core.Name == name;
+        while (ReadFrame(trace) is { } frame && trace.Position <= length)
+            if (Take(codec, cores, frame, isWanted) is { } difference) throw new InvalidDataException(difference);
+        return (cores.FindLast(isWanted) as ReplayedCore<TState, TInput, TEffect>)?.State;
+    }
+
+    private static void ReadMagic(Stream trace)
+    {
+        var magic = new byte[TraceWriter.Magic.Length];
+        if (trace.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false) < magic.Length
+            || !TraceWriter.Magic.SequenceEqual(magic))
+            throw new InvalidDataException("this isn't a trace in the format of this build");
+    }
+
+    private static string? Take(TraceCodec codec, List<IReplayedCore> cores, byte[] frame,
+        Predicate<IReplayedCore> isWanted)
     {
         var reader = new MessagePackReader(frame);
         var kind = reader.ReadInt32();
         var number = reader.ReadInt32();
-        if (kind == TraceWriter.StepFrame) return cores[number].Step(codec, ref reader);
+        if (kind == TraceWriter.StepFrame)
+        {
+            if (isWanted(cores[number])) return cores[number].Step(codec, ref reader);
+            codec.ReadAny(ref reader); // the input may introduce the name of a type that later frames use
+            return null;
+        }
 
         var core = reader.ReadString();
         var name = reader.ReadString()!;
@@ -109,6 +137,8 @@ public sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
     public string Name { get; }
 
     public long Steps { get; private set; }
+
+    public TState State => _state;
 
     public string? Step(TraceCodec codec, ref MessagePackReader reader)
     {

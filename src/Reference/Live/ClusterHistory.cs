@@ -1,0 +1,50 @@
+using Reference.Worlds.Live;
+
+namespace Reference.Live;
+
+/// <summary>Remembers the last minutes of a cluster, so that a reader can go back to the time before an
+/// incident.</summary>
+internal sealed class ClusterHistory
+{
+    private const int KeptMs = 5 * 60_000, MeasurementMs = 1000;
+
+    /// <summary>Limits the memory of the history. A cluster with many partitions has a shorter history.</summary>
+    private const int MostPartitionsAndSessions = 50_000;
+
+    private readonly List<Entry> _entries = [];
+    private ClusterReading? _measured;
+
+    public long NewestMs => _entries.LastOrDefault()?.Moment.AtMs ?? 0;
+
+    public void Add(ClusterReading reading)
+    {
+        var moment = reading.ToMoment();
+        var load = reading.AtMs - _measured?.AtMs >= MeasurementMs ? reading.LoadSince(_measured!) : null;
+        if (load is not null || _measured is null) _measured = reading;
+        ClusterEvent[] events = _entries is [.., var last] ? [.. new ClusterEvents(last.Moment, moment).All] : [];
+
+        var most = MostPartitionsAndSessions / (1 + moment.Partitions.Length + moment.Sessions.Length);
+        _entries.RemoveRange(0, Math.Max(0, _entries.Count - most));
+        _entries.RemoveAll(entry => entry.Moment.AtMs < moment.AtMs - KeptMs);
+        _entries.Add(new(moment, load, events, reading.All.ToDictionary(p => p.View.Name, p => p.Trace)));
+    }
+
+    /// <summary>Returns the last entry up to a time, or the oldest entry if the time is too long ago.</summary>
+    public Entry At(long ms) => _entries.FindLast(entry => entry.Moment.AtMs <= ms) ?? _entries[0];
+
+    /// <param name="atMs">The time that the reader looks at.</param>
+    /// <param name="partition">The chosen partition. If it doesn't exist, the report has the first partition.</param>
+    /// <param name="knownMs">The time up to which the page already has all measurements and events.</param>
+    public LiveReport Report(long atMs, string? partition, long knownMs)
+    {
+        var moment = At(atMs).Moment;
+        var news = _entries.FindAll(entry => entry.Moment.AtMs > knownMs);
+        return new(moment with { Partitions = [.. moment.Partitions.OrderBy(p => p.Name != partition).Take(1)] },
+            [.. moment.Partitions.Select(p => p.Name)], _entries[0].Moment.AtMs, NewestMs,
+            [.. news.Select(entry => entry.Load).OfType<LoadPoint>()], [.. news.SelectMany(entry => entry.Events)]);
+    }
+
+    /// <summary>One moment of the history. <c>Traces</c> says how long each process's trace was then.</summary>
+    public sealed record Entry(ClusterMoment Moment, LoadPoint? Load, ClusterEvent[] Events,
+        Dictionary<string, TracePrefix?> Traces);
+}

@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Reference.Hosting;
+
+namespace Reference.Live;
+
+/// <summary>Responds to the requests of the live view, which shows a local cluster in a browser.</summary>
+/// <remarks>The processes are asked for their state only when a browser asks, so an unwatched view costs
+/// nothing.</remarks>
+/// <param name="ensemble">The ensemble servers, ordered by id.</param>
+/// <param name="brokers">The brokers, ordered by id.</param>
+/// <param name="mayKill">Whether a reader who knows the token may kill a process.</param>
+public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<ILocalServer> brokers, bool mayKill)
+{
+    private const int ShortestPauseMs = 150;
+
+    private readonly WatchedProcess[] _servers = [.. ensemble.Select(server => new WatchedProcess("server", server))];
+    private readonly WatchedProcess[] _brokers = [.. brokers.Select(broker => new WatchedProcess("broker", broker))];
+    private readonly string? _token = mayKill ? Convert.ToHexStringLower(SecureRandom.Bytes(16)) : null;
+    private readonly ClusterHistory _history = new();
+    private readonly SemaphoreSlim _historyGate = new(1);
+    private readonly long _startMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+
+    /// <summary>The end of the view's web address. It contains the token if the reader may kill processes.</summary>
+    public string Fragment => _token is null ? "#live" : $"#live?token={_token}";
+
+    /// <summary>Whether a browser has ever asked for the state of the cluster.</summary>
+    public bool WasWatched { get; private set; }
+
+    /// <summary>The milliseconds since 1970. This time never goes back, even if the system's clock does.</summary>
+    private long NowMs => _startMs + _clock.ElapsedMilliseconds;
+
+    public Task RespondAsync(HttpContext context) => (context.Request.Method, context.Request.Path.Value) switch
+    {
+        ("GET", "/live/state") => State(context),
+        ("GET", "/live/continue") => Continue(context),
+        ("POST", "/live/kill") => Kill(context),
+        _ => Send(context, 404, "the live view has only GET state, GET continue and POST kill"),
+    };
+
+    private async Task State(HttpContext context)
+    {
+        var report = await FromHistory(() => _history.Report(Number(context, "at") ?? long.MaxValue,
+            context.Request.Query["partition"], Number(context, "known") ?? 0));
+        await Send(context, 200, report.ToJson(), "application/json");
+    }
+
+    private async Task Continue(HttpContext context)
+    {
+        var entry = await FromHistory(() => _history.At(Number(context, "at") ?? long.MaxValue));
+        var log = entry.Moment.Partitions.Append(entry.Moment.Ensemble)
+            .FirstOrDefault(log => log.Name == context.Request.Query["log"]);
+        if (log is null) await Send(context, 404, "this partition didn't exist at the chosen moment");
+        else await Send(context, 200, SimulatorLink.To(log, entry.Traces));
+    }
+
+    private Task Kill(HttpContext context)
+    {
+        if (!IsToken($"{context.Request.Query["token"]}"))
+            return Send(context, 403, "killing needs the token in the address that the command cluster has printed");
+        var process = _servers.Concat(_brokers).FirstOrDefault(p => p.Name == context.Request.Query["process"]);
+        if (process is not { Server.Runs: true }) return Send(context, 404, "this command runs no such process");
+        process.Server.Kill();
+        return Send(context, 200, $"{process.Name} was killed");
+    }
+
+    private bool IsToken(string given) => _token is not null
+        && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(given), Encoding.UTF8.GetBytes(_token));
+
+    /// <summary>Adds the present moment to the history, and then reads from the history.</summary>
+    private async Task<T> FromHistory<T>(Func<T> read)
+    {
+        WasWatched = true;
+        await _historyGate.WaitAsync();
+        try
+        {
+            if (NowMs - _history.NewestMs >= ShortestPauseMs)
+            {
+                var all = await Task.WhenAll(_servers.Concat(_brokers).Select(process => process.ReadAsync()));
+                _history.Add(new(NowMs, all[.._servers.Length], all[_servers.Length..]));
+            }
+            return read();
+        }
+        finally
+        {
+            _historyGate.Release();
+        }
+    }
+
+    private static long? Number(HttpContext context, string name) =>
+        long.TryParse(context.Request.Query[name], out var number) ? number : null;
+
+    private static Task Send(HttpContext context, int status, string text, string type = "text/plain")
+    {
+        (context.Response.StatusCode, context.Response.ContentType) = (status, $"{type}; charset=utf-8");
+        context.Response.Headers.CacheControl = "no-store";
+        return context.Response.WriteAsync(text);
+    }
+}

@@ -1,0 +1,94 @@
+using Reference.Checking;
+using Reference.Checking.Playing;
+
+namespace Reference.Worlds.Live;
+
+/// <summary>Turns a moment of a real log into the start of a simulation.</summary>
+/// <remarks>The simulation keeps only the entries at which the copies end or begin to differ. So a copy that is ahead
+/// of another copy in the real cluster is also ahead in the simulation.</remarks>
+public sealed class Continuation
+{
+    private readonly ReplicatedLog _log;
+    private readonly LogPosition[] _kept, _committed;
+    private readonly LogCopy? _leader;
+
+    public Continuation(ReplicatedLog log)
+    {
+        _log = log;
+        _leader = log.Term is { } term ? log.Copies.FirstOrDefault(copy => copy.Id == term.Leader) : log.Leader;
+        _kept = EntriesToKeep(log);
+        var informed = log.Copies.First(copy => copy.Committed == log.Committed);
+        _committed = [.. _kept.Where(entry => !entry.IsAfter(log.Committed)
+            && informed.Has(entry, log.Copies.Any(copy => copy.Committed == entry)))];
+    }
+
+    public ShortLog Start =>
+        new(Array.IndexOf(_log.Copies, _leader), _log.Term?.MinInSync ?? 0, [.. _log.Copies.Select(Shorten)]);
+
+    /// <summary>Says in sentences how the simulation differs from the real cluster.</summary>
+    public string Differences => string.Join(' ', (string[])
+    [
+        Shortening(),
+        _log.Term is null
+            ? "It leaves out znodes, sessions, votes and the real messages in flight."
+            : "It leaves out other partitions, clients and messages in flight, and treats no record as flushed.",
+        .. _log.Copies.SelectMany(DifferencesOf),
+    ]);
+
+    /// <summary>Returns the web address of the simulation, with a note for the reader.</summary>
+    /// <param name="source">A sentence that says how the real state was obtained.</param>
+    public string Link(string source) =>
+        $"{new Address(Start.Name, "", "")}&note={Uri.EscapeDataString($"{source} {Differences}")}";
+
+    private static LogPosition[] EntriesToKeep(ReplicatedLog log)
+    {
+        var limits = log.Copies.SelectMany(copy => new[] { copy.Last, log.Term is null ? copy.Synced : copy.Last })
+            .Append(log.Committed).Where(entry => entry.Number > 0).ToList();
+        var forks = log.Copies.SelectMany(copy => copy.Ends).Where(end => limits.Any(l => l.Epoch == end.Epoch));
+        return [.. limits.Union(forks).Order()];
+    }
+
+    private ShortCopy Shorten(LogCopy copy)
+    {
+        var entries = Completed(copy);
+        return new(copy.Role, TrustIn(copy), Math.Max(0, copy.Epoch), entries.Count(e => !e.IsAfter(copy.Synced)),
+            entries.Count(e => !e.IsAfter(copy.Committed)), [.. entries.Select(entry => entry.Epoch)]);
+    }
+
+    private Trust TrustIn(LogCopy copy) => _log.Term switch
+    {
+        { } term when term.Isr.Contains(copy.Id) => Trust.InSync,
+        { } term when term.Elr.Contains(copy.Id) => Trust.Eligible,
+        _ => Trust.None,
+    };
+
+    private LogPosition[] Reported(LogCopy copy) => [.. _kept.Where(e => copy.Has(e, _committed.Contains(e)))];
+
+    /// <summary>Returns a copy's entries, including the entries that must have arrived after its server reported.
+    /// The servers report at slightly different times, so a follower can seem to be ahead of its leader.</summary>
+    private LogPosition[] Completed(LogCopy copy)
+    {
+        var longest = _log.Copies.MaxBy(other => other.Last)!;
+        var entries = Reported(copy == _leader && longest.Last.Epoch == _log.Epoch ? longest : copy);
+        return TrustIn(copy) == Trust.None || _committed.All(entries.Contains) ? entries : _committed;
+    }
+
+    private string Shortening()
+    {
+        if (_kept.Length == 0) return "The simulation starts with empty logs.";
+        var entries = _log.Term is null
+            ? Words.List(_kept.Select(entry => $"transaction {entry.Epoch}.{entry.Number}"))
+            : Words.List(_kept.Select(entry => $"offset {entry.Number - 1}").Distinct());
+        return $"The simulation shortens the logs: it keeps only {entries}, and numbers the entries anew.";
+    }
+
+    private IEnumerable<string> DifferencesOf(LogCopy copy, int index)
+    {
+        var name = Words.Capital(_log.NameOf(copy));
+        if (copy.Role == CopyRole.Silent) yield return $"{name} didn't respond, so it is down here.";
+        if (!Completed(copy).SequenceEqual(Reported(copy)))
+            yield return $"{name} also gets the entries that it must have had, according to the other servers.";
+        else if (!copy.IsKnown) yield return $"{name} never reported its log, so its log is empty here.";
+        if (copy.Id != index + 1) yield return $"{name} has the number {index + 1} here.";
+    }
+}

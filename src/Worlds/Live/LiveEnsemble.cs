@@ -1,0 +1,112 @@
+using Reference.Checking;
+using Reference.Worlds.Ensembles;
+using Reference.Zab;
+
+namespace Reference.Worlds.Live;
+
+/// <summary>Creates a simulated ensemble that starts in the state of a real ensemble.</summary>
+/// <remarks>Earlier epochs are simply put on the disks. The leader's epoch is played with the correct rules, because
+/// only the protocol itself can create the state of a leader and its followers.</remarks>
+public sealed class LiveEnsemble(ShortLog log)
+{
+    private const int Proposals = 2;
+
+    /// <summary>The servers that have entered the leader's epoch. The list is empty if no quorum has done so.</summary>
+    private readonly int[] _members = MembersOf(log);
+
+    private IEnumerable<int> Servers => Enumerable.Range(0, log.Copies.Length);
+
+    private int PlayedProposals => _members is [] ? 0 : log.Copies[log.Leader].Entries.Count(e => e == log.Epoch);
+
+    public ZabWorld Start(Func<PeerSettings, Peer> rules, ImmutableArray<string> judged)
+    {
+        var world = RunWhile(ZabWorld.Start(Setup(null, []) with { Reduced = false }), _ => true);
+        world = _members is [] ? WithCommitted(world) : PlayEpoch(world);
+        foreach (var i in Servers) world = RunWhile(TakeRole(world, i), IsWithinRealLogs);
+        var setup = Setup(rules, judged);
+        return world with
+        {
+            Setup = setup,
+            Crashes = setup.Crashes,
+            Servers = [.. world.Servers.Select(server => server with { Joined = server.State?.Leader is not null })],
+        };
+    }
+
+    private static int[] MembersOf(ShortLog log)
+    {
+        int[] members = [.. Enumerable.Range(0, log.Copies.Length).Where(i => log.Copies[i].Epoch == log.Epoch)];
+        return log.Epoch > 0 && members.Contains(log.Leader) && 2 * members.Length > log.Copies.Length ? members : [];
+    }
+
+    private ZabSetup Setup(Func<PeerSettings, Peer>? rules, ImmutableArray<string> judged) =>
+        EnsembleWorlds.Oracle(rules, log.Copies.Length, proposals: PlayedProposals + Proposals, judged: judged)
+            with { Disks = [.. Servers.Select(FirstDisk)] };
+
+    private Durable FirstDisk(int i)
+    {
+        if (_members.Contains(i))
+            return new(log.Epoch - 1, log.Epoch - 1, Older(log.Copies[log.Leader]));
+        var copy = log.Copies[i];
+        return _members is [] ? new(log.Epoch, copy.Epoch, HistoryOf(copy.Entries))
+            : new(log.Epoch - 1, copy.Epoch, Older(copy));
+
+        History Older(ShortCopy of) => HistoryOf(of.Entries.Where(epoch => epoch < log.Epoch));
+    }
+
+    private static History HistoryOf(IEnumerable<int> epochs) => new(Zxid.Zero,
+        [.. epochs.GroupBy(e => e).SelectMany(same => EnsembleWorlds.Disk(same.Key, same.Count()).History.Entries)]);
+
+    /// <summary>Tells the checker which transactions are already committed, so that it notices their loss.</summary>
+    private ZabWorld WithCommitted(ZabWorld world)
+    {
+        var informed = log.Copies.MaxBy(copy => copy.Committed)!;
+        var committed = HistoryOf(informed.Entries[..informed.Committed]).Entries
+            .Where(entry => 2 * world.Servers.Count(s => s.Disk.History.Contains(entry.Zxid)) > log.Copies.Length);
+        return world with { Observed = world.Observed with { Log = [.. committed] } };
+    }
+
+    private ZabWorld PlayEpoch(ZabWorld world)
+    {
+        world = Try(world, new(ZabMoves.Name, log.Leader));
+        foreach (var i in _members) world = Try(world, new(ZabMoves.Follow, i, log.Leader));
+        world = RunWhile(world, _ => true);
+        for (var n = 0; n < PlayedProposals; n++)
+            world = RunWhile(Try(world, new(ZabMoves.Propose, log.Leader)), IsWithinRealLogs);
+        return world;
+    }
+
+    /// <summary>Stops a server that is down in the real ensemble, or makes a server leave its leader.</summary>
+    private ZabWorld TakeRole(ZabWorld world, int i) => log.Copies[i] switch
+    {
+        { Runs: false } => Try(world with { Crashes = 1 }, new(ZabMoves.Crash, i, 0, world.Servers[i].Pending.Count)),
+        { Role: CopyRole.Waits } when world.Servers[i].TimeOut is { } alarm =>
+            Try(world, new(ZabMoves.TimeOut, i, 0, (int)alarm)),
+        _ => world,
+    };
+
+    /// <summary>Returns whether no server has received or synced more of this epoch than the real server has.</summary>
+    private bool IsWithinRealLogs(ZabWorld world)
+    {
+        return _members.All(i => world.Servers[i] is not { State: { } state } server
+            || (IsWithin(state.Durable, log.Copies[i].Entries.Length) && IsWithin(server.Disk, log.Copies[i].Synced)));
+
+        bool IsWithin(Durable data, int most) =>
+            data.History.Last.Epoch < log.Epoch || data.History.Entries.Count <= most;
+    }
+
+    /// <summary>Opens connections, delivers messages and finishes writes, as long as the results are allowed.</summary>
+    private static ZabWorld RunWhile(ZabWorld world, Func<ZabWorld, bool> isAllowed)
+    {
+        while (true)
+        {
+            List<Move> moves = [];
+            world.Moves(moves);
+            var next = moves.Where(move => move.Kind is ZabMoves.Connect or ZabMoves.Deliver or ZabMoves.Persist)
+                .Select(world.After).OfType<ZabWorld>().FirstOrDefault(isAllowed);
+            if (next is null) return world;
+            world = next;
+        }
+    }
+
+    private static ZabWorld Try(ZabWorld world, Move move) => world.After(move) ?? world;
+}

@@ -1,0 +1,58 @@
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using Reference.Worlds.Partitions;
+
+namespace Reference.Worlds.Live;
+
+/// <summary>Creates a simulated partition that starts in the state of a real partition.</summary>
+public sealed class LivePartition(ShortLog log)
+{
+    private const int Records = 2, Elections = 2;
+
+    /// <summary>The different records of all copies. A record is identified by its epoch and its offset.</summary>
+    private readonly List<LogPosition> _records = [.. log.Copies.SelectMany(PositionsOf).Distinct().Order()];
+
+    public IsrWorld Start(Func<BrokerId, Replica> rules, ImmutableArray<string> judged)
+    {
+        var stored = new PartitionState(log.Leader < 0 ? BrokerId.None : new(log.Leader + 1), new(log.Epoch),
+            BrokersWith(Trust.InSync), BrokersWith(Trust.Eligible), 1, 0);
+        var setup = PartitionWorlds.Isr(rules, log.Copies.Length, log.MinInSync, log.Epoch + 1 + Elections,
+            _records.Count + Records, judged: judged) with
+        {
+            // The protocol promises to survive a power failure only if committed records have two copies.
+            OnlyKills = Math.Min(log.MinInSync, stored.Isr.Union(stored.Elr).Count) < 2,
+        };
+        return IsrWorld.Resume(setup, stored, log.Copies.Select((_, i) => Broker(setup, stored, i)), Past(), Records);
+    }
+
+    private static IEnumerable<LogPosition> PositionsOf(ShortCopy copy) =>
+        copy.Entries.Select((epoch, offset) => new LogPosition(epoch, offset + 1));
+
+    private BrokerSet BrokersWith(Trust trust) => BrokerSet.Of(Enumerable.Range(1, log.Copies.Length)
+        .Where(id => log.Copies[id - 1].Trust == trust).Select(id => new BrokerId(id)));
+
+    /// <remarks>In the simulation, an even value marks a record that was sent with acks=all.</remarks>
+    private Sequence<HistoryRecord> RecordsOf(ShortCopy copy) =>
+        [.. PositionsOf(copy).Select(at => new HistoryRecord(new(at.Epoch), 2 * (_records.IndexOf(at) + 1)))];
+
+    private IsrBroker Broker(IsrSetup setup, PartitionState stored, int i)
+    {
+        var copy = log.Copies[i];
+        var epochs = LeaderEpochs.Of(
+            [.. copy.Entries.Distinct().Select(e => new EpochStart(new(e), Array.IndexOf(copy.Entries, e)))]);
+        var state = setup.Replicas[i]
+            .Recover(new(epochs, 0, copy.Entries.Length, 0, copy.Committed), new(log.MinInSync), cleanly: true);
+        return new(i, state, RecordsOf(copy), [], 0, IsUp: copy.Runs, IsRegistered: copy.Runs, KeptTail: true, i + 1,
+            copy.Runs ? [stored] : [], [], [], [], null, null);
+    }
+
+    /// <summary>Counts the committed records as acknowledged and read, so that the checker notices their
+    /// loss.</summary>
+    private IsrHistory Past()
+    {
+        var informed = log.Copies.MaxBy(copy => copy.Committed)!;
+        Sequence<Promise> committed = [.. RecordsOf(informed).Take(informed.Committed)
+            .Select((record, offset) => new Promise(offset, record, new(log.Epoch), 1, 1))];
+        return new(committed, committed, 0);
+    }
+}

@@ -1,0 +1,103 @@
+using System.Text.Json.Serialization;
+
+namespace Reference.Worlds.Live;
+
+/// <summary>The copies of one log in a running cluster. The log is the ensemble's history, or a partition.</summary>
+/// <param name="Name">The name of the partition, or <see cref="EnsembleName"/>.</param>
+/// <param name="Copies">The copies, ordered by the ids of their servers.</param>
+public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
+{
+    public const string EnsembleName = "ensemble";
+
+    /// <summary>The newest partition state that any replica knows. Null for the ensemble's history.</summary>
+    [JsonIgnore]
+    public PartitionTerm? Term => Copies.Select(copy => copy.Term).Aggregate(PartitionTerm.Newer);
+
+    /// <summary>The latest epoch that any server has entered.</summary>
+    [JsonIgnore]
+    public int Epoch => Copies.Max(copy => copy.Epoch);
+
+    /// <summary>The copy whose server responds and leads the latest epoch, or null.</summary>
+    [JsonIgnore]
+    public LogCopy? Leader => Copies.FirstOrDefault(copy => copy.Role == CopyRole.Leads && copy.Epoch == Epoch);
+
+    /// <summary>The last entry that any server knows to be committed.</summary>
+    [JsonIgnore]
+    public LogPosition Committed => Copies.Max(copy => copy.Committed)!;
+
+    /// <summary>Returns the name of a server inside a sentence, such as "broker 1".</summary>
+    public string NameOf(LogCopy copy) => $"{(Name == EnsembleName ? "server" : "broker")} {copy.Id}";
+}
+
+/// <summary>One server's copy of a log. If the server doesn't respond, the data is from its last response.</summary>
+/// <param name="Id">The id of the ensemble server or broker.</param>
+/// <param name="Role">What the server does with this log.</param>
+/// <param name="Epoch">The last epoch that the server has entered, or −1 if the server has never responded.</param>
+/// <param name="Ends">The last entry of each epoch in this copy, in ascending order.</param>
+/// <param name="Synced">The last entry that is certainly on disk.</param>
+/// <param name="Committed">The last entry that this server knows to be committed.</param>
+/// <param name="IsEpochSynced">False while an ensemble server is still writing its epoch to disk.</param>
+/// <param name="Term">The partition state that a broker knows. Null for an ensemble server.</param>
+public sealed record LogCopy(int Id, CopyRole Role, int Epoch, LogPosition[] Ends, LogPosition Synced,
+    LogPosition Committed, bool IsEpochSynced = true, PartitionTerm? Term = null)
+{
+    [JsonIgnore]
+    public LogPosition Last => Ends.LastOrDefault(LogPosition.None);
+
+    [JsonIgnore]
+    public bool IsKnown => Epoch >= 0;
+
+    [JsonIgnore]
+    public bool Responds => Role < CopyRole.Silent;
+
+    /// <summary>Returns the copy of a server that has reported nothing about this log.</summary>
+    public static LogCopy Unknown(int id) => new(id, CopyRole.Waits, -1, [], LogPosition.None, LogPosition.None);
+
+    /// <summary>Returns whether this copy has an entry. Entries before the copy's first epoch count as present if they
+    /// are committed, because a snapshot or retention has removed them.</summary>
+    public bool Has(LogPosition entry, bool isCommitted) =>
+        Ends.Any(end => end.Epoch == entry.Epoch && end.Number >= entry.Number)
+        || (isCommitted && Ends is [var first, ..] && entry.Epoch < first.Epoch);
+}
+
+public enum CopyRole
+{
+    Leads,
+    Follows,
+
+    /// <summary>The server runs, but has no leader or is still joining its leader.</summary>
+    Waits,
+
+    /// <summary>The process accepts connections, but doesn't respond. It may be paused.</summary>
+    Silent,
+
+    Down,
+}
+
+/// <summary>Identifies an entry of a log.</summary>
+/// <param name="Epoch">The epoch of the leader that created the entry.</param>
+/// <param name="Number">The counter in a transaction's zxid, or a record's offset plus 1.</param>
+public sealed record LogPosition(int Epoch, long Number) : IComparable<LogPosition>
+{
+    /// <summary>The position before the first entry.</summary>
+    public static readonly LogPosition None = new(0, 0);
+
+    public bool IsAfter(LogPosition other) => CompareTo(other) > 0;
+
+    /// <inheritdoc/>
+    public int CompareTo(LogPosition? other) =>
+        other is null ? 1 : Epoch != other.Epoch ? Epoch.CompareTo(other.Epoch) : Number.CompareTo(other.Number);
+}
+
+/// <summary>Says which broker leads a partition, and which replicas are in sync.</summary>
+/// <param name="Version">A number that grows with each change of this data.</param>
+/// <param name="Leader">The id of the leader, or −1 if the partition has no leader.</param>
+/// <param name="Replicas">The brokers that store the partition.</param>
+/// <param name="Isr">The in-sync replicas.</param>
+/// <param name="Elr">The replicas that have left the ISR, but are still eligible to lead.</param>
+/// <param name="MinInSync">The setting min.insync.replicas.</param>
+public sealed record PartitionTerm(int Version, int Leader, int[] Replicas, int[] Isr, int[] Elr, int MinInSync)
+{
+    public static PartitionTerm? Newer(PartitionTerm? a, PartitionTerm? b) =>
+        a is null || b?.Version > a.Version ? b : a;
+}

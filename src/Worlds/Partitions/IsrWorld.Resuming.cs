@@ -1,0 +1,25 @@
+using Reference.Replication;
+
+namespace Reference.Worlds.Partitions;
+
+public sealed partial record IsrWorld
+{
+    /// <summary>Creates a partition whose brokers already have records. The running brokers take their roles at
+    /// once.</summary>
+    /// <param name="setup">The limits of the simulation. They include the records and epochs of the past.</param>
+    /// <param name="stored">The state of the partition that is stored in the ensemble.</param>
+    /// <param name="brokers">The brokers, each in its state after a restart.</param>
+    /// <param name="past">What producers and consumers have already learned.</param>
+    /// <param name="records">The number of records that producers may still send.</param>
+    public static IsrWorld Resume(IsrSetup setup, PartitionState stored, IEnumerable<IsrBroker> brokers,
+        IsrHistory past, int records)
+    {
+        var memory = new IsrMemory(setup.Brokers, setup.Seed);
+        var world = new IsrWorld(setup, memory, [.. brokers.Select(memory.Brokers.Of)], memory.Stored.Of(stored),
+            memory.Histories.Of(past)).OfflineTakeOrders();
+        foreach (var kind in (int[])[Store, Answer, Ask])
+            for (var i = 0; i < setup.Brokers; i++)
+                if (world.After(new(kind, i)) is { } next && (next.Reached & Truncated) == 0) world = next;
+        return world with { Records = records, Reached = 0, Trail = [] };
+    }
+}
