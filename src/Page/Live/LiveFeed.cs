@@ -1,0 +1,84 @@
+using System.Runtime.InteropServices.JavaScript;
+using System.Text.Json;
+using Reference.Page.Interop;
+using Reference.Worlds.Live;
+
+namespace Reference.Page.Live;
+
+/// <summary>Asks the page's own server for the state of the cluster, five times a second.</summary>
+public sealed class LiveFeed : IDisposable
+{
+    public const int PauseMs = 200;
+
+    private TaskCompletionSource _choiceChanged = new();
+    private string _partition = "";
+
+    /// <summary>The last report, or null if no cluster has responded.</summary>
+    public LiveReport? Report { get; private set; }
+
+    public List<LoadPoint> Load { get; } = [];
+
+    public List<ClusterEvent> Events { get; } = [];
+
+    /// <summary>The time that the reader has gone back to, or null if the view follows the present.</summary>
+    public long? AtMs { get; private set; }
+
+    /// <summary>Whether this feed has stopped asking, for example because no cluster runs.</summary>
+    public bool HasEnded { get; private set; }
+
+    public async Task RunAsync(Action changed)
+    {
+        while (!HasEnded)
+        {
+            _choiceChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (await AskAsync() is { } report) Add(report);
+            else HasEnded = true;
+            changed();
+            await Task.WhenAny(Task.Delay(PauseMs), _choiceChanged.Task);
+        }
+    }
+
+    public void GoTo(long? atMs)
+    {
+        AtMs = atMs;
+        _choiceChanged.TrySetResult();
+    }
+
+    public void Choose(string partition)
+    {
+        _partition = partition;
+        _choiceChanged.TrySetResult();
+    }
+
+    /// <summary>Says how long ago a time is, such as "12 s ago".</summary>
+    public string Ago(long atMs) => $"{(Report!.NewestMs - atMs) / 1000} s ago";
+
+    /// <summary>Returns the place of a time on the timeline, from 0 to 100.</summary>
+    public double PercentOf(long atMs) =>
+        Math.Round(100 - 100.0 * (Report!.NewestMs - atMs) / Math.Max(1, Report.NewestMs - Report.OldestMs), 2);
+
+    /// <inheritdoc/>
+    public void Dispose() => HasEnded = true;
+
+    private async Task<LiveReport?> AskAsync()
+    {
+        try
+        {
+            var url = $"live/state?at={AtMs}&partition={Uri.EscapeDataString(_partition)}&known={Report?.NewestMs}";
+            return LiveReport.Parse(await Browser.Fetch(url, "GET"));
+        }
+        catch (Exception e) when (e is JSException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    private void Add(LiveReport report)
+    {
+        Report = report;
+        Load.AddRange(report.Load);
+        Load.RemoveAll(point => point.AtMs < report.OldestMs);
+        Events.AddRange(report.Events);
+        Events.RemoveAll(e => e.AtMs < report.OldestMs);
+    }
+}
