@@ -2,6 +2,7 @@ using Reference.Checking;
 using Reference.Commands;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
+using Reference.Worlds.Playground;
 using Reference.Worlds.Zoo;
 using Reference.Zab;
 
@@ -81,8 +82,8 @@ public class BreakTests
         var text = new StringWriter();
         Diagram.Write(Promise.Value, text);
         foreach (var part in (string[])["CRASH", "never reached its disk: ACCEPTEPOCH 1", "RULE BROKEN HERE: sends "
-            + "ACKEPOCH", "NEWEPOCH 1", "BROKEN  ZAB-INV-12", "fact 1: epoch 1 was promised to",
-            "fact 2: epoch 1 was promised to"])
+            + "ACKEPOCH", "NEWEPOCH 1", "BROKEN  ZAB-INV-12", "fact 1: A majority has promised epoch 1 to",
+            "fact 2: Yet a majority has also promised it to"])
             Assert.Contains(part, text.ToString());
         Assert.StartsWith("sequenceDiagram\n    participant 1\n", Diagram.Mermaid(Promise.Value));
     }
@@ -100,10 +101,11 @@ public class BreakTests
     [Theory, InlineData("ZAB-"), InlineData("REPL-IDEM-"), InlineData("GROUP-")]
     public void The_checks_notice_every_wrong_rule_that_is_not_a_listed_gap(string area)
     {
-        var reasons = EmbeddedSpec.Gaps();
         var index = EmbeddedSpec.Rules();
         var gaps = RuleBreaking.Breakable.Where(r => r.StartsWith(area, StringComparison.Ordinal))
+            .Except(EmbeddedSpec.Gaps().Keys)
+            .Where(r => SavedRuns.OfRule(r) is not { } run || SavedRuns.BrokenBy(run) is null)
             .Where(r => RuleBreaking.Hunt(r, index[r].Why, 1, 300, goalIsEnough: true) is null).ToList();
-        Assert.Empty(gaps.Except(reasons.Keys));
+        Assert.Empty(gaps);
     }
 }
