@@ -25,7 +25,7 @@ public sealed partial record ZabWorld(
     public Broken? Broken { get; private init; }
 
     /// <inheritdoc/>
-    public ulong Reached { get; private init; }
+    public ulong Reached { get; internal init; }
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Worlds.Catalog;
 using Reference.Worlds.Ensembles;
 using Reference.Zab;
 
@@ -9,25 +10,31 @@ namespace Reference.Worlds.Live;
 /// only the protocol itself can create the state of a leader and its followers.</remarks>
 public sealed class LiveEnsemble(ShortLog log)
 {
-    private const int Proposals = 2;
+    private const int Proposals = 2, Elections = 2;
 
     /// <summary>The servers that have entered the leader's epoch. The list is empty if no quorum has done so.</summary>
     private readonly int[] _members = MembersOf(log);
+
+    private ZabWorld? _prepared;
+
+    public static string Limits => $"at most {Elections} more epochs, {Proposals} more writes and 1 power failure";
 
     private IEnumerable<int> Servers => Enumerable.Range(0, log.Copies.Length);
 
     private int PlayedProposals => _members is [] ? 0 : log.Copies[log.Leader].Entries.Count(e => e == log.Epoch);
 
-    public ZabWorld Start(Func<PeerSettings, Peer> rules, ImmutableArray<string> judged)
+    public ZabWorld Start(Variant variant) =>
+        (_prepared ??= Prepare()) with { Setup = Setup(Entries.Peers(variant), variant.Judged) };
+
+    private ZabWorld Prepare()
     {
         var world = RunWhile(ZabWorld.Start(Setup(null, []) with { Reduced = false }), _ => true);
         world = _members is [] ? WithCommitted(world) : PlayEpoch(world);
         foreach (var i in Servers) world = RunWhile(TakeRole(world, i), IsWithinRealLogs);
-        var setup = Setup(rules, judged);
         return world with
         {
-            Setup = setup,
-            Crashes = setup.Crashes,
+            Crashes = 1,
+            Reached = 0,
             Servers = [.. world.Servers.Select(server => server with { Joined = server.State?.Leader is not null })],
         };
     }
@@ -40,7 +47,7 @@ public sealed class LiveEnsemble(ShortLog log)
 
     private ZabSetup Setup(Func<PeerSettings, Peer>? rules, ImmutableArray<string> judged) =>
         EnsembleWorlds.Oracle(rules, log.Copies.Length, proposals: PlayedProposals + Proposals, judged: judged)
-            with { Disks = [.. Servers.Select(FirstDisk)] };
+            with { Disks = [.. Servers.Select(FirstDisk)], Rounds = Elections + (_members is [] ? 0 : 1) };
 
     private Durable FirstDisk(int i)
     {

@@ -1,5 +1,6 @@
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Catalog;
 using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Live;
@@ -12,13 +13,17 @@ public sealed class LivePartition(ShortLog log)
     /// <summary>The different records of all copies. A record is identified by its epoch and its offset.</summary>
     private readonly List<LogPosition> _records = [.. log.Copies.SelectMany(PositionsOf).Distinct().Order()];
 
-    public IsrWorld Start(Func<BrokerId, Replica> rules, ImmutableArray<string> judged)
+    public static string Limits => $"at most {Elections} more leader epochs, {Records} more records and 1 crash";
+
+    public IsrWorld Start(Variant variant)
     {
         var stored = new PartitionState(log.Leader < 0 ? BrokerId.None : new(log.Leader + 1), new(log.Epoch),
             BrokersWith(Trust.InSync), BrokersWith(Trust.Eligible), 1, 0);
-        var setup = PartitionWorlds.Isr(rules, log.Copies.Length, log.MinInSync, log.Epoch + 1 + Elections,
-            _records.Count + Records, judged: judged) with
+        var setup = PartitionWorlds.Isr(me => variant.Rules.New<Replica>(me, ReplicaSetup.LagMs), log.Copies.Length,
+            log.MinInSync, log.Epoch + 1 + Elections, _records.Count + Records, judged: variant.Judged) with
         {
+            Tells = variant.Tells,
+            Oracle = variant.Rules.New<Oracle>(),
             // The protocol promises to survive a power failure only if committed records have two copies.
             OnlyKills = Math.Min(log.MinInSync, stored.Isr.Union(stored.Elr).Count) < 2,
         };

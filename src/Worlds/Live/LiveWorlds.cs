@@ -1,3 +1,4 @@
+using Reference.Checking;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Partitions;
@@ -9,14 +10,14 @@ namespace Reference.Worlds.Live;
 public static class LiveWorlds
 {
     /// <summary>Returns the simulation whose name is a <see cref="ShortLog.Name"/>, or null for other names.</summary>
-    public static WorldEntry? Find(string name) => ShortLog.Parse(name) switch
-    {
-        null => null,
-        { IsEnsemble: true } log => WorldEntry.Of(name, "the ensemble of a live cluster", log.Copies.Length,
-            (rules, judged) => new LiveEnsemble(log).Start(settings => rules.New<Peer>(settings), judged),
-            typeof(Peer)),
-        var log => WorldEntry.Of(name, "a partition of a live cluster", log.Copies.Length,
-            (rules, judged) => new LivePartition(log).Start(me => rules.New<Replica>(me, ReplicaSetup.LagMs), judged),
-            typeof(Replica)),
-    };
+    public static WorldEntry? Find(string name) => ShortLog.Parse(name) is { } log
+        ? (log.IsEnsemble ? Ensemble(log) : Partition(log)) with { Proof = Proof.Invariants } : null;
+
+    private static WorldEntry Ensemble(ShortLog log) => WorldEntry.Of(log.Name, Areas.Zab,
+        () => $"the ensemble of a live cluster: {Words.Count(log.Copies.Length, "server")}, {LiveEnsemble.Limits}",
+        log.Copies.Length, new LiveEnsemble(log).Start, typeof(Peer));
+
+    private static WorldEntry Partition(ShortLog log) => WorldEntry.Of(log.Name, Areas.Replicas,
+        () => $"a partition of a live cluster: {Words.Count(log.Copies.Length, "replica")}, {LivePartition.Limits}",
+        log.Copies.Length, new LivePartition(log).Start, typeof(Replica), typeof(Oracle));
 }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Reference.Checking;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
+using Reference.Worlds.Live;
 using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Playground;
@@ -90,6 +91,6 @@ public sealed record Scenario(string World, string Off = "")
     /// <summary>Finds a simulation that no known bug uses. The method isn't inlined, so that a browser creates the
     /// catalog only when it is needed.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private WorldEntry OtherEntry() => WorldCatalog.Find(World)
+    private WorldEntry OtherEntry() => LiveWorlds.Find(World) ?? WorldCatalog.Find(World)
         ?? throw new InvalidDataException($"there is no simulation with the name {World}");
 }

@@ -70,6 +70,20 @@ public sealed class ContinuationTests
             .Select(broker => Text(broker.State.Phase, broker.Records.Select(record => record.Epoch)))));
     }
 
+    [Theory]
+    [InlineData("ZAB-SYNC-9", false)]
+    [InlineData("REPL-ACK-3", true)]
+    public void A_search_from_a_real_moment_finds_the_harm_of_a_rule_that_is_off(string rule, bool isPartition)
+    {
+        var log = Log("Down 1 1.7, Leads 1 1.9, Follows 1 1.9", "1.9",
+            isPartition ? new(1, 2, [], [2, 3], [], 2) : null);
+        var scenario = new Scenario(new Continuation(log).Start.Name).Switch(rule);
+
+        var found = RunSearch.Find(scenario, ["broken"], _ => { });
+
+        Assert.NotNull(Moment.First(scenario.Stage()).After(found.Moves!.Value).Verdict);
+    }
+
     [Fact]
     public void The_link_says_what_the_simulation_leaves_out()
     {
