@@ -37,6 +37,8 @@ internal static class Installed
     public const string ApacheZooKeeper = "zookeeper";
     public const string Gcc = "/usr/bin/gcc";
     public const string Prometheus = "/usr/bin/prometheus";
+    public const string Chromium = "chromium";
+    public const string Inter = "/usr/share/fonts/opentype/inter";
     public const string Compose = "/usr/bin/docker-compose";
     public const string KubernetesSchemas = "tests/integration/Operating/Schemas";
 
@@ -46,10 +48,12 @@ internal static class Installed
     /// missing.</summary>
     public static string? Missing(string client) => client switch
     {
-        Kcat or Gcc or Prometheus or Compose =>
+        Kcat or Python or Gcc or Prometheus or Compose =>
             File.Exists(client) ? null : $"the package {Path.GetFileName(client)} isn't installed",
         KubernetesSchemas => File.Exists(Node) && Directory.Exists(InRepository($"{client}/node_modules")) ? null
             : $"the schemas of Kubernetes aren't installed (npm install --no-package-lock --prefix {client})",
+        Chromium => Bench.Chromium.Program is null ? "the package chromium isn't installed" : null,
+        Inter => Directory.Exists(Inter) ? Missing(Chromium) : "the package fonts-inter isn't installed",
         ZkCli => File.Exists(ZkCli) ? null : "zkCli.sh isn't installed (package zookeeper)",
         Kazoo => MissingModule("kazoo", Kazoo),
         KafkaPython => MissingModule("kafka", KafkaPython),

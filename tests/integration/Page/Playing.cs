@@ -1,0 +1,119 @@
+using System.Text.RegularExpressions;
+using Reference.Integration.Clients;
+
+namespace Reference.Integration.Page;
+
+[Collection(OwnProcesses.Name)]
+public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixture>
+{
+    private const string AtRisk = "A committed transaction can be lost.", Lost = "A committed transaction is lost.";
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task The_finding_is_there_before_any_script_has_run()
+    {
+        await using var tab = await browser.OpenAsync(runsScripts: false);
+        await tab.Shows("h1", AtRisk);
+        await tab.Shows(".RuleIgnored", "ACK");
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task Keys_step_through_a_run_start_a_branch_and_undo_it()
+    {
+        await using var tab = await browser.OpenAsync();
+        await tab.Press("End");
+        await tab.Shows("h1", Lost);
+        await tab.Press("Home", "ArrowRight", "ArrowRight", "ArrowLeft", "1");
+        await tab.Shows("[data-when=now] .number", "2");
+
+        await tab.Page.FocusAsync("[data-thing='1']");
+        await tab.Press("p");
+        await tab.Shows(".card.Down", "server 1");
+        await tab.Press("r");
+        await tab.Shows(".controls", "Step 4 of 4");
+
+        await tab.Press("Control+z");
+        await tab.Shows(".controls", "Step 3 of 3");
+        await tab.Press("ArrowLeft", "2", "End");
+        await tab.Shows("h1", Lost);
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task Taps_step_through_a_run_and_delay_and_drop_a_message()
+    {
+        await using var tab = await browser.OpenAsync(isPhone: true);
+        await tab.Page.TapAsync("[aria-label='Back one step']");
+        await tab.ShowsStep(11);
+        await tab.Page.TapAsync("div[data-step='7']");
+        await tab.ShowsStep(7);
+
+        await tab.Page.TapAsync("[data-thing='3-1']");
+        await tab.Page.TapAsync(".tray :text('Delay')");
+        await tab.Shows(".note", "now waits");
+        await tab.Page.TapAsync("[data-thing='3-1']");
+        await tab.Page.TapAsync(".tray :text('Drop')");
+        await tab.Shows(".controls", "Step 9 of 9");
+        await tab.Page.WaitForSelectorAsync("[data-when=now] .LostMessage");
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task A_counterexample_appears_when_a_rule_is_switched_off()
+    {
+        await using var tab = await browser.OpenAsync();
+        await Switch("ZAB-SYNC-9");
+        await tab.Shows("h1", "Nothing goes wrong");
+        await Switch("ZAB-SYNC-9");
+        await tab.Shows("h1", AtRisk);
+
+        await Switch("ZAB-SYNC-9");
+        await tab.Page.ClickAsync("text=Switch other rules");
+        await Switch("ZAB-QUORUM-1");
+        await tab.Shows(".kick", "Broken in step");
+        await tab.Page.WaitForSelectorAsync(".timeline:not([data-runs='0'])");
+
+        Task Switch(string rule) => tab.Page.ClickAsync($"[aria-label='Rule {rule}']");
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task A_shared_address_opens_the_same_step_or_says_where_the_run_differs()
+    {
+        await using var mine = await browser.OpenAsync();
+        await mine.Press("ArrowLeft", "2", "1", "ArrowLeft");
+        await mine.Page.ClickAsync("text=Share");
+        var address = await mine.Page.EvaluateAsync<string>("navigator.clipboard.readText()");
+
+        await using var yours = await browser.OpenAsync(address);
+        await yours.Shows(".controls", "Step 12 of 13");
+        Assert.Equal(await mine.Page.InnerTextAsync(".cards"), await yours.Page.InnerTextAsync(".cards"));
+
+        await yours.Visit(address.Replace("off=B2", "off=", StringComparison.Ordinal));
+        await yours.Shows(".note", "differs from the shared run at step 5.");
+        await yours.Visit(Regex.Replace(address, "moves=[^&]*", "moves=99.99"));
+        await yours.Shows(".note", "at step 1.");
+        await yours.Visit("#play?world=nowhere");
+        await yours.Shows("main [role=alert]", "There is no simulation with the name nowhere.");
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task The_reader_answers_the_question_of_a_story_by_playing()
+    {
+        await using var tab = await browser.OpenAsync("#story?name=only-in-memory");
+        await tab.Press("End");
+        await tab.Page.ClickAsync(".choice:not(:has-text('server 2'))");
+        await tab.Page.ClickAsync("text=Try again");
+        await tab.Page.ClickAsync(".choice:has-text('NEWLEADER')");
+        await tab.Shows("h1", Lost);
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task A_stopped_search_says_how_far_it_looked_and_the_next_search_finds_a_bug()
+    {
+        await using var tab = await browser.OpenAsync("#find?world=zab&start=now");
+        await tab.Shows(".search p", "state");
+        await tab.Page.ClickAsync(".search button");
+        await tab.Shows(".search p", "You stopped the search");
+
+        await tab.Visit("#bugs");
+        await tab.Page.ClickAsync("a[href*='off=D10&']");
+        await tab.Shows(".kick", "REPL-INV-10");
+    }
+}
