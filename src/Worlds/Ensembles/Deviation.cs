@@ -65,7 +65,8 @@ internal sealed class Deviation(NodeState before, Step wrong, Step right)
     private string Subtlety()
     {
         if (wrong.Effects.Except(right.Effects).OfType<Send>().FirstOrDefault() is { } send)
-            return $"sends a wrong {ZabWords.Of(send.Message)}";
+            return send.Message is Notification ? "announces a wrong vote"
+                : $"sends a wrong {ZabWords.Of(send.Message)}";
         if (wrong.Ignored is null != right.Ignored is null)
             return wrong.Ignored is null ? "wrongly accepts this" : "wrongly ignores this";
         if (wrong.State.Leading?.Position > right.State.Leading?.Position) return "counts its copy too early";

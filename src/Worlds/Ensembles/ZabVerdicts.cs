@@ -78,7 +78,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         var lost = LostBy(After, seen).First();
         return new("A committed transaction is lost.", Committed(lost),
             Here($"Yet server {Node} leads epoch {After.Epoch} without it.",
-                $"Followers must copy their leader's history, so {lost} will never come back.", $"{lost}"));
+                $"Its clients now see the data as if {lost} had never happened.", $"{lost}"));
     }
 
     private Verdict CanBeLost()
@@ -106,8 +106,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
             return HasInMemory(voter, zxid) ? $"Server {voter} has {zxid} only in memory, which a power loss erases."
                 : $"Server {voter} doesn't have {zxid} either.";
         return disk.CurrentEpoch < candidate.CurrentEpoch
-            ? $"Its epoch {candidate.CurrentEpoch} beats epoch {disk.CurrentEpoch} on the disk of server {voter}."
-            : $"Its last transaction is at least as recent as that of server {voter}.";
+            ? $"The later epoch wins an election, and the disk of server {voter} still has epoch {disk.CurrentEpoch}."
+            : $"The later transaction wins an election, and the disk of server {voter} ends with {disk.History.Last}.";
     }
 
     private Verdict TwoLeaders()
@@ -174,7 +174,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
     {
         var text = $"Transaction {entry} is committed.";
         for (var i = 0; i < servers.Length; i++)
-            if (servers[i].Service.Contains(entry))
+            if (servers[i].Service.Zip(seen.Log).Any(pair => pair.First == entry && pair.Second == entry))
                 return new(text, $"Server {i + 1} has applied it, so clients rely on it.", i + 1,
                     entry.Zxid > servers[i].Disk.History.Base ? $"{entry}" : null);
         return new(text, "A server applied it earlier in this run, so clients rely on it.");

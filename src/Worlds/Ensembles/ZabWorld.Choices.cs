@@ -58,9 +58,10 @@ public sealed partial record ZabWorld
         foreach (var (a, b) in Pairs)
         {
             Move promise = new(ZabMoves.Deliver, a, b, UntilPromised), all = promise with { Detail = UntilIdle };
-            var isBusy = !Links.Queue(a, b).IsEmpty || !Links.Queue(b, a).IsEmpty;
+            var areInTouch = !Links.Queue(a, b).IsEmpty || !Links.Queue(b, a).IsEmpty
+                || ZabMoves.Follows(Servers[a], b) || ZabMoves.Follows(Servers[b], a);
             if (Setup.Grain == Grain.Oracle && NextOf(promise, frame) is not null) yield return promise;
-            if (a < b && isBusy && NextOf(all, frame) is not null) yield return all;
+            if (a < b && areInTouch && NextOf(all, frame) is not null) yield return all;
         }
     }
 

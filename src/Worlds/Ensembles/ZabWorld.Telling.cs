@@ -101,8 +101,9 @@ public sealed partial record ZabWorld
         {
             var isRepeated = (move.Kind is ZabMoves.Name or ZabMoves.Follow && node == move.Owner + 1)
                 || deviation?.Brief().EndsWith(outcome.Brief, StringComparison.Ordinal) == true;
+            var isHidden = isRepeated && !(IsShortcut(move) && outcome.Importance == Importance.High);
             var brief = outcome.Brief + (outcome.Verb == "lead" ? Lacking(Seen[at], step.State) : "");
-            yield return RankedEvent.Of(Note, node, outcome.Text, isRepeated ? null : brief, outcome.Importance);
+            yield return RankedEvent.Of(Note, node, outcome.Text, isHidden ? null : brief, outcome.Importance);
         }
         if (deviation is not null) yield return OfDeviation(deviation, at);
         if (Broken is null) yield break;
