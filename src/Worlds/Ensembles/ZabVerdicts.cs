@@ -173,8 +173,9 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
     private Evidence Committed(Entry entry)
     {
         var text = $"Transaction {entry} is committed.";
+        var place = seen.Log.TakeWhile(earlier => earlier != entry).Count();
         for (var i = 0; i < servers.Length; i++)
-            if (servers[i].Service.Zip(seen.Log).Any(pair => pair.First == entry && pair.Second == entry))
+            if (servers[i].Service.Count > place && servers[i].Service[place] == entry)
                 return new(text, $"Server {i + 1} has applied it, so clients rely on it.", i + 1,
                     entry.Zxid > servers[i].Disk.History.Base ? $"{entry}" : null);
         return new(text, "A server applied it earlier in this run, so clients rely on it.");
