@@ -51,22 +51,29 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     public ClusterSetup Narration(bool tells) => this with { Partition = Partition with { Tells = tells } };
 
     /// <summary>The state machine of each controller.</summary>
-    public ImmutableArray<Controller> Control { get; } =
+    public ImmutableArray<Controller> Control { get; private init; } =
         [.. Enumerable.Range(1, Controllers)
             .Select(id =>
                 Rules.New<Controller>(new ControllerSettings(new(id)) { AutoLeaderRebalance = false,
                     MinInsyncReplicas = Partition.MinInSync }))];
 
     /// <summary>For each broker, the state machine that registers the broker in the ensemble.</summary>
-    public ImmutableArray<Registrar> Registrars { get; } =
+    public ImmutableArray<Registrar> Registrars { get; private init; } =
         [.. Enumerable.Range(1, Partition.Brokers)
             .Select(id => Rules.New<Registrar>(new RegistrarSettings(new(id), [], $"folder-{id}", "cluster", 10_000)))];
 
     /// <summary>The rules by which a broker accepts or refuses a controller's requests.</summary>
-    public ControllerFence Fence { get; } = Rules.New<ControllerFence>();
+    public ControllerFence Fence { get; private init; } = Rules.New<ControllerFence>();
 
     /// <summary>Returns whether the invariant with the given number is checked.</summary>
     public bool Judges(string invariant) => Partition.Judges(invariant);
+
+    /// <summary>Returns these settings with correct rules for controllers, registrations and requests.</summary>
+    internal ClusterSetup Corrected()
+    {
+        var correct = new ClusterSetup(Rules.True, Partition, Controllers);
+        return this with { Control = correct.Control, Registrars = correct.Registrars, Fence = correct.Fence };
+    }
 }
 
 /// <summary>A request that is in flight from a controller to a broker.</summary>

@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Partitions;
 using Reference.Worlds.Services;
@@ -14,9 +15,10 @@ public sealed partial record ClusterWorld
     private ClusterWorld JudgeStore(MetadataStore before, MetadataStore after)
     {
         var broken = _broken;
-        foreach (var claim in MetadataStore.Invariants) broken ??= Judge(claim, after, () => $"{after}");
+        foreach (var claim in MetadataStore.Invariants)
+            broken ??= Judge(claim, after, rule => ExplainStore(rule, before, after));
         foreach (var claim in MetadataStore.StepInvariants)
-            broken ??= Judge(claim, (before, after), () => $"{before} became {after}");
+            broken ??= Judge(claim, (before, after), rule => ExplainStore(rule, before, after));
         var reached = Term(after) > Term(before) && Term(before) > 0 ? _reached | Goal(0) : _reached;
         if (StateOf(after)?.Leader == BrokerId.None) reached |= Goal(5);
         return this with { _broken = broken, _reached = reached };
@@ -29,10 +31,10 @@ public sealed partial record ClusterWorld
     {
         var broken = _broken;
         foreach (var claim in ControllerState.Invariants)
-            broken ??= Judge(claim, after, () => $"broker {i + 1}: {after}");
+            broken ??= Judge(claim, after, rule => ExplainControl(rule, i + 1, after));
         if (!ReferenceEquals(before.Writes, after.Writes)) // otherwise the controller has decided nothing
             foreach (var claim in ControllerState.StepInvariants)
-                broken ??= Judge(claim, (before, after), () => $"broker {i + 1}: {before} became {after}");
+                broken ??= Judge(claim, (before, after), rule => ExplainControl(rule, i + 1, after));
         return this with { _broken = broken };
     }
 
@@ -43,8 +45,7 @@ public sealed partial record ClusterWorld
             && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic));
         return this
             with { _broken = _broken
-                ?? Judge(ClusterInvariants.LogsAreDeletedOnlyWithTheirTopic, isWanted,
-                    () => $"broker {i + 1} deletes {Partition}; the ensemble has {Stored}") };
+                ?? Judge(ClusterInvariants.LogsAreDeletedOnlyWithTheirTopic, isWanted, _ => LogDeleted(i)) };
     }
 
     /// <summary>Finishes an event of the simulation: passes the ensemble's new data to the replicas, and checks all
@@ -71,7 +72,7 @@ public sealed partial record ClusterWorld
         var world = this
             with { _data = data, _brokers = brokers, _now = now, _store = store, _stored = store.Value.Store };
         return world
-            with { _broken = _broken ?? (data.Broken is null ? world.JudgeWhole() : null),
+            with { _broken = _broken ?? (data.Breach is null ? world.JudgeWhole() : null),
                 _reached = world.Believers() > 1 ? _reached | Goal(1) : _reached };
     }
 
@@ -91,9 +92,9 @@ public sealed partial record ClusterWorld
         return believers;
     }
 
-    private Broken? JudgeWhole()
+    private Breach? JudgeWhole()
     {
-        Broken? broken = null;
+        Breach? broken = null;
         for (var i = 0; i < _brokers.Length && broken is null; i++)
         {
             if (!HasSession(i)) continue;
@@ -104,50 +105,43 @@ public sealed partial record ClusterWorld
             var own = Stored.Read(MetadataKey.Broker(Id(i))).Node;
             var isTrusted = own?.Value is BrokerRegistration { IsSettled: true } && own.Owner == Broker(i).Session;
             broken = Judge(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
-                (isTrusted, HoldsAll(_data.Broker(i))), () =>
-                $"broker {i + 1} has the records {string.Join(' ', _data.Broker(i).Records)}; acknowledged "
-                + $"{string.Join(", ", _data.Observed.Acknowledged)}; the ensemble has {_data.Stored}");
+                (isTrusted, MissingIn(_data.Broker(i)) is null), _ => TrustedWithoutRecord(i));
         }
         return broken;
     }
 
     /// <summary>Checks the invariants that compare one broker with the ensemble's data.</summary>
-    private Broken? JudgeBroker(int i)
+    private Breach? JudgeBroker(int i)
     {
         var broker = Broker(i);
         var own = Stored.Read(MetadataKey.Broker(Id(i))).Node;
         if (
             Judge(ClusterInvariants.RegistrationBelongsToTheSession,
                 (broker.Registration.Phase == RegistrarPhase.Registered, own is not null
-                    && own.Owner == broker.Session), () =>
-                $"broker {i + 1} with session {broker.Session} is {broker.Registration}; the ensemble has {own}")
+                    && own.Owner == broker.Session), _ => ForeignRegistration(i, own))
                 is { } broken) return broken;
         if (Judge<(int, int)>(ClusterInvariants.BrokersObeyOnlyElectedControllers,
-            (broker.Seen.ControllerEpoch, Term(Stored)), () =>
-            $"broker {i + 1} obeyed {broker.Seen}; the ensemble has {Stored}") is { } forged) return forged;
+            (broker.Seen.ControllerEpoch, Term(Stored)), _ => InventedController(i)) is { } forged) return forged;
         if (i >= _setup.Controllers || !broker.Requests.IsEmpty) return null;
         return broker.Control.Phase switch
         {
             ControllerPhase.Active => Judge<(ControllerState, MetadataStore)>(
-                ClusterInvariants.IdleControllersKnowTheStore, (broker.Control, Stored), () =>
-                $"controller {i + 1} knows {string.Join("; ", broker.Control.Brokers.Values)} and "
-                + $"{string.Join("; ", broker.Control.Partitions.Values.Select(p => p.State))}; "
-                + $"the ensemble has {Stored}"),
+                ClusterInvariants.IdleControllersKnowTheStore, (broker.Control, Stored), _ => MissedChange(i)),
             ControllerPhase.Standby =>
-                Judge(ClusterInvariants.AControllerExists, Stored,
-                    () => $"broker {i + 1} stands by; the ensemble has {Stored}"),
+                Judge(ClusterInvariants.AControllerExists, Stored, _ => NoController(i)),
             _ => null,
         };
     }
 
-    private bool HoldsAll(IsrBroker broker)
+    /// <summary>Returns the first acknowledged record that a broker lacks, or null.</summary>
+    private Promise? MissingIn(IsrBroker broker)
     {
         foreach (var promise in _data.Observed.Acknowledged)
             if (promise.Offset >= broker.Records.Count || broker.Records[(int)promise.Offset] != promise.Record)
-                return false;
-        return true;
+                return promise;
+        return null;
     }
 
-    private Broken? Judge<T>(Invariant<T> claim, T of, Func<string> facts) =>
-        _setup.Judges(claim.Rule) && !claim.Holds(of) ? new(claim.Rule, claim.Claim, facts()) : null;
+    private Breach? Judge<T>(Invariant<T> claim, T of, Func<string, Verdict> explain) =>
+        _setup.Judges(claim.Rule) && !claim.Holds(of) ? new(claim.Rule, claim.Claim, explain(claim.Rule)) : null;
 }

@@ -15,8 +15,18 @@ public sealed partial record ClusterWorld
     {
         if (!_setup.Reduced) return this;
         var world = this;
-        while (world.Haste() is { } next) world = next;
+        for (var steps = 0; world.Haste() is { } next; steps++)
+        {
+            ThrowIfEndless(steps);
+            world = next;
+        }
         return world;
+    }
+
+    /// <summary>Ends the simulation if a wrong rule makes a broker send requests for ever.</summary>
+    private static void ThrowIfEndless(int steps)
+    {
+        if (steps > 200) throw new InvalidOperationException("a broker never stops sending requests.");
     }
 
     private ClusterWorld? Haste()

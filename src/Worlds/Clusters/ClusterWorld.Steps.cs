@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
@@ -89,9 +90,7 @@ public sealed partial record ClusterWorld
             var watching =
                 With(i, broker
                     with { Requests = broker.Requests.RemoveFirst(1), Watches = broker.Watches.Union(watch.Keys) });
-            return watching.Broker(i).Requests is [Read read, ..] && read.Keys.Intersect(watch.Keys).Any()
-                || watching.Broker(i).Requests is [List list, ..] && watch.Keys.Contains(list.Folder)
-                ? watching.Serves(i) : watching;
+            return WatchesAndReads(broker.Requests) ? watching.Serves(i) : watching;
         }
         if (request is Read { Keys: var keys } && _setup.ReadsOneByOne && broker.HalfRead.Length + 1 < keys.Length)
             return With(i, broker with { HalfRead = broker.HalfRead.Add(Stored.Read(keys[broker.HalfRead.Length])) });
@@ -110,6 +109,14 @@ public sealed partial record ClusterWorld
                 throw new InvalidOperationException($"the ensemble can't handle {request}");
         }
     }
+
+    /// <summary>Returns whether the first request sets a watch, and the second one reads a watched znode.</summary>
+    private static bool WatchesAndReads(Sequence<Effect> requests) => requests switch
+    {
+        [Watch watch, Read read, ..] => read.Keys.Intersect(watch.Keys).Any(),
+        [Watch watch, List list, ..] => watch.Keys.Contains(list.Folder),
+        _ => false,
+    };
 
     /// <summary>The ensemble carries out the oldest request of a replica.</summary>
     private ClusterWorld StoreTakes(int i)
@@ -236,10 +243,13 @@ public sealed partial record ClusterWorld
     /// state machine at once.</summary>
     private ClusterWorld Registers(int i, Input input)
     {
+        // With a wrong rule, a broker may answer each change of its registration with another change.
+        RuntimeHelpers.EnsureSufficientExecutionStack();
         var world = this;
         var inputs = new Queue<Input>([input]);
-        while (inputs.TryDequeue(out var next))
+        for (var steps = 0; inputs.TryDequeue(out var next); steps++)
         {
+            ThrowIfEndless(steps);
             var step = _setup.Registrars[i].Take(world.Broker(i).Registration, next);
             world = world.With(i, world.Broker(i) with { Registration = step.State });
             foreach (var effect in step.Effects)

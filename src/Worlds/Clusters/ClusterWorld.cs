@@ -41,7 +41,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     private static readonly PartitionId Partition = new("t", 0);
 
     [NotInFingerprint("the same in every state of a run")]
-    private readonly ClusterSetup _setup;
+    private ClusterSetup _setup;
     [NotInFingerprint("it is only a cache")]
     private readonly ClusterMemory _memory;
     private IsrWorld _data;
@@ -53,7 +53,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     private MetadataStore _stored;
     private ImmutableArray<RequestUnderWay> _requests = [];
     private int _expiries, _breaks, _deletions, _ousts, _forgeries, _diskLosses;
-    private Broken? _broken;
+    private Breach? _broken;
     private ulong _reached;
     private ImmutableArray<string> _trail = [];
 
@@ -80,8 +80,9 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         for (var i = 0; i < partition.Brokers; i++) world = world.Connects(i);
         world = world.Settled(world);
         var moves = new List<Move>();
-        while (true)
+        for (var steps = 0; ; steps++)
         {
+            ThrowIfEndless(steps);
             moves.Clear();
             world.PlainMoves(moves);
             if (moves.Count == 0) break;
@@ -97,7 +98,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     }
 
     /// <inheritdoc/>
-    public Broken? Broken => _broken ?? _data.Broken;
+    public Broken? Broken => (_broken ?? _data.Breach)?.Broken;
 
     /// <inheritdoc/>
     public ulong Reached => _reached | _data.Reached;
@@ -300,5 +301,5 @@ public sealed class ClusterMemory(ulong seed)
     public Interned<StoreView> Stores { get; } = new(seed);
 
     /// <summary>Caches the results of the checks that compare a broker's state with the data in ZooKeeper.</summary>
-    public Remembered<Broken?> Judged { get; } = new();
+    public Remembered<Breach?> Judged { get; } = new();
 }

@@ -1,4 +1,3 @@
-using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 
@@ -60,10 +59,10 @@ public sealed partial record IsrBroker(
 /// <param name="Write">The change of the ISR that the broker has requested, or null.</param>
 /// <param name="Refused">Why the broker refused a command of the controller, if it did.</param>
 /// <param name="IsDeleted">Whether the broker has deleted its log.</param>
-/// <param name="Broken">The invariant that the step broke, or null.</param>
+/// <param name="Breach">The invariant that the step broke, or null.</param>
 /// <param name="Line">Describes the step in one line.</param>
 public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<AnswerProduce> Answered, WriteIsr? Write,
-    ReplicaError Refused, bool IsDeleted, Broken? Broken, string Line)
+    ReplicaError Refused, bool IsDeleted, Breach? Breach, string Line)
 {
     /// <summary>Passes an input to the state machine of a broker's replica, and carries out the effects on this
     /// broker.</summary>
@@ -178,14 +177,14 @@ public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<A
             batches.ToImmutable()), records);
     }
 
-    private static Broken? Judge(IsrSetup setup, int i, ReplicaState before, ReplicaState after)
+    private static Breach? Judge(IsrSetup setup, int i, ReplicaState before, ReplicaState after)
     {
         foreach (var invariant in ReplicaInvariants.OfState)
             if (setup.Judges(invariant.Rule) && !invariant.Holds(after))
-                return new(invariant.Rule, invariant.Claim, $"broker {i + 1}: {after}");
+                return new(invariant.Rule, invariant.Claim, ReplicaVerdicts.Of(invariant.Rule, i + 1, before, after));
         foreach (var invariant in ReplicaInvariants.OfStep)
             if (setup.Judges(invariant.Rule) && !invariant.Holds((before, after)))
-                return new(invariant.Rule, invariant.Claim, $"broker {i + 1}: {before} became {after}");
+                return new(invariant.Rule, invariant.Claim, ReplicaVerdicts.Of(invariant.Rule, i + 1, before, after));
         return null;
     }
 }

@@ -56,7 +56,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     public bool Judges(string invariant) => Judged.IsEmpty || Judged.Contains(invariant);
 
     /// <summary>The state machine of each broker's replica.</summary>
-    public ImmutableArray<Replica> Replicas { get; } = [.. Enumerable.Range(1, Brokers).Select(id => Rules(new(id)))];
+    public ImmutableArray<Replica> Replicas { get; internal init; } =
+        [.. Enumerable.Range(1, Brokers).Select(id => Rules(new(id)))];
 
     /// <summary>The set of all brokers. Each broker has a replica of the partition.</summary>
     public BrokerSet All { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));

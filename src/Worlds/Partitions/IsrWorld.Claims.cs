@@ -36,10 +36,10 @@ public sealed class IsrMemory(int brokers, ulong seed)
     public Remembered<(IsrStep Step, Part<IsrBroker> Next)> Steps { get; } = new();
 
     /// <summary>Caches the results of invariant checks that look at one replica or at a pair of replicas.</summary>
-    public Remembered<Broken?> Pairs { get; } = new();
+    public Remembered<Breach?> Pairs { get; } = new();
 
     /// <summary>Remembers what consumers have read from a leader, and which invariants these reads break.</summary>
-    public Remembered<(Part<IsrHistory> Observed, Broken? Broken)> Views { get; } = new();
+    public Remembered<(Part<IsrHistory> Observed, Breach? Breach)> Views { get; } = new();
 }
 
 /// <summary>Checks the invariants of the partition. Only replicas that the last event has changed are checked
@@ -55,12 +55,11 @@ public sealed partial record IsrWorld
         var wanted = Math.Min(Setup.MinInSync, Setup.Brokers);
         var promise = new Promise(answer.BaseOffset, record, broker.State.Partition!.LeaderEpoch,
             _brokers.Count(b => b.Value.Held(answer.BaseOffset, record)), wanted);
-        var broken = Broken
-            ?? Judge(PartitionHistory.AcknowledgedRecordsAreReplicated, Of([], new([promise], [], 0)),
-                () => $"{promise}");
+        var broken = Breach
+            ?? Judge(PartitionHistory.AcknowledgedRecordsAreReplicated, Of([], new([promise], [], 0)));
         return this
             with { _observed = _memory.Histories.Of(Observed
-                with { Acknowledged = Observed.Acknowledged.Add(promise with { Copies = wanted }) }), Broken = broken,
+                with { Acknowledged = Observed.Acknowledged.Add(promise with { Copies = wanted }) }), Breach = broken,
                 Reached = Reached | Committed };
     }
 
@@ -71,7 +70,7 @@ public sealed partial record IsrWorld
     {
         var (observed, broken) = View(i, Observed, EndToTell(i));
         return this
-            with { _observed = observed, Broken = Broken ?? broken,
+            with { _observed = observed, Breach = Breach ?? broken,
                 Trail = [$"consumer reads from {i + 1} up to {Setup.Replicas[i].ReadableUpTo(Broker(i).State)}"] };
     }
 
@@ -88,12 +87,9 @@ public sealed partial record IsrWorld
     private IsrWorld Judged(IsrWorld before)
     {
         var world = Setup.Reduced ? OfflineTakeOrders().WithoutVainFetches() : WithoutVainFetches();
-        var (broken, observed, reached) = (world.Broken, world._observed, world.Reached);
+        var (broken, observed, reached) = (world.Breach, world._observed, world.Reached);
         if (!ReferenceEquals(before._stored, world._stored) && broken is null)
-            broken =
-                JudgeStep(PartitionHistory.StoredEpochNeverGoesBack,
-                    (Of([], new([], [], 0), before.Stored), Of([], new([], [], 0), Stored)), () =>
-                    $"{before.Stored} became {Stored}");
+            broken = JudgeStored(before.Stored);
         for (var i = 0; i < _brokers.Length; i++)
         {
             var isChanged = !ReferenceEquals(before._brokers[i], world._brokers[i]);
@@ -123,7 +119,7 @@ public sealed partial record IsrWorld
                     static p => p.world.JudgeOne(p.world.Broker(p.i), p.observed.Value), (world, i, observed));
         if (observed.Value.Consumed.Count > before.Observed.Consumed.Count) reached |= ConsumedGoal;
         if (observed.Value.Acknowledged.Count > 0 && world.IsLedAnew()) reached |= FailedOver;
-        return world with { Broken = broken, _observed = observed, Reached = reached };
+        return world with { Breach = broken, _observed = observed, Reached = reached };
     }
 
     private bool IsLedAnew()
@@ -166,10 +162,10 @@ public sealed partial record IsrWorld
     }
 
     /// <summary>Checks that a leader's readable records match the records that consumers have read earlier.</summary>
-    private (Part<IsrHistory> Observed, Broken? Broken) View(int i, IsrHistory observed, long end)
+    private (Part<IsrHistory> Observed, Breach? Breach) View(int i, IsrHistory observed, long end)
     {
         var state = Broker(i).State;
-        Broken? broken = null;
+        Breach? broken = null;
         for (var offset = 0; offset < Setup.Replicas[i].ReadableUpTo(state); offset++)
         {
             var record = Broker(i).Records[offset];
@@ -179,53 +175,45 @@ public sealed partial record IsrWorld
             else if (Setup.Judges(PartitionHistory.ReadersSeeOneLog.Rule)
                 && !PartitionHistory.ReadersSeeOneLog.Holds((observed.Consumed[offset], record)))
                 broken ??= new(PartitionHistory.ReadersSeeOneLog.Rule, PartitionHistory.ReadersSeeOneLog.Claim,
-                    $"consumers have read {observed.Consumed[offset]}; broker {i + 1} now has {record}");
+                    PartitionVerdicts.ReadDifferently(Cast, observed.Consumed[offset], i + 1, record));
         }
         if (end >= 0)
         {
-            var farthest = observed.FarthestEnd;
-            broken ??= Judge(PartitionHistory.ReportedEndNeverGoesBack, Of([], observed) with { LastEndTold = end },
-                () => $"broker {i + 1} reports the end {end}, but consumers were told {farthest} before");
+            broken ??= Judge(PartitionHistory.ReportedEndNeverGoesBack, Of([], observed) with { LastEndTold = end });
             observed = observed with { FarthestEnd = Math.Max(end, observed.FarthestEnd) };
         }
         return (_memory.Histories.Of(observed), broken);
     }
 
-    private Broken? JudgePair(IsrBroker a, IsrBroker b)
+    private Breach? JudgePair(IsrBroker a, IsrBroker b)
     {
         var both = Of([a, b], new([], [], 0));
         foreach (var invariant in PartitionHistory.Invariants)
-            if (Judge(invariant, both, () => Facts(a, b)) is { } broken) return broken;
+            if (Judge(invariant, both, a.Place + 1, b.Place + 1) is { } broken) return broken;
         return null;
     }
 
-    private Broken? JudgeOne(IsrBroker one, IsrHistory observed)
+    private Breach? JudgeOne(IsrBroker one, IsrHistory observed)
     {
         var partition = Of([one], observed with { FarthestEnd = 0 });
         foreach (var invariant in PartitionHistory.Invariants)
-            if (Judge(invariant, partition, Facts) is { } broken) return broken;
+            if (Judge(invariant, partition, one.Place + 1) is { } broken) return broken;
         return null;
-
-        string Facts() => $"{IsrWorld.Facts(one)}; acknowledged {string.Join(", ", observed.Acknowledged)}; "
-            + $"consumed {string.Join(", ", observed.Consumed)}";
     }
 
-    private Broken? Judge(Invariant<PartitionHistory> invariant, PartitionHistory partition, Func<string> facts) =>
-        Setup.Judges(invariant.Rule) && !invariant.Holds(partition) ? new(invariant.Rule, invariant.Claim, facts())
-            : null;
+    /// <summary>Checks an invariant for some replicas. The parameter <c>brokers</c> has the numbers of their
+    /// brokers.</summary>
+    private Breach? Judge(Invariant<PartitionHistory> invariant, PartitionHistory partition,
+        params ReadOnlySpan<int> brokers) =>
+        !Setup.Judges(invariant.Rule) || invariant.Holds(partition) ? null
+            : new(invariant.Rule, invariant.Claim,
+                new PartitionVerdicts(Cast, partition) { Brokers = [.. brokers] }.Of(invariant.Rule));
 
-    private Broken? JudgeStep(Invariant<(PartitionHistory, PartitionHistory)> invariant,
-        (PartitionHistory, PartitionHistory) step, Func<string> facts) =>
-        Setup.Judges(invariant.Rule) && !invariant.Holds(step) ? new(invariant.Rule, invariant.Claim, facts()) : null;
-
-    private static string Facts(params ReadOnlySpan<IsrBroker> brokers)
+    private Breach? JudgeStored(PartitionState before)
     {
-        var facts = new List<string>();
-        foreach (var b in brokers)
-            facts.Add($"broker {b.Place + 1}{(b.IsUp ? "" : " (down)")}: {b.State.Phase} in epoch "
-                + $"{b.State.EnteredEpoch}, high watermark {b.State.HighWatermark}, "
-                + $"log [{string.Join(' ', b.Records)}]");
-        return string.Join("; ", facts);
+        var (invariant, nothing) = (PartitionHistory.StoredEpochNeverGoesBack, new IsrHistory([], [], 0));
+        return !Setup.Judges(invariant.Rule) || invariant.Holds((Of([], nothing, before), Of([], nothing))) ? null
+            : new(invariant.Rule, invariant.Claim, PartitionVerdicts.Overwritten(Cast, before, Stored));
     }
 
     private PartitionHistory Of(ReadOnlySpan<IsrBroker> brokers, IsrHistory observed, PartitionState? stored = null)

@@ -17,6 +17,20 @@ public sealed partial record IsrWorld
                 new FetchReceived(Id(at.i), fetch.Life, fetch.Epoch, fetch.From, 0), null));
         }, (World: this, i, leader));
 
+    /// <summary>Returns what a leader would do with a fetch, or null if a wrong rule throws an exception. The
+    /// exception is reported when the fetch really happens.</summary>
+    private IsrStep? PreviewFetch(int i, int leader)
+    {
+        try
+        {
+            return Fetches(i, leader).Step;
+        }
+        catch (Exception e) when (Thrown.IsByCore(e))
+        {
+            return null;
+        }
+    }
+
     private (IsrStep Step, Part<IsrBroker> Next) Remember(IsrStep step) => (step, _memory.Brokers.Of(step.Next));
 
     private string Arrow(int from, int to) => Setup.Tells ? $"{from + 1}→{to + 1}" : "";
@@ -58,7 +72,7 @@ public sealed partial record IsrWorld
         var (step, next) = taken;
         var before = Broker(i);
         var world = this with { _brokers = _brokers.SetItem(i, next), Trail = Setup.Tells
-            ? [.. Trail, $"{from} {step.Line}"] : [], Broken = Broken ?? step.Broken };
+            ? [.. Trail, $"{from} {step.Line}"] : [], Breach = Breach ?? step.Breach };
         if (step.Write is { } write)
         {
             if (write.Joiner != BrokerId.None && Broker(write.Joiner.Value - 1) is var joiner

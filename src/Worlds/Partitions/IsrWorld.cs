@@ -35,13 +35,13 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
             (setup, memory, brokers, stored, observed, setup.Records, setup.Shrinks, setup.Expands, setup.Crashes,
                 setup.LostAnswers);
 
-    private readonly IsrMemory _memory;
+    private IsrMemory _memory;
     private ImmutableArray<Part<IsrBroker>> _brokers;
     private Part<PartitionState> _stored;
     private Part<IsrHistory> _observed;
 
     /// <summary>The limits of this simulation.</summary>
-    public IsrSetup Setup { get; }
+    public IsrSetup Setup { get; private init; }
 
     /// <summary>The number of records that producers may still send.</summary>
     public int Records { get; private init; }
@@ -66,7 +66,10 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
     public IsrHistory Observed => _observed.Value;
 
     /// <inheritdoc/>
-    public Broken? Broken { get; private init; }
+    public Broken? Broken => Breach?.Broken;
+
+    [NotInFingerprint("a run ends when an invariant is broken")]
+    internal Breach? Breach { get; private init; }
 
     /// <inheritdoc/>
     public ulong Reached { get; private init; }
@@ -133,8 +136,9 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
                     broker.State.AskedEpoch).Error == ReplicaError.None) moves.Add(new(Ask, i));
             return;
         }
-        var given = Fetches(i, leader).Step.Given;
-        if (given is null) return;
+        var step = PreviewFetch(i, leader);
+        if (step is null) moves.Add(new(Fetch, i));
+        if (step?.Given is not { } given) return;
         if (given.Answer.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange) moves.Add(new(Fetch, i));
         if (given.Answer.Error == ReplicaError.None) moves.Add(new(Fetch, i, 0, 1));
     }

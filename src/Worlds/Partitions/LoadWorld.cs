@@ -8,7 +8,7 @@ namespace Reference.Worlds.Partitions;
 /// keep this follower in the ISR.</summary>
 /// <remarks>The leader runs the real code. The follower fetches at least twice in each
 /// replica.lag.time.max.ms.</remarks>
-public sealed record LoadWorld : IWorld<LoadWorld>
+public sealed partial record LoadWorld : IWorld<LoadWorld>
 {
     /// <summary>The setting <c>replica.lag.time.max.ms</c>, measured in clock ticks of this simulation.</summary>
     public const long LagTicks = 4;
@@ -23,7 +23,7 @@ public sealed record LoadWorld : IWorld<LoadWorld>
     public static IReadOnlyList<string> Goals { get; } = ["high watermark advanced", "behind at a fetch"];
 
     [NotInFingerprint("the same in every state of a run")]
-    private readonly Replica _rules;
+    private Replica _rules;
     [NotInFingerprint("the same in every state of a run")]
     private readonly bool _isJudged;
     private ReplicaState _leader;
@@ -40,7 +40,10 @@ public sealed record LoadWorld : IWorld<LoadWorld>
     }
 
     /// <inheritdoc/>
-    public Broken? Broken { get; private init; }
+    public Broken? Broken => Breach?.Broken;
+
+    [NotInFingerprint("a run ends when an invariant is broken")]
+    internal Breach? Breach { get; private init; }
 
     /// <inheritdoc/>
     public ulong Reached { get; private init; }
@@ -99,11 +102,9 @@ public sealed record LoadWorld : IWorld<LoadWorld>
         return this with
         {
             _leader = step.State, Reached = Reached | (step.State.HighWatermark > _leader.HighWatermark ? Advanced : 0),
-            Broken = !_isJudged || FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr.Holds(seen) ? null
+            Breach = !_isJudged || FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr.Holds(seen) ? null
                 : new(FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr.Rule,
-                    FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr.Claim,
-                    $"at time {_now} the leader removes the follower from the ISR; at time {_fetched} the follower "
-                    + $"fetched, and had {_has} of {_leader.Log.End} records"),
+                    FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr.Claim, Expulsion()),
         };
     }
 }

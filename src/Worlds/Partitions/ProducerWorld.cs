@@ -31,7 +31,7 @@ public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Fa
 /// batches may still arrive at any time. The first batch uses nearly all sequence numbers, so the second batch passes
 /// the maximum. A batch is acknowledged when the follower has copied it. If the follower becomes leader, batches
 /// without a copy are lost. A restarted leader keeps its log, but forgets what it knew of producers.</remarks>
-public sealed record ProducerWorld : IWorld<ProducerWorld>
+public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 {
     private const int Send = 0, Deliver = 1, Late = 2, Copy = 3, Break = 4, Refuse = 5, Fail = 6, Restart = 7,
         Renew = 8, OfFormer = 9;
@@ -49,7 +49,7 @@ public sealed record ProducerWorld : IWorld<ProducerWorld>
             "went over the last number", "a later epoch wrote", "the former one wrote before", "the former one fenced"];
 
     [NotInFingerprint("the same in every state of a run")]
-    private readonly ProducerSetup _setup;
+    private ProducerSetup _setup;
     private Producers _known = Producers.None; // what the leader knows of producers
     private ImmutableArray<ProducerBatch> _log = [];
     private int _copied;
@@ -66,7 +66,10 @@ public sealed record ProducerWorld : IWorld<ProducerWorld>
         (setup, setup.Breaks, setup.Refusals, setup.Failovers, setup.Restarts, setup.Renewals);
 
     /// <inheritdoc/>
-    public Broken? Broken { get; private init; }
+    public Broken? Broken => Breach?.Broken;
+
+    [NotInFingerprint("a run ends when an invariant is broken")]
+    internal Breach? Breach { get; private init; }
 
     /// <inheritdoc/>
     public ulong Reached { get; private init; }
@@ -172,6 +175,9 @@ public sealed record ProducerWorld : IWorld<ProducerWorld>
 
     private static int RecordsOf(int number) => number switch { 0 => int.MaxValue, 1 => 2, _ => 1 };
 
+    private ProducerBatch BatchOf(short epoch, int number) =>
+        new(1, epoch, FirstOf(number), RecordsOf(number), _log.Length);
+
     private static int NumberOf(ProducerBatch batch) =>
         batch.Records switch { int.MaxValue => 0, 2 => 1, _ => batch.FirstSequence + 1 };
 
@@ -181,7 +187,7 @@ public sealed record ProducerWorld : IWorld<ProducerWorld>
     /// accepts or refuses the batch.</summary>
     private ProducerWorld Takes(short epoch, int number, bool isHeard)
     {
-        var batch = new ProducerBatch(1, epoch, FirstOf(number), RecordsOf(number), _log.Length);
+        var batch = BatchOf(epoch, number);
         var verdict = _setup.Rules.Judge(_known, batch, isWhole: true);
         if (verdict.Error != ReplicaError.None)
             return this
@@ -246,15 +252,14 @@ public sealed record ProducerWorld : IWorld<ProducerWorld>
 
     private ProducerWorld Judged() => this with
     {
-        Broken = Judge(ProducerInvariants.FencedProducersStayOut, _log)
+        Breach = Judge(ProducerInvariants.FencedProducersStayOut, _log)
             ?? Judge(ProducerInvariants.RecordsAreAppendedOnceInOrder, _log)
             ?? Judge(ProducerInvariants.AcknowledgedRecordsAreInTheLog,
                 (_log, [.. _told, .. _acknowledged.Select(number => (_epoch, FirstOf(number)))])),
     };
 
-    private Broken? Judge<T>(Invariant<T> claim, T of) =>
+    private Breach? Judge<T>(Invariant<T> claim, T of) =>
         (_setup.Judged.IsEmpty || _setup.Judged.Contains(claim.Rule)) && !claim.Holds(of)
         ? new(claim.Rule, claim.Claim,
-            $"the log has the batches {string.Join(", ", _log.Select(b => Name(b.Epoch, NumberOf(b))))}; "
-            + $"acknowledged: {string.Join(' ', _acknowledged)}") : null;
+            new ProducerVerdicts(Leader, Producer, Logged, Saved).Of(claim.Rule)) : null;
 }

@@ -1,4 +1,3 @@
-using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 
@@ -54,13 +53,13 @@ public sealed partial record ReplicaWorld
 
     /// <summary>Checks the invariants about the producer's batches in every log that the last event may have
     /// changed.</summary>
-    private Broken? JudgeProducer(ReplicaWorld before)
+    private Breach? JudgeProducer(ReplicaWorld before)
     {
         for (var i = 0; i < Brokers.Length; i++)
         {
             var (was, broker) = (before.Brokers[i], Brokers[i]);
             if (broker.Records == was.Records && broker.State.Phase == was.State.Phase
-                && Acknowledged == before.Acknowledged) continue;
+                && Acknowledged == before.Acknowledged && before.Breach is null) continue;
 
             var log = SimulatedProducer.BatchesIn(broker.Records).ToArray();
             if ((Judge(ProducerInvariants.RecordsAreAppendedOnceInOrder, log, i)
@@ -81,9 +80,11 @@ public sealed partial record ReplicaWorld
                     .Select(promise => promise.Record))
                 .Select(batch => (batch.Epoch, batch.FirstSequence))];
 
-    private Broken? Judge<T>(Invariant<T> invariant, T of, int i) =>
+    private Breach? Judge<T>(Invariant<T> invariant, T of, int i) =>
         !Setup.Judges(invariant.Rule) || invariant.Holds(of) ? null
-            : new(invariant.Rule, invariant.Claim, $"the log of broker {i + 1} has "
-                + string.Join(", ", SimulatedProducer.BatchesIn(Brokers[i].Records)
-                    .Select(batch => $"batch {batch.FirstSequence} of producer epoch {batch.Epoch}")));
+            : new(invariant.Rule, invariant.Claim, VerdictsAbout(i).Of(invariant.Rule));
+
+    private ProducerVerdicts VerdictsAbout(int i) => new(i + 1, Cast.Client,
+        [.. SimulatedProducer.BatchesIn(Brokers[i].Records).Select(b => new BatchName(b.Epoch, b.FirstSequence))],
+        [.. DueIn(Brokers[i]).Select(b => new BatchName(b.Epoch, b.FirstSequence))]);
 }

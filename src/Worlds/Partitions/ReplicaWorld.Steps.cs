@@ -27,14 +27,16 @@ public sealed partial record ReplicaWorld
                 with { Leaders = world.Leaders.SetItem(step.State.Partition!.LeaderEpoch,
                     world.Leaders.GetValueOrDefault(step.State.Partition.LeaderEpoch, BrokerSet.Empty).Add(Id(i))) };
 
-        var broken = world.Broken;
+        var broken = world.Breach;
         foreach (var invariant in ReplicaInvariants.OfState)
             if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds(step.State))
-                broken = new(invariant.Rule, invariant.Claim, $"broker {i + 1}: {step.State}");
+                broken = new(invariant.Rule, invariant.Claim,
+                    ReplicaVerdicts.Of(invariant.Rule, i + 1, before, step.State));
         foreach (var invariant in ReplicaInvariants.OfStep)
             if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds((before, step.State)))
-                broken = new(invariant.Rule, invariant.Claim, $"broker {i + 1}: {before} became {step.State}");
-        return world with { Broken = broken };
+                broken = new(invariant.Rule, invariant.Claim,
+                    ReplicaVerdicts.Of(invariant.Rule, i + 1, before, step.State));
+        return world with { Breach = broken };
     }
 
     private ReplicaWorld Do(int i, ReplicaEffect effect, ReplicaInput input, Sequence<HistoryRecord>? fetched)

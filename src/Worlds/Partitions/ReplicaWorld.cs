@@ -27,10 +27,15 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
     public const long LagMs = 10;
 
     /// <summary>The state machine of each broker's replica.</summary>
-    public ImmutableArray<Replica> Replicas { get; } = [.. Enumerable.Range(1, Brokers).Select(id => Rules(new(id)))];
+    public ImmutableArray<Replica> Replicas { get; internal init; } =
+        [.. Enumerable.Range(1, Brokers).Select(id => Rules(new(id)))];
 
     /// <summary>The set of all brokers. Each broker has a replica of the partition.</summary>
     public BrokerSet All { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
+
+    /// <summary>Returns state machines with the correct rules, for the same brokers.</summary>
+    internal static ImmutableArray<Replica> Corrected(ImmutableArray<Replica> replicas) =>
+        [.. replicas.Select(replica => new Replica(replica.Me, replica.LagTimeMaxMs))];
 }
 
 /// <summary>A simulated broker with its replica, and with everything that is in flight between this broker, the
@@ -129,7 +134,10 @@ public sealed partial record ReplicaWorld(
         [.. PartitionHistory.Goals.Select(g => g.Name), "lost unflushed records", .. SimulatedProducer.Goals];
 
     /// <inheritdoc/>
-    public Broken? Broken { get; private init; }
+    public Broken? Broken => Breach?.Broken;
+
+    [NotInFingerprint("a run ends when an invariant is broken")]
+    internal Breach? Breach { get; private init; }
 
     /// <inheritdoc/>
     public ulong Reached { get; private init; }
@@ -331,22 +339,17 @@ public sealed partial record ReplicaWorld(
     private ReplicaWorld Judged(ReplicaWorld before)
     {
         var (then, now) = (before.Observed(), Observed());
-        var broken = Broken;
+        var broken = Breach;
         foreach (var invariant in PartitionHistory.Invariants)
             if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds(now))
-                broken = new(invariant.Rule, invariant.Claim,
-                    string.Join("; ", Brokers.Select((b, i) => FactsOf(b, i))));
+                broken = new(invariant.Rule, invariant.Claim, new PartitionVerdicts(Cast, now).Of(invariant.Rule));
         foreach (var invariant in PartitionHistory.StepInvariants)
             if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds((then, now)))
-                broken = new(invariant.Rule, invariant.Claim, $"{then.Stored} became {now.Stored}");
+                broken = new(invariant.Rule, invariant.Claim, PartitionVerdicts.Overwritten(Cast, then.Stored, Stored));
         broken ??= JudgeProducer(before);
         var reached = Reached;
         for (var goal = 0; goal < PartitionHistory.Goals.Length; goal++)
             if ((reached >> goal & 1) == 0 && PartitionHistory.Goals[goal].Reached((then, now))) reached |= 1ul << goal;
-        return this with { Broken = broken, Reached = reached };
-
-        static string FactsOf(ReplicaBroker b, int i) =>
-            $"broker {i + 1}{(b.IsUp ? "" : " (down)")}: {b.State.Phase} in epoch {b.State.EnteredEpoch}, "
-            + $"high watermark {b.State.HighWatermark}, log [{string.Join(' ', b.Records)}]";
+        return this with { Breach = broken, Reached = reached };
     }
 }

@@ -25,7 +25,7 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
     public const int InFlight = 3;
 
     // Values of producer epoch 0 are 100, 102 and so on. Values of producer epoch 1 begin at 200.
-    private const int ValuesPerEpoch = 100;
+    internal const int ValuesPerEpoch = 100;
 
     /// <summary>Returns the value that identifies a batch in the logs of the simulation. All copies of a batch have the
     /// same value.</summary>

@@ -1,0 +1,51 @@
+using Reference.Replication.Controllers;
+using Reference.Worlds.Partitions;
+
+namespace Reference.Worlds.Clusters;
+
+/// <summary>The names that readers see for a controller's requests.</summary>
+internal static class ClusterWords
+{
+    /// <summary>Returns the text on the arrow of a request to a broker.</summary>
+    public static string Label(ControllerRequest request) => request switch
+    {
+        LeaderAndIsr { Partitions: [var order, ..] } => PartitionWords.Label(order.State),
+        StopReplica { Partitions: [{ Delete: true }, ..] } => "delete the log",
+        StopReplica => "stop the replica",
+        _ => "new metadata",
+    };
+
+    /// <summary>Returns the text on the arrow of a request to the ensemble.</summary>
+    public static string Label(Effect request) => $"{Verb(request)} {Subject(request)}";
+
+    /// <summary>Says what a request to the ensemble is about, such as "the broker list".</summary>
+    public static string Subject(Effect request) => request switch
+    {
+        Watch { Keys: [var key, ..] } => Name(key),
+        Read { Keys: [var key, ..] } => Name(key),
+        List list => Name(list.Folder),
+        Write { Operations: [.., var last] } => Name(last.Key),
+        _ => "nothing",
+    };
+
+    /// <summary>Summarizes several requests to the ensemble, such as "asks to watch, then read".</summary>
+    public static string Summary(IEnumerable<Effect> requests) =>
+        requests.OfType<Write>().Any(write => write.Operations.All(o => o.Key != MetadataKey.ControllerEpoch))
+            ? "omits the epoch check" : $"asks to {string.Join(", then ", requests.Select(Verb).Distinct())}";
+
+    private static string Verb(Effect request) => request switch { Watch => "watch", Write => "write", _ => "read" };
+
+    private static string Name(MetadataKey key) => key.Kind switch
+    {
+        MetadataKind.Controller or MetadataKind.ControllerEpoch => "who is controller",
+        MetadataKind.Brokers => "the broker list",
+        MetadataKind.Broker => "broker details",
+        MetadataKind.Topics => "the topic list",
+        MetadataKind.Topic or MetadataKind.TopicSettings => "the topic",
+        MetadataKind.Partition => "leader and ISR",
+        MetadataKind.Deletions or MetadataKind.Deletion => "topic deletions",
+        MetadataKind.IsrChanges or MetadataKind.IsrChange => "ISR changes",
+        MetadataKind.PreferredElection => "election requests",
+        _ => "the cluster's id",
+    };
+}

@@ -1,0 +1,72 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Worlds.Partitions;
+
+namespace Reference.Worlds.Clusters;
+
+/// <summary>Draws the cluster: adds controllers, sessions and registrations to the picture of the partition.</summary>
+public sealed partial record ClusterWorld
+{
+    private const int RequestsShown = 3;
+
+    private PartitionCast Cast => _data.Cast;
+
+    /// <summary>The broker that the ensemble names as controller, or null.</summary>
+    private BrokerId? Seat => (Stored.Read(MetadataKey.Controller).Node?.Value as ControllerSeat)?.Broker;
+
+    private string SeatBlock => Seat is { } seat ? $"controller {seat}" : "no controller";
+
+    private string BrokersBlock =>
+        $"brokers {_setup.Partition.All.Where(id => RegistrationOf(id.Value - 1) is not null).Numbers()}";
+
+    /// <inheritdoc/>
+    public Picture Draw()
+    {
+        var (nodes, inFlight) = _data.Draw();
+        var toEnsemble = _now.SelectMany((broker, i) => broker.Requests.Take(HasSession(i) ? RequestsShown : 0)
+            .Select(request => new MessageInFlight(i + 1, Cast.Ensemble, ClusterWords.Label(request))));
+        return new([.. nodes.Take(Cast.Brokers).Select(DrawBroker), DrawEnsemble(nodes[^2]), nodes[^1]],
+            [.. toEnsemble, .. _requests.Select(Message), .. inFlight])
+        {
+            Caption = Seat is { } seat ? $"Broker {seat} is the controller, in controller epoch {Term(Stored)}."
+                : "The ensemble names no controller.",
+        };
+    }
+
+    /// <inheritdoc/>
+    public string Dump() => $"{_data.Dump()}\n"
+        + string.Concat(_now.Select((b, i) => $"broker {i + 1}: {b.Registration}; {b.Control}; obeyed {b.Seen}\n"))
+        + string.Join('\n', Stored.Entries.Select(entry => $"{entry.Key} = {entry.Value}"));
+
+    private NodePicture DrawBroker(NodePicture replica, int i) => replica with
+    {
+        Memory = [.. ControllerBlocks(Broker(i)).Select(text => new Block(BlockKind.Other, text)), .. replica.Memory],
+        SessionLeft = HasSession(i) || !IsUp(i) && RegistrationOf(i) is not null ? 1 : 0,
+    };
+
+    private static IEnumerable<string> ControllerBlocks(ClusterBroker broker)
+    {
+        if (!broker.Control.IsController) yield break;
+        yield return "controller";
+        yield return KnownBlock(broker.Control);
+        if (broker.Watches.Contains(MetadataKey.Brokers)) yield return "watch";
+    }
+
+    private NodePicture DrawEnsemble(NodePicture ensemble) => ensemble with
+    {
+        Disk =
+        [
+            .. StateOf(Stored) is null ? [] : ensemble.Disk,
+            new(BlockKind.Other, SeatBlock),
+            new(BlockKind.Other, BrokersBlock),
+        ],
+    };
+
+    private static string KnownBlock(ControllerState controller) => $"knows {controller.Brokers.Keys.Numbers()}";
+
+    private MetadataNode? RegistrationOf(int i) => Stored.Read(MetadataKey.Broker(Id(i))).Node;
+
+    private static MessageInFlight Message(RequestUnderWay r) =>
+        new(r.From + 1, r.To + 1, $"{(r.IsAwaited ? "" : "late: ")}{ClusterWords.Label(r.Request)}");
+}

@@ -1,0 +1,92 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+
+namespace Reference.Worlds.Partitions;
+
+/// <summary>Draws the replicas of a partition, the ensemble's data, and what the client was told.</summary>
+internal readonly partial record struct PartitionCast
+{
+    private const int EpochsShown = 2;
+
+    /// <summary>Draws a partition. <c>hasSession</c> gets the index of a broker, counted from 0.</summary>
+    public Picture Draw(PartitionHistory partition, Func<int, bool> hasSession, IEnumerable<MessageInFlight> inFlight)
+    {
+        var brokers = partition.Replicas.Select((replica, i) => DrawReplica(i + 1, replica) with
+        {
+            IsInIsr = partition.Stored.Isr.Contains(new(i + 1)),
+            SessionLeft = hasSession(i) ? 1 : 0,
+        });
+        return new([.. brokers, DrawEnsemble(partition.Stored), DrawClient(partition)], [.. inFlight])
+        {
+            Caption = "The controller chooses the leaders. It is drawn as part of the ensemble, which stores the "
+                + "leader and the in-sync replicas (ISR).",
+        };
+    }
+
+    /// <summary>Returns the messages in flight between a broker and the ensemble or the controller.</summary>
+    public IEnumerable<MessageInFlight> Traffic(int broker, IEnumerable<object> sent, IEnumerable<object> awaited)
+    {
+        foreach (var message in awaited) yield return Message(Ensemble, broker, message);
+        foreach (var message in sent) yield return Message(broker, Ensemble, message);
+    }
+
+    /// <summary>Draws the entries of a log, with a bar after the entries that are committed.</summary>
+    public static ImmutableArray<Block> DrawLog(IEnumerable<string> entries, long highWatermark, long start = 0)
+    {
+        ImmutableArray<Block> log = [.. entries.Select(entry => new Block(BlockKind.Entry, entry))];
+        var bar = new Block(BlockKind.HighWatermark, "high watermark");
+        return log.IsEmpty ? log : log.Insert((int)Math.Clamp(highWatermark - start, 0, log.Length), bar);
+    }
+
+    public static string SavedBlock(HistoryRecord record) => $"{record.Name()} saved";
+
+    public static string ReadBlock(HistoryRecord record) => $"read {record.Name()}";
+
+    private static NodePicture DrawReplica(int broker, HistoryReplica replica)
+    {
+        var (state, records, isUp) = replica;
+        var role = !isUp ? NodeRole.Down : state.Lead is null ? NodeRole.Follower : NodeRole.Leader;
+        var log = DrawLog(records.Select(PartitionWords.Name), state.HighWatermark, state.Log.Start);
+        var flushed = state.Log.Flushed - state.Log.Start;
+        var durable = !isUp || flushed >= records.Count ? log.Length
+            : (int)flushed + (state.HighWatermark < state.Log.Flushed ? 1 : 0);
+        var epochs = state.Log.Epochs.Entries.TakeLast(EpochsShown);
+        return new($"broker {broker}", $"{broker}", role, Status(replica))
+        {
+            Memory = log[durable..],
+            Disk = [.. epochs.Select(entry => new Block(BlockKind.Epoch, $"epoch {entry.Epoch}")), .. log[..durable]],
+        };
+    }
+
+    private static string Status(HistoryReplica replica) => !replica.IsUp ? "is down" : replica.State switch
+    {
+        { Phase: ReplicaPhase.Offline } or { Partition: null } => "waits for its role",
+        { Phase: ReplicaPhase.Leaderless } => "waits for a leader",
+        { Phase: ReplicaPhase.Leading } state => $"leads epoch {state.EnteredEpoch}",
+        var state => $"follows {state.Partition.Leader} in epoch {state.EnteredEpoch}",
+    };
+
+    private NodePicture DrawEnsemble(PartitionState stored)
+    {
+        List<Block> disk =
+        [
+            new(BlockKind.Epoch, $"epoch {stored.LeaderEpoch}"),
+            new(BlockKind.Other, LeaderBlock(stored)),
+            new(BlockKind.Other, $"ISR {stored.Isr.Numbers()}"),
+        ];
+        if (!stored.Elr.IsEmpty) disk.Add(new(BlockKind.Other, $"{stored.Elr.Numbers()} may lead"));
+        return new(Name(Ensemble), "E", NodeRole.Store, "stores who leads") { Disk = [.. disk] };
+    }
+
+    private static string LeaderBlock(PartitionState state) =>
+        state.Leader == BrokerId.None ? "no leader" : $"leader {state.Leader}";
+
+    private NodePicture DrawClient(PartitionHistory partition) =>
+        new(Name(Client), "C", NodeRole.Client, "writes and reads")
+        {
+            Memory = [.. partition.Acknowledged.Select(promise => SavedBlock(promise.Record))
+                .Union(partition.Consumed.Select(promise => ReadBlock(promise.Record)))
+                .Select(text => new Block(BlockKind.Other, text))],
+        };
+}

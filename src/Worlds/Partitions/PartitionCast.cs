@@ -1,0 +1,69 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+
+namespace Reference.Worlds.Partitions;
+
+/// <summary>The nodes in the picture of a partition: first the brokers, then the ensemble, then one client. This type
+/// describes the events that all simulations of a partition share. Nodes are counted from 1.</summary>
+internal readonly partial record struct PartitionCast(int Brokers)
+{
+    public int Ensemble => Brokers + 1;
+
+    /// <summary>The node that stands for all producers and consumers.</summary>
+    public int Client => Brokers + 2;
+
+    public string Name(int node) =>
+        node == Client ? "the client" : node == Ensemble ? "the ensemble" : $"broker {node}";
+
+    public Cause At(int node, string does, string more = "", ChoiceKind kind = ChoiceKind.Act) =>
+        Cause.At(node, Name(node), does, more, kind);
+
+    public static MessageInFlight Message(int from, int to, object message) =>
+        new(from, to, PartitionWords.Label(message));
+
+    public Cause Delivery(int from, int to, object message) => Cause.Of(Message(from, to, message),
+        $"{Words.Capital(Name(to))} receives “{PartitionWords.Label(message)}” from {Name(from)}");
+
+    public Cause Command(int broker, PartitionState state)
+    {
+        var leader = state.Leader == BrokerId.None ? "no broker"
+            : state.Leader.Value == broker ? "it" : $"broker {state.Leader}";
+        return Cause.Of(Message(Ensemble, broker, state),
+            $"Broker {broker} learns that {leader} leads epoch {state.LeaderEpoch}").Routine(state.Version == 0);
+    }
+
+    public Cause StoreRequest(int broker, ReplicaEffect request, bool losesResponse)
+    {
+        var delivery = Delivery(broker, Ensemble, request);
+        return !losesResponse ? delivery
+            : Cause.Of(Message(broker, Ensemble, request), $"{delivery.Choice.Text}, but the response is lost",
+                ChoiceKind.OtherFault).Then(new(broker, "response", Ensemble, IsFault: true));
+    }
+
+    public Cause Production(int broker, int number, bool waitsForAll)
+    {
+        var (name, acks) = (PartitionWords.Letter(number), waitsForAll ? "acks=all" : "acks=1");
+        return Cause.Of(new(Client, broker, $"write {name}, {acks}"),
+            $"The client sends record {name} to broker {broker} with {acks}", ChoiceKind.Act);
+    }
+
+    public Cause Consumption(int broker) =>
+        Cause.Of(new(Client, broker, "read"), $"The client reads from broker {broker}", ChoiceKind.Act);
+
+    public Cause Election(int broker) =>
+        new(new(ChoiceKind.Act, Ensemble, $"The controller chooses broker {broker} as leader"));
+
+    public Cause Expiry(int broker, bool isUp) =>
+        At(broker, "loses its session", " with the ensemble", isUp ? ChoiceKind.OtherFault : ChoiceKind.Act);
+
+    public Cause Registration(int broker) =>
+        Cause.Of(new(broker, Ensemble, "register"), $"Broker {broker} registers in the ensemble", ChoiceKind.Act);
+
+    public Cause Restart(int broker) => At(broker, "restarts", kind: ChoiceKind.Restart);
+
+    public Cause Kill(int broker, string more) => At(broker, "is killed", more, ChoiceKind.Stop);
+
+    public Cause PowerLoss(int broker, int kept, string more = "") =>
+        At(broker, "loses power", $"{more}, with {Words.Count(kept, "record")} on its disk", ChoiceKind.CutPower);
+}

@@ -1,0 +1,80 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+
+namespace Reference.Worlds.Partitions;
+
+/// <summary>The names that readers see for the records and messages of a partition.</summary>
+internal static class PartitionWords
+{
+    /// <summary>The largest number of records that a reader can send. Each record is named by a letter.</summary>
+    public const int Letters = 26;
+
+    /// <summary>Returns the name of a record: A for record 1, B for record 2, and so on.</summary>
+    public static string Letter(int number) => number is > 0 and <= Letters ? $"{(char)('@' + number)}" : $"R{number}";
+
+    /// <summary>Returns the text on a record's block, such as "A" or "batch 0".</summary>
+    public static string Name(this HistoryRecord record) =>
+        record.Value < SimulatedProducer.ValuesPerEpoch ? Letter(record.Value / 2) : $"{BatchName.Of(record.Value)}";
+
+    /// <summary>Returns a record's name inside a sentence, such as "record A" or "batch 0".</summary>
+    public static string Noun(this HistoryRecord record) =>
+        record.Value < SimulatedProducer.ValuesPerEpoch ? $"record {record.Name()}" : record.Name();
+
+    public static string Names(this IEnumerable<HistoryRecord> records) =>
+        Words.List(records.Select(Name), "no records");
+
+    public static string Numbers(this IEnumerable<BrokerId> brokers) =>
+        brokers.Any() ? string.Join(", ", brokers) : "none";
+
+    /// <summary>Names brokers inside a sentence, such as "broker 1" or "brokers 1 and 2".</summary>
+    public static string Nouns(this IEnumerable<BrokerId> brokers) => brokers.Count() switch
+    {
+        0 => "no broker",
+        1 => $"broker {brokers.First()}",
+        _ => $"brokers {Words.List(brokers)}",
+    };
+
+    /// <summary>Returns the text on the arrow of a message.</summary>
+    public static string Label(object message) => message switch
+    {
+        PartitionState state when state.Leader == BrokerId.None => $"no leader in epoch {state.LeaderEpoch}",
+        PartitionState state => $"{state.Leader} leads epoch {state.LeaderEpoch}",
+        FetchAsked fetch => $"FETCH from offset {fetch.From}",
+        FetchGiven { Answer.Error: not ReplicaError.None } => "FETCH refused",
+        FetchGiven { Records: [] } given => $"high watermark {given.Answer.HighWatermark}",
+        FetchGiven { Records: [var only] } => only.Noun(),
+        FetchGiven given => Words.Count(given.Records.Count, "record"),
+        EpochEndAsked ask => $"where does epoch {ask.Asked} end?",
+        EpochEndGiven given => Label(new EpochEndAnswer(given.Answer.Error, given.Answer.End)),
+        EpochEndAnswer { Error: not ReplicaError.None } => "question refused",
+        EpochEndAnswer answer when answer.End == EpochEnd.Undefined => "epoch unknown",
+        EpochEndAnswer answer => $"epoch {answer.End.Epoch} ends at offset {answer.End.EndOffset}",
+        WriteIsr write => $"store ISR {write.Isr.Numbers()}",
+        IsrWritten => "ISR stored",
+        IsrWriteFailed => "ISR not confirmed",
+        ReadState => "read the ISR",
+        StateRead { State: { } state } => $"the ISR is {state.Isr.Numbers()}",
+        StateRead => "no such partition",
+        Packet.Carries packet => Label(packet.Message),
+        Packet.Up => "connection open",
+        Packet.Down => "connection closed",
+        _ => throw new ArgumentException($"{message} isn't a message of a partition", nameof(message)),
+    };
+}
+
+/// <summary>Identifies a batch of an idempotent producer for readers.</summary>
+/// <param name="Epoch">The producer epoch. A producer that replaces another producer has the next epoch.</param>
+/// <param name="Number">Each producer counts its batches from 0.</param>
+internal readonly record struct BatchName(int Epoch, int Number)
+{
+    /// <summary>Names the batch for a value that <see cref="SimulatedProducer.ValueOf"/> has computed.</summary>
+    public static BatchName Of(int value)
+    {
+        var batch = SimulatedProducer.BatchOf(value);
+        return new(batch.Epoch, batch.FirstSequence);
+    }
+
+    public override string ToString() =>
+        Epoch switch { 0 => $"batch {Number}", 1 => $"new batch {Number}", _ => $"batch {Number} of epoch {Epoch}" };
+}

@@ -1,0 +1,50 @@
+using Reference.Checking;
+using Reference.Replication.Replicas;
+
+namespace Reference.Worlds.Partitions;
+
+/// <summary>Lets a reader choose the events of the simulation, also beyond its limits.</summary>
+public sealed partial record ProducerWorld : IPlayable<ProducerWorld>, IComparableWorld<ProducerWorld>
+{
+    /// <inheritdoc/>
+    public IEnumerable<Move> Offer() => Unlimited(Send).Listed();
+
+    /// <inheritdoc/>
+    public ProducerWorld? Play(Move move) => Offer().Contains(move) ? Compared.Force(move) : null;
+
+    /// <inheritdoc/>
+    public Choice Describe(Move move) => Compared.CauseOf(move).Choice;
+
+    /// <inheritdoc/>
+    public IEnumerable<RunEvent> Tell(ProducerWorld before, Move move, int number) =>
+        StepComparison.Tell(before, move, this, number);
+
+    /// <inheritdoc/>
+    public Verdict? Explain() => Breach?.Verdict;
+
+    internal IComparableWorld<ProducerWorld> Compared => this;
+
+    ulong IComparableWorld<ProducerWorld>.Outcome => Fingerprint(0);
+
+    ProducerWorld IComparableWorld<ProducerWorld>.Corrected() =>
+        this with { _setup = _setup with { Rules = ProducerRules.Standard } };
+
+    ProducerWorld? IComparableWorld<ProducerWorld>.Force(Move move) =>
+        Unlimited(move.Kind).After(move) is not { } after ? null : after with
+        {
+            _breaks = Math.Min(_breaks, after._breaks),
+            _refusals = Math.Min(_refusals, after._refusals),
+            _failovers = Math.Min(_failovers, after._failovers),
+            _restarts = Math.Min(_restarts, after._restarts),
+        };
+
+    /// <summary>Raises the limits of the simulation, so that an event of the given kind can happen.</summary>
+    private ProducerWorld Unlimited(int kind) => this with
+    {
+        _setup = kind == Send ? _setup with { Records = Math.Max(_setup.Records, _next + 1) } : _setup,
+        _breaks = Math.Max(1, _breaks),
+        _refusals = Math.Max(1, _refusals),
+        _failovers = Math.Max(1, _failovers),
+        _restarts = Math.Max(1, _restarts),
+    };
+}

@@ -1,0 +1,86 @@
+using Reference.Checking;
+using Reference.Replication.Replicas;
+
+namespace Reference.Worlds.Partitions;
+
+/// <summary>Shows the state and the events of the simulation to a reader.</summary>
+public sealed partial record ProducerWorld
+{
+    private const int Producer = 1, Leader = 2, Follower = 3;
+
+    private ImmutableArray<BatchName> Logged => [.. _log.Select(NameOf)];
+
+    private ImmutableArray<BatchName> Saved =>
+    [
+        .. _told.GroupBy(told => told.Epoch).SelectMany(epoch => Enumerable.Range(0, _setup.Records)
+            .Where(number => epoch.Any(told => told.First == FirstOf(number)))
+            .Select(number => new BatchName(epoch.Key, number))),
+        .. _acknowledged.Select(Present),
+    ];
+
+    /// <summary>The batch that comes next, according to what the leader knows of the producer.</summary>
+    private BatchName Expected => _known.States.Values.FirstOrDefault() is { } known
+        ? new(known.Epoch, NumberOf(known.Batches[^1]) + 1) : default;
+
+    /// <inheritdoc/>
+    public Picture Draw() => new(
+    [
+        new("the producer", "P", NodeRole.Client, $"has producer epoch {_epoch}")
+        {
+            Memory = [.. Saved.Select(batch => new Block(BlockKind.Other, $"{batch} saved"))],
+        },
+        new("the leader", "L", NodeRole.Leader, $"expects {Expected}") { Disk = DrawLog(_log.Length), IsInIsr = true },
+        new("the follower", "F", NodeRole.Follower, "copies the log") { Disk = DrawLog(_copied), IsInIsr = true },
+    ], [.. _former.Select(Former).Concat(_late.Concat(_flight).Select(Present)).Select(Request)]);
+
+    /// <inheritdoc/>
+    public string Dump() => $"log: {string.Join("; ", _log)}\n"
+        + $"known to the leader: {string.Join("; ", _known.States.Values.SelectMany(known => known.Batches))}";
+
+    Cause IComparableWorld<ProducerWorld>.CauseOf(Move move) => move.Kind switch
+    {
+        Send => Cause.At(Producer, "the producer", $"sends {Present(_next)}").Routine(),
+        Deliver => Arrival(Present(_flight[0]), ""),
+        Late => Arrival(Present(_late[0]), " over the old connection"),
+        OfFormer => Arrival(Former(_former[0]), " from the old producer"),
+        Copy => Cause.Of(new(Leader, Follower, $"{Logged[_copied]}"), $"The follower copies {Logged[_copied]}",
+            ChoiceKind.Act),
+        Break => Cause.Of(new(Producer, Leader, "connection"),
+            "The connection breaks, and the producer sends all unacknowledged batches again", ChoiceKind.Drop),
+        Refuse => Cause.At(Leader, "the leader", $"refuses {Present(_flight[0])}",
+            ", because too few replicas are in sync", ChoiceKind.OtherFault),
+        Fail => Cause.At(Leader, "the leader", "fails", ", and swaps places with the follower", ChoiceKind.OtherFault),
+        Restart => Cause.At(Leader, "the leader", "restarts", kind: ChoiceKind.OtherFault),
+        _ => Cause.At(Producer, "the producer", "is replaced", " by a new producer", ChoiceKind.OtherFault),
+    };
+
+    IEnumerable<Happening> IComparableWorld<ProducerWorld>.ChangesSince(ProducerWorld before)
+    {
+        if (_log.Length < before._log.Length)
+            yield return new(Leader, $"lacks {Words.List(before.Logged.Skip(_log.Length))}");
+        if (Expected != before.Expected) yield return new(Leader, $"expects {Expected}", IsMinor: true);
+        foreach (var batch in Saved.Except(before.Saved)) yield return new(Producer, $"{batch} is saved", Leader);
+    }
+
+    private Cause Arrival(BatchName name, string origin)
+    {
+        var reaction = _setup.Rules.Judge(_known, BatchOf((short)name.Epoch, name.Number), isWhole: true) switch
+        {
+            { Error: not ReplicaError.None } => $"refuses {name}",
+            { Duplicate: not null } => "recognizes a duplicate",
+            _ => $"appends {name}",
+        };
+        return Cause.Of(Request(name), $"The leader receives {name}{origin}").Then(new(Leader, reaction));
+    }
+
+    private ImmutableArray<Block> DrawLog(int batches) =>
+        PartitionCast.DrawLog(Logged.Take(batches).Select(batch => $"{batch}"), _copied);
+
+    private BatchName Present(int number) => new(_epoch, number);
+
+    private BatchName Former(int number) => new(_epoch - 1, number);
+
+    private static BatchName NameOf(ProducerBatch batch) => new(batch.Epoch, NumberOf(batch));
+
+    private static MessageInFlight Request(BatchName batch) => new(Producer, Leader, $"{batch}");
+}

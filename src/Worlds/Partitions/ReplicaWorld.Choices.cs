@@ -1,0 +1,75 @@
+using Reference.Checking;
+
+namespace Reference.Worlds.Partitions;
+
+/// <summary>Lets a reader choose the events of the simulation, also beyond its limits.</summary>
+public sealed partial record ReplicaWorld : IPlayable<ReplicaWorld>, IComparableWorld<ReplicaWorld>
+{
+    private static readonly ImmutableArray<int> OfferedOrder =
+    [
+        Order, Deliver, Store, Stored_, Connect, Restart, Register, FlushDone, Produce, Consume, Elect, Unreachable,
+        Expire, Ring, Arrive, Kill, PowerLoss, Lag, Break, Renew,
+    ];
+
+    /// <inheritdoc/>
+    public IEnumerable<Move> Offer() =>
+        Unlimited(Produce).Listed().Union(MovesByHand()).OrderBy(move => OfferedOrder.IndexOf(move.Kind));
+
+    /// <inheritdoc/>
+    public ReplicaWorld? Play(Move move) => Offer().Contains(move) ? Compared.Force(move) : null;
+
+    /// <inheritdoc/>
+    public Choice Describe(Move move) => Compared.CauseOf(move).Choice;
+
+    /// <inheritdoc/>
+    public IEnumerable<RunEvent> Tell(ReplicaWorld before, Move move, int number) =>
+        StepComparison.Tell(before, move, this, number);
+
+    /// <inheritdoc/>
+    public Verdict? Explain() => Breach?.Verdict;
+
+    internal IComparableWorld<ReplicaWorld> Compared => this;
+
+    ulong IComparableWorld<ReplicaWorld>.Outcome => Fingerprint(0);
+
+    ReplicaWorld IComparableWorld<ReplicaWorld>.Corrected() =>
+        this with { Setup = Setup with { Replicas = ReplicaSetup.Corrected(Setup.Replicas) } };
+
+    ReplicaWorld? IComparableWorld<ReplicaWorld>.Force(Move move)
+    {
+        if ((Unlimited(move.Kind) with { Breach = null }).After(move) is not { } after) return null;
+        return (Breach is null ? after : after.Judged(this)) with
+        {
+            Kills = Math.Min(Kills, after.Kills),
+            Expiries = Math.Min(Expiries, after.Expiries),
+            Elections = Math.Min(Elections, after.Elections),
+            Breaks = Math.Min(Breaks, after.Breaks),
+        };
+    }
+
+    /// <summary>Raises the limits of the simulation, so that an event of the given kind can happen.</summary>
+    private ReplicaWorld Unlimited(int kind)
+    {
+        var more = kind == Produce && Records == 0 && Setup.Records < PartitionWords.Letters ? 1 : 0;
+        return this with
+        {
+            Setup = Setup with { Records = Setup.Records + more },
+            Records = Records + more,
+            Kills = Math.Max(1, Kills),
+            Expiries = Math.Max(1, Expiries),
+            Elections = Math.Max(1, Elections),
+            Breaks = Math.Max(1, Breaks),
+            PowerLosses = Math.Max(kind == PowerLoss ? 1 : 0, PowerLosses),
+        };
+    }
+
+    private IEnumerable<Move> MovesByHand()
+    {
+        var toleratesLoss = PowerLosses == 0 && Brokers.All(broker => broker.KeptTail) && Observed().IsComplete();
+        foreach (var (i, broker) in Brokers.Index().Where(broker => broker.Item.IsUp))
+        {
+            if (broker.State.Lead is not null) yield return new(Consume, i);
+            if (toleratesLoss) yield return new(PowerLoss, i, 0, broker.State.MustKeep());
+        }
+    }
+}
