@@ -54,7 +54,7 @@ public sealed class ContinuationTests
     [InlineData(3, "23", "5.80", "Down 4 4.60, Follows 5 4.50 5.80, Leads 5 4.50 5.80",
         "Offline 4 4, Fetching 4 5, Leading 4 5")]
     [InlineData(1, "123", "0.70", "Down 0 0.60, Follows 0 0.70, Follows 0 0.70",
-        "Offline 0 0, Fetching 0 0, Fetching 0 0")]
+        "Offline 0 0, Truncating 0 0, Truncating 0 0")]
     [InlineData(1, "12", "0.50", "Leads 1 0.50, Follows 1 0.50, Waits 1 0.60",
         "Leading 0, Fetching 0, Truncating 0 0")]
     [InlineData(1, "1", "0.5", "Leads 0 0.5", "Leading 0")]
