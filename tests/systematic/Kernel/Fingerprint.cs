@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using Reference.Checking;
+using Reference.Worlds.Ensembles;
 
 namespace Reference.Systematic.Kernel;
 
@@ -13,7 +14,7 @@ public class FingerprintTests
     private static ImmutableSortedDictionary<string, Type> Fingerprinted { get; } = new[]
         {
             typeof(Fingerprint), typeof(Reference.Zab.NodeState), typeof(Reference.Coordination.ServerState),
-            typeof(Reference.Replication.BrokerSet), typeof(FingerprintTests),
+            typeof(Reference.Replication.BrokerSet), typeof(Link), typeof(ZabWorld), typeof(FingerprintTests),
         }
         .SelectMany(t => t.Assembly.GetTypes())
         .Where(t => typeof(IFingerprinted).IsAssignableFrom(t) && !t.IsAbstract && !t.IsGenericTypeDefinition)
@@ -27,7 +28,7 @@ public class FingerprintTests
         [.. Fingerprinted.Values.SelectMany(Above).Select(t => t.FullName!).Distinct()];
 
     /// <summary>All types of worlds.</summary>
-    public static TheoryData<string> Worlds => [.. typeof(FingerprintTests).Assembly.GetTypes()
+    public static TheoryData<string> Worlds => [.. typeof(ZabWorld).Assembly.GetTypes()
         .Where(t => !t.IsGenericTypeDefinition && t.GetInterfaces().Any(IsWorld)).Select(t => t.FullName!)];
 
     [Theory, MemberData(nameof(Types))]
@@ -63,7 +64,7 @@ public class FingerprintTests
     [Theory, MemberData(nameof(Worlds))]
     public void The_fingerprint_of_a_world_reads_every_field_that_is_not_marked(string name)
     {
-        var world = typeof(FingerprintTests).Assembly.GetType(name)!;
+        var world = typeof(ZabWorld).Assembly.GetType(name)!;
         var read = FieldsReadBy(world.GetMethod(nameof(IWorld<>.Fingerprint), [typeof(ulong)])!);
         var marks = MarksOf(world).Union(MarksOf(typeof(IWorld<>)));
         var missed = FieldsOf(world).Where(f => !read.Contains(f.Name)).Select(f => NameOf(f.Name));
