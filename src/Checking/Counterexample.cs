@@ -39,7 +39,9 @@ public sealed record Counterexample(
     public static Counterexample Of(Stage stage, Finding finding, string engine)
     {
         var telling = stage.Tell(finding.Moves);
-        return new(1, stage.World, stage.Mutant, finding.Seed, engine, stage.Nodes,
+        // A description may also mention clients and the ensemble, which have no events of their own.
+        var nodes = telling.Events.Select(e => Math.Max(e.Node, e.From)).Append(stage.Nodes).Max();
+        return new(1, stage.World, stage.Mutant, finding.Seed, engine, nodes,
             [.. finding.Moves.Select(m => string.Create(CultureInfo.InvariantCulture, $"{stage.Kinds[m.Kind]} "
             + $"{m.Owner} {m.Other} {m.Detail}"))],
             finding.Broken.Invariant, finding.Broken.Claim, telling.Facts.IsEmpty ? [finding.Broken.Facts]

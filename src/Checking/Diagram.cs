@@ -45,6 +45,7 @@ public static class Diagram
         var rules = told.Rules.IsDefaultOrEmpty ? ""
             : $"  [{string.Join(' ', told.Rules.Take(3))}{(told.Rules.Length > 3 ? " …" : "")}]";
         Put(row, 0, $"{told.Move,4}");
+        if (told is { Kind: RunEventKind.Difference, From: > 0 }) told = told with { Node = told.From, From = 0 };
         if (told.From != told.Node && (told.Kind == RunEventKind.Message
             || (told.From > 0 && !told.Text.StartsWith("lost", StringComparison.Ordinal))))
         {
