@@ -31,8 +31,9 @@ public sealed partial class PlayView : IDisposable
 
     private Moment? Finding => Run.FindingAt(At);
 
-    private string Sentence => At > 0 && Player.Story is { } story && story.Moves.ElementAt(At - 1) == Now.Move
-        ? story.TextAt(At) : Now.Sentence;
+    /// <summary>The story's text for this step. A phone repeats this text beside the controls.</summary>
+    private string? StorySentence => At > 0 && Player.Story is { } story && story.Moves.ElementAt(At - 1) == Now.Move
+        ? story.TextAt(At) : null;
 
     public void Dispose() => Pause();
 

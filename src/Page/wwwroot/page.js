@@ -34,9 +34,11 @@ function receive({ id, kind, text }) {
 function scrollToStep(step) {
   const cards = document.querySelector('.stage .cards'), bar = document.querySelector('.bar');
   const isPhone = getComputedStyle(bar).position === 'sticky';
+  // The cards never shrink during a run, because the run below them would jump up and down.
+  cards.style.minHeight = `${cards.offsetHeight}px`;
   // On a phone, the reader may be looking at the text above the run, or at the choices below it.
   if (isPhone && Math.abs(cards.getBoundingClientRect().top) > 1) return;
-  step.style.scrollMargin = `${cards.offsetHeight + 40}px 0 ${(isPhone ? bar.offsetHeight : 0) + 20}px`;
+  step.style.scrollMargin = `${cards.offsetHeight + 70}px 0 ${(isPhone ? bar.offsetHeight : 0) + 20}px`;
   step.scrollIntoView({ block: 'nearest' });
 }
 
@@ -101,6 +103,8 @@ globalThis.page = {
     else startWorker();
   },
 };
+
+addEventListener('resize', () => document.querySelector('.stage .cards')?.style.removeProperty('min-height'));
 
 addEventListener('keydown', event => {
   const { key, target } = event;
