@@ -52,9 +52,15 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
     /// <summary>The part of the time that goes to random runs, from 0 to less than 1.</summary>
     public double RandomShare { get; init; } = 0.5;
 
+    /// <summary>How long the explorer searches alone, before random runs begin.</summary>
+    public TimeSpan ExplorerAlone { get; init; }
+
+    /// <summary>Events that happen before the search begins. They aren't part of the result.</summary>
+    public ImmutableArray<Move> Beginning { get; init; } = [];
+
     /// <inheritdoc/>
     public Outcome Visit<TWorld>(Func<TWorld> make, int nodes) where TWorld : class, IWorld<TWorld> =>
-        new Search<TWorld>(this, make()).Run();
+        new Search<TWorld>(this, SimulatedRuns.Do(make, Beginning).World).Run();
 
     private sealed class Search<TWorld> where TWorld : class, IWorld<TWorld>
     {
@@ -95,7 +101,7 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
         {
             (_outcome.Depth, _outcome.States) = (depth, states);
             Report();
-            if (states > StatesBeforeRandomRuns)
+            if (states > StatesBeforeRandomRuns && _clock.Elapsed > _finder.ExplorerAlone)
                 while (_inRandomRuns.ElapsedTicks < _clock.ElapsedTicks * _finder.RandomShare && !IsOver)
                     TryRandomRun();
             return !IsOver && !_isMemoryFull;

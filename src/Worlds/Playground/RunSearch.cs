@@ -1,6 +1,8 @@
 using Reference.Checking;
+using Reference.Checking.Playing;
 using Reference.Checking.Searching;
 using Reference.Worlds.Catalog;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Playground;
 
@@ -20,18 +22,37 @@ public static class RunSearch
     {
         progress("The search begins.");
         var wanted = conditionIds.Select(id => Named(scenario, id).Wanted).Aggregate(new Wanted(), Wanted.Both);
-        var (world, variant) = (scenario.Entry, scenario.Variant with { Tells = false });
         if (!scenario.CanStart()) throw new InvalidDataException("the simulation can't start with these rules");
 
+        var (world, variant) = (scenario.Entry, scenario.Variant with { Tells = false });
+        var bug = wanted.IsOnlyBroken ? scenario.Bug : null;
+        var given = HeadStart(bug);
         var finder = new RunFinder(wanted, limit ?? TimeSpan.FromMinutes(3), progress)
         {
+            Beginning = given,
             JudgesExceptions = variant.Judged.IsEmpty,
-            FasterExplorer = wanted.IsOnlyBroken && world.Packed is not null
+            ExplorerAlone = TimeSpan.FromMilliseconds(bug is null ? 600 : 0),
+            RandomShare = world.Proof == Proof.Nothing || bug?.Engine == ZooBug.BySimulation ? 0.8 : 0.3,
+            FasterExplorer = wanted.IsOnlyBroken && given.IsEmpty && world.Packed is not null
                 ? bounds => world.Explore(variant, 0, bounds) : null,
         };
         var outcome = world.Unguarded(variant).Accept(finder);
+        if (!given.IsEmpty) return AfterHeadStart(given, outcome);
         return new(outcome.Moves, outcome.Moves is { } moves ? Found(moves.Length, outcome, world.Proof)
             : NotFound(outcome, world.Proof, wanted));
+    }
+
+    private static ImmutableArray<Move> HeadStart(ZooBug? bug) =>
+        bug is { HeadStart: > 0 } && SavedRuns.OfBug(bug.Id) is { } run
+            ? [.. MoveText.Read(run.Moves).Take(bug.HeadStart)] : [];
+
+    private static SearchResult AfterHeadStart(ImmutableArray<Move> given, Outcome outcome)
+    {
+        var start = "A whole search for this bug takes too long in a browser, so the search began after "
+            + $"{Words.Count(given.Length, "step")} of a saved run.";
+        return outcome.Moves is { } rest
+            ? new([.. given, .. rest], $"{start} The search found the other {Words.Count(rest.Length, "step")}.")
+            : new(null, $"{start} The search found no run from there. {outcome.HowFar}");
     }
 
     private static Condition Named(Scenario scenario, string id) => scenario.Conditions.FirstOrDefault(c => c.Id == id)

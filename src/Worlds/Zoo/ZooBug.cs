@@ -66,6 +66,10 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// takes.</summary>
     public int StateCost { get; init; } = 1;
 
+    /// <summary>A whole search for some bugs takes too long in a browser. There, the search begins after this many
+    /// steps of the bug's saved run.</summary>
+    public int HeadStart { get; init; }
+
     /// <summary>Explores the states of the simulation that contains the bug. The caller chooses whether the explorer
     /// takes shortcuts to save time. This property is null if the simulation offers no such shortcuts.</summary>
     public ExploreMutant? Explore => Home.Proof != Proof.Invariants ? null

@@ -18,11 +18,15 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
     private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
         .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
 
-    public void Write()
+    /// <summary>Writes the file. Only rules whose numbers begin with one of the prefixes get a new run.</summary>
+    public void Write(string[] prefixes)
     {
         foreach (var bug in ZooBugs.All) Add(bug.Id, IfBreaks(SavedRuns.OfBug(bug.Id)) ?? Traced(bug.Id) ?? Hunt(bug));
         foreach (var rule in RuleBreaking.Breakable.Except(ZooBugs.All.Select(bug => bug.Rule)))
-            Add(rule, IfBreaks(SavedRuns.OfRule(rule)) ?? Hunt(rule));
+        {
+            if (IfBreaks(SavedRuns.OfRule(rule)) is { } kept) Add(rule, kept);
+            else if (prefixes.Any(prefix => rule.StartsWith(prefix, StringComparison.Ordinal))) Add(rule, Hunt(rule));
+        }
         System.IO.File.WriteAllText(Path.Combine(root, File), SavedRuns.Write(_runs));
     }
 

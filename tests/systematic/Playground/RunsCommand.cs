@@ -13,13 +13,19 @@ public static class RunsCommand
             Description = "How long to search for each rule that has no run.",
             DefaultValueFactory = _ => 1,
         };
+        var rules = new Argument<string[]>("rules")
+        {
+            Description = "Search only for rules whose numbers begin with these texts, such as ZAB-SYNC.",
+            DefaultValueFactory = _ => [""],
+        };
         var command = new Command("runs",
             $"Write {RunHunt.File}. Keep the runs that still break an invariant, and look for missing runs.")
         {
-            seconds,
+            rules, seconds,
         };
         command.SetAction(parsed =>
-            new RunHunt(RuleIndex.Root(), TimeSpan.FromSeconds(parsed.GetValue(seconds)), Console.Out).Write());
+            new RunHunt(RuleIndex.Root(), TimeSpan.FromSeconds(parsed.GetValue(seconds)), Console.Out)
+                .Write(parsed.GetValue(rules)!));
         return command;
     }
 }
