@@ -1,0 +1,32 @@
+namespace Reference.Site.Spec;
+
+/// <summary>All pages in the folder <c>spec/</c>. Names of files and links are relative to this folder.</summary>
+internal sealed class Specification
+{
+    private readonly string _folder;
+    private readonly Dictionary<string, string> _ruleLinks;
+
+    public Specification(string repositoryRoot)
+    {
+        _folder = Path.Combine(repositoryRoot, "spec");
+        Pages = [.. Files("*.md").Select(file => new SpecPage(file, File.ReadAllText(PathOf(file))))];
+        _ruleLinks = Pages.SelectMany(page => page.Rules, (page, rule) => (rule.Id, $"{page.Link}#{rule.Id}"))
+            .ToDictionary();
+    }
+
+    public ImmutableArray<SpecPage> Pages { get; }
+
+    public string PathOf(string file) => Path.Combine(_folder, file);
+
+    /// <summary>Returns the name that a path has inside the folder <c>spec/</c>.</summary>
+    public string FileOf(string path) => Path.GetRelativePath(_folder, path).Replace('\\', '/');
+
+    public IEnumerable<string> Files(string pattern) =>
+        Directory.EnumerateFiles(_folder, pattern, SearchOption.AllDirectories).Select(FileOf)
+            .Order(StringComparer.Ordinal);
+
+    public SpecPage? PageOf(string file) => Pages.FirstOrDefault(page => page.File == file);
+
+    /// <summary>Returns the link to a rule's definition, or null if no rule has the given number.</summary>
+    public string? LinkToRule(string id) => _ruleLinks.GetValueOrDefault(id);
+}
