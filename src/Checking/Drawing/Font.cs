@@ -39,6 +39,9 @@ internal sealed record Font(string Class, int Size, bool IsBold)
         var length = 1;
         while (WidthOf(text[..(length + 1)]) <= width) length++;
         var space = text.LastIndexOf(' ', length);
+        // A number stays on the line of the word before it, as in "epoch 1".
+        if (space > 0 && char.IsDigit(text[space + 1]) && text.LastIndexOf(' ', space - 1) is > 0 and var earlier)
+            space = earlier;
         return text[..(space > 0 ? space : length)];
     }
 

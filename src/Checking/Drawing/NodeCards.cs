@@ -35,12 +35,12 @@ internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
         var missing = facts.Where(fact => fact.Node == number).Select(fact => fact.Block).OfType<string>()
             .Except(node.Disk.Concat(node.Memory).Select(block => block.Text))
             .Select(text => new MarkedBlock(new(BlockKind.Entry, text), FactsAbout(text), IsMissing: true));
-        (node.Role == NodeRole.Client ? memory : disk).AddRange(missing);
+        (HasDisk(number) ? disk : memory).AddRange(missing);
 
         var textWidth = columns.CardWidth - BadgeWidth;
         var name = Font.Small.Wrap(node.Name, textWidth - 22 * FactsAbout(null).Length);
         return new(node, number, name, Font.Bold.Wrap(node.Status, textWidth), FactsAbout(null),
-            new(memory, columns.CardWidth), new(disk, columns.CardWidth));
+            new(memory, columns.CardWidth), new(disk, columns.CardWidth), HasDisk(number));
 
         ImmutableArray<int> FactsAbout(string? block) =>
             [.. facts.Index().Where(f => f.Item.Node == number && f.Item.Block == block).Select(f => f.Index + 1)];
@@ -95,7 +95,7 @@ internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
     {
         var left = columns.LeftOf(card.Number);
         canvas.Box(left + 1, top, columns.CardWidth - 2, bottom - top + (card.HasDisk ? 8 : 0), "pen dash faint");
-        DrawCaption(card, bottom, "memory", card.Node.Memory);
+        DrawCaption(left, bottom, "memory");
         card.Memory.Draw(canvas, left, top, isDisk: false);
     }
 
@@ -104,21 +104,16 @@ internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
         var left = columns.LeftOf(card.Number);
         canvas.Box(left, top, columns.CardWidth, bottom - top, "slab");
         canvas.Box(left, top, columns.CardWidth, 3, corner: 0);
-        DrawCaption(card, bottom, "disk", card.Node.Disk);
+        DrawCaption(left, bottom, "disk");
         card.Disk.Draw(canvas, left, top + 1, isDisk: true);
     }
 
-    private void DrawCaption(Card card, int bottom, string place, ImmutableArray<Block> blocks)
-    {
-        var left = columns.LeftOf(card.Number);
-        canvas.Text(left + columns.CardWidth - 6, bottom - 11, place, Font.Small, "soft end");
-        if (blocks.Any(block => block.Kind == BlockKind.HighWatermark))
-            canvas.Text(left + 6, bottom - 11, "| high watermark", Font.Small, "soft");
-    }
+    private void DrawCaption(int left, int bottom, string place) =>
+        canvas.Text(left + columns.CardWidth - 8, bottom - 12, place, Font.Small, "soft end");
+
+    /// <summary>A client has no disk. A stopped client looks like a stopped server, so earlier steps decide.</summary>
+    private bool HasDisk(int node) => moment.Path().All(step => step.Picture.Nodes[node - 1].Role != NodeRole.Client);
 
     private sealed record Card(NodePicture Node, int Number, Paragraph Name, Paragraph Status,
-        ImmutableArray<int> Facts, Shelf Memory, Shelf Disk)
-    {
-        public bool HasDisk => Node.Role != NodeRole.Client;
-    }
+        ImmutableArray<int> Facts, Shelf Memory, Shelf Disk, bool HasDisk);
 }

@@ -15,8 +15,7 @@ public static class RunSvg
         var groups = folds ? RunRow.Fold(last) : last.Path()[1..].Chunk(1);
 
         var y = DrawVerdict(canvas, last, columns.TotalWidth - 2 * Columns.Margin);
-        var caption = $"The boxes show the state after step {last.Number}. {last.Picture.Caption}";
-        y = canvas.Write(Columns.Gutter, y, Font.Small.Wrap(caption, columns.Count * columns.CardWidth), "soft");
+        y = canvas.Write(Columns.Gutter, y, Font.Small.Wrap(Caption(last), columns.Count * columns.CardWidth), "soft");
         y = new NodeCards(canvas, columns, last).Draw(y + 8);
         y = new StepRows(canvas, columns).Draw(groups, y);
 
@@ -24,6 +23,13 @@ public static class RunSvg
         var description = last.Verdict is { } verdict ? $"{run} {verdict.First} {verdict.Second}"
             : $"The run ends with this step: {last.Sentence}";
         return canvas.ToSvg(columns.TotalWidth, y + Columns.Margin, last.Verdict?.Headline ?? run, description);
+    }
+
+    private static string Caption(Moment last)
+    {
+        var blocks = last.Picture.Nodes.SelectMany(node => node.Memory.Concat(node.Disk));
+        var bar = blocks.Any(block => block.Kind == BlockKind.HighWatermark) ? "A bar marks the high watermark. " : "";
+        return $"The boxes show the state after step {last.Number}. {bar}{last.Picture.Caption}";
     }
 
     private static int DrawVerdict(Canvas canvas, Moment last, int width)

@@ -19,7 +19,7 @@ internal sealed class Shelf
             var chip = new Chip(block, Font.Bold.Wrap(TextOf(block), width - 4 * Padding));
             if (x > Padding && x + chip.Width > width - Padding) (x, y) = (Padding, Bottom + Padding);
             _chips.Add(chip with { X = x, Y = y });
-            x += chip.Width + (block.Facts.IsEmpty ? 7 : 15);
+            x += chip.Width + (block.Facts.IsEmpty ? 9 : 15);
         }
     }
 

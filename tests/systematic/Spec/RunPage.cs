@@ -43,7 +43,8 @@ public sealed record RunPage(string Name, string Title, string Introduction, Mom
     private static string ItemOf(Moment step)
     {
         var rules = string.Join(", ", step.Events.Where(e => !e.Rules.IsDefault).SelectMany(e => e.Rules).Distinct());
-        return $"{step.Number}. {step.Sentence}{(step.IgnoresRule ? " **This step ignores the rule.**" : "")}"
+        var wrong = RunRow.Of(step).FirstOrDefault(row => row.Kind == RowKind.RuleIgnored);
+        return $"{step.Number}. {step.Sentence}{(wrong is null ? "" : $" **Against the rule: \"{wrong.Text}\".**")}"
             + (rules is "" ? "" : $" ({rules})");
     }
 }
