@@ -29,9 +29,7 @@ public sealed class Continuation
     public string Differences => string.Join(' ', (string[])
     [
         Shortening(),
-        _log.Term is null
-            ? "It leaves out znodes, sessions, votes and the real messages in flight."
-            : "It leaves out other partitions, clients and messages in flight, and treats no record as flushed.",
+        Omissions(),
         .. _log.Copies.SelectMany(DifferencesOf),
     ]);
 
@@ -80,6 +78,14 @@ public sealed class Continuation
             ? Words.List(_kept.Select(entry => $"transaction {entry.Epoch}.{entry.Number}"))
             : Words.List(_kept.Select(entry => $"offset {entry.Number - 1}").Distinct());
         return $"The simulation shortens the logs: it keeps only {entries}, and numbers the entries anew.";
+    }
+
+    private string Omissions()
+    {
+        if (_log.Term is not null)
+            return "It leaves out other partitions, clients and messages in flight, and treats no record as flushed.";
+        return "It leaves out znodes, sessions, votes and the real messages in flight."
+            + (_leader is null ? " The latest epoch had no working leader, so all servers start without one." : "");
     }
 
     private IEnumerable<string> DifferencesOf(LogCopy copy, int index)
