@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices.JavaScript;
+using System.Runtime.Versioning;
 using Reference.Checking.Playing;
 using Reference.Worlds.Playground;
 
 namespace Reference.Page.Searching;
 
 /// <summary>The long calculations of the page. The script <c>worker.js</c> calls them in a web worker.</summary>
+[SupportedOSPlatform("browser")]
 public static partial class Jobs
 {
     private const int EnoughRuns = 200, ReportMs = 150, LongestMs = 15_000;
