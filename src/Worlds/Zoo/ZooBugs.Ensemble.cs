@@ -132,14 +132,14 @@ public static partial class ZooBugs
         new("C17", "ZAB-BCAST-4", "After one write to disk, a follower also acknowledges unwritten proposals.",
             [typeof(AckOfTheLastReceived)], Oracle(1, 0, 2, rounds: 1), ByExplorer, Lost),
         new("G1", "ZAB-VOTE-1", "A server that has lost its data votes at once.",
-            [typeof(EmptyDiskVotes)], LostDisk(proposals: 1, rounds: 2), ByExplorer, Lost),
+            [typeof(EmptyDiskVotes)], LostDisk(proposals: 1, rounds: 2), ByExplorer, Lost) { HeadStart = 10 },
         new("G2", "ZAB-VOTE-4", "A server that has lost its data votes after copying any leader's history.",
             [typeof(VotesOnceUpToDate)], LostDisk(proposals: 0, rounds: 2, anyLeader: true), ByExplorer,
-            [.. Lost, "ZAB-INV-7"]),
+            [.. Lost, "ZAB-INV-7"]) { HeadStart = 10 },
         new("G3", "ZAB-VOTE-2", "A quorum of servers with empty disks assumes that the ensemble is new.",
-            [typeof(NewByAQuorum)], NewEnsemble(), BySimulation, Lost),
+            [typeof(NewByAQuorum)], NewEnsemble(), BySimulation, Lost) { HeadStart = 14 },
         new("G4", "ZAB-DISK-6", "A restarted server acknowledges data that it has read but not synced to disk.",
-            [typeof(CountsWhatItRead)], ReadFromCache(), ByExplorer, Lost),
+            [typeof(CountsWhatItRead)], ReadFromCache(), ByExplorer, Lost) { HeadStart = 12 },
     ];
 
     private static ZooBug[] Service() =>
