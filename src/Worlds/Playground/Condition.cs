@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Checking.Searching;
 using Reference.Worlds.Catalog;
+using Reference.Worlds.Ensembles;
 
 namespace Reference.Worlds.Playground;
 
@@ -15,10 +16,15 @@ public sealed record Condition(string Id, string Text)
     internal static IReadOnlyList<Condition> In(WorldEntry world) =>
     [
         new("broken", "an invariant is broken") { Wanted = new(IsBroken: true) },
-        .. OnPictures(world.Area),
+        .. OnPictures(world.Area).Where(condition => condition.Id != "down" || !RestartsAtOnce(world)),
         .. world.Goals.Select((goal, bit) =>
             new Condition(goal.Replace(' ', '-'), GoalTexts.Of(goal, world.Area)) { Wanted = new(Goals: 1ul << bit) }),
     ];
+
+    /// <summary>Returns whether a crash and the restart after it are one step, so that no search sees a server that is
+    /// down.</summary>
+    private static bool RestartsAtOnce(WorldEntry world) => world.Packed?.Invoke(new(Rules.True, [])) is
+        { Grain: Grain.Oracle, Reduced: true };
 
     private static Condition[] OnPictures(string area) => area switch
     {

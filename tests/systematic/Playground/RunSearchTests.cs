@@ -27,11 +27,21 @@ public class RunSearchTests
     });
 
     [Fact]
+    public void A_search_that_begins_inside_a_saved_run_says_so()
+    {
+        var scenario = Scenario.OfBug("G1");
+        var result = Find(scenario, "broken");
+        Assert.NotNull(scenario.Stage().Do(result.Moves!.Value).Broken);
+        Assert.Contains("steps of a saved run", result.Says);
+    }
+
+    [Fact]
     public void The_last_picture_of_a_run_meets_all_conditions()
     {
-        var scenario = new Scenario("oracle");
+        var scenario = new Scenario("isr");
         var last = Moment.First(scenario.Stage()).After(Find(scenario, "two-leaders", "down").Moves!.Value);
-        Assert.Equal([NodeRole.Leader, NodeRole.Leader, NodeRole.Down], last.Picture.Nodes.Select(n => n.Role).Order());
+        Assert.Equal(2, last.Picture.Nodes.Count(node => node.Role == NodeRole.Leader));
+        Assert.Contains(last.Picture.Nodes, node => node.Role == NodeRole.Down);
     }
 
     [Fact]
