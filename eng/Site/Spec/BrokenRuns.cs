@@ -1,3 +1,4 @@
+using Reference.Checking;
 using Reference.Checking.Drawing;
 using Reference.Checking.Playing;
 using Reference.Worlds.Playground;
@@ -8,6 +9,8 @@ namespace Reference.Site.Spec;
 /// <summary>A saved run that breaks an invariant.</summary>
 internal sealed record BrokenRun(Address Address, Moment Last)
 {
+    public string? Invariant => Last.Broken?.Invariant;
+
     public string Drawing => field ??= RunSvg.Of(Last);
 
     public string DrawingFile => $"runs/{Address.World}-{Address.Off.Replace('/', '-')}.svg";
@@ -36,6 +39,8 @@ internal sealed class BrokenRuns
     private readonly List<(ZooBug Bug, BrokenRun? Run)> _bugs =
         [.. ZooBugs.All.Select(bug => (bug, BrokenRun.Of(SavedRuns.OfBug(bug.Id))))];
 
+    private readonly HashSet<string> _switches = [.. Scenario.Worlds.SelectMany(w => new Scenario(w.Name).Rules)];
+
     private readonly Dictionary<string, BrokenRun> _shown = [];
 
     /// <summary>The runs that <see cref="Show"/> has returned. The site needs a drawing of each.</summary>
@@ -43,15 +48,23 @@ internal sealed class BrokenRuns
 
     /// <summary>Returns the run in which a rule is switched off. For an invariant, returns the shortest run in which a
     /// known bug breaks this invariant. Returns null if there is no such run.</summary>
-    public BrokenRun? Show(string id)
+    public BrokenRun? Show(SpecRule rule)
     {
-        var run = BrokenRun.Of(SavedRuns.OfRule(id))
-            ?? BugsOf(id).Select(bug => bug.Run).OfType<BrokenRun>().MinBy(other => other.Last.Number);
+        var run = BrokenRun.Of(SavedRuns.OfRule(rule.Id)) ?? _bugs.Select(known => known.Run).OfType<BrokenRun>()
+            .Where(other => other.Invariant == rule.Id).MinBy(other => other.Last.Number);
         if (run is null) return null;
         _shown.TryAdd(run.DrawingFile, run);
         return _shown[run.DrawingFile];
     }
 
-    public IEnumerable<(ZooBug Bug, BrokenRun? Run)> BugsOf(string id) =>
-        _bugs.Where(known => known.Bug.Rule == id || known.Run?.Last.Broken?.Invariant == id);
+    public bool CanSwitchOff(SpecRule rule) => _switches.Contains(rule.Id);
+
+    /// <summary>Returns the bugs that break a rule or an invariant. A bug can break several rules, so the result also
+    /// has the bugs that the specification lists after "Checked by".</summary>
+    public IEnumerable<(ZooBug Bug, BrokenRun? Run)> BugsOf(SpecRule rule)
+    {
+        var listed = rule.Why.Split("*Checked by*") is [_, var checks] ? checks.Split(' ', ',', ';', '.') : [];
+        return _bugs.Where(known =>
+            known.Bug.Rule == rule.Id || known.Run?.Invariant == rule.Id || listed.Contains(known.Bug.Id));
+    }
 }

@@ -38,12 +38,13 @@ internal sealed partial class PageHtml(Specification spec, RuleHtml rules)
 
     private string HtmlOf(SpecPage page, Block block) => block switch
     {
-        QuoteBlock quote when page.RuleIn(quote) is { } rule => rules.Of(page, rule.Id, quote),
+        QuoteBlock quote when page.RuleIn(quote) is { } rule => rules.Of(page, rule, quote),
         FencedCodeBlock { Info: "mermaid" } code when PhaseDiagram.CanDraw($"{code.Lines}") =>
             new PhaseDiagram($"{code.Lines}").ToHtml(),
         ParagraphBlock { Inline.FirstChild: LinkInline { IsImage: true, NextSibling: null, Url: { } url } } =>
             PlayLink(page) + Figure(url, File.ReadAllText(PathOf(page, url))),
-        Table => Scrolling(Html(block).Replace("_", "_<wbr>")),
+        // The generated tables contain long names of tests, which may wrap after each underscore.
+        Table => Scrolling(page.IsGenerated ? Html(block).Replace("_", "_<wbr>") : Html(block)),
         _ => Html(block),
     };
 

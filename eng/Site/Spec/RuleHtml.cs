@@ -14,6 +14,8 @@ namespace Reference.Site.Spec;
 internal sealed partial class RuleHtml(
     BrokenRuns runs, ILookup<string, CodeExcerpt> code, IReadOnlyDictionary<string, string> gaps)
 {
+    private const int ShortRunSteps = 20;
+
     private static readonly string[] SimulatedProjects = ["Kernel", "Zab", "Coordination", "Replication"];
 
     private readonly HashSet<SpecPage> _pagesWithDrawing = [];
@@ -21,14 +23,14 @@ internal sealed partial class RuleHtml(
     public static string PlayLink(SpecPage page, Address address) =>
         $"<a class=\"pill\" {Target(page, address)}>Play this run</a>";
 
-    public string Of(SpecPage page, string id, QuoteBlock definition)
+    public string Of(SpecPage page, SpecRule rule, QuoteBlock definition)
     {
-        var run = runs.Show(id);
+        var run = runs.Show(rule);
         var text = RemarkLabel().Replace(string.Concat(definition.Select(Html)), "</p><p class=\"remark\">$1");
         return $"""
-            <section class="clause" id="{id}"><div>{text}</div>
-            <aside>{(run is null ? WhyNoRun(id) : Finding(page, id, run))}{Bugs(page, id)}</aside>
-            {(run is null ? "" : Drawing(page, run))}{Code(id)}</section>
+            <section class="clause" id="{rule.Id}"><div>{text}</div>
+            <aside>{(run is null ? WhyNoRun(rule) : Finding(page, rule, run))}{Bugs(page, rule)}</aside>
+            {(run is null ? "" : Drawing(page, run))}{Code(rule)}</section>
 
             """;
     }
@@ -36,40 +38,43 @@ internal sealed partial class RuleHtml(
     private static string Target(SpecPage page, Address address) =>
         $"href=\"{page.Up}../index.html{Escaped(address.ToString())}\"";
 
-    private static bool IsInvariant(string id) => id.Contains("-INV-", StringComparison.Ordinal);
+    private static bool IsInvariant(SpecRule rule) =>
+        rule.File is "invariants.md" || rule.Id.Contains("-INV-", StringComparison.Ordinal);
 
-    private static string Finding(SpecPage page, string id, BrokenRun run) =>
-        $"<p class=\"harm\">{(IsInvariant(id) ? "When a bug breaks this invariant" : "Without this rule")}</p>"
+    private static string Finding(SpecPage page, SpecRule rule, BrokenRun run) =>
+        $"<p class=\"harm\">{(IsInvariant(rule) ? "When a bug breaks this invariant" : "Without this rule")}</p>"
         + $"<p class=\"headline\">{Escaped(run.Last.Verdict!.Headline)}</p>{PlayLink(page, run.Address)}";
 
-    private string WhyNoRun(string id)
+    private string WhyNoRun(SpecRule rule)
     {
-        if (gaps.TryGetValue(id, out var reason))
+        if (gaps.TryGetValue(rule.Id, out var reason))
             return Html(Parse($"No saved run breaks without this rule. {reason}"));
-        if (IsInvariant(id)) return "<p>No saved run of a known bug ends by breaking this invariant.</p>";
-        if (!code[id].Any(member => SimulatedProjects.Contains(member.File.Split('/')[1])))
+        if (IsInvariant(rule)) return "<p>No saved run of a known bug ends by breaking this invariant.</p>";
+        if (!code[rule.Id].Any(member => SimulatedProjects.Contains(member.File.Split('/')[1])))
             return "<p>There is no run to play, because this rule's code is outside the simulated state machines.</p>";
-        return "<p>There is no run to play. The simulations can't switch this rule off, "
-            + "or found no harm without it.</p>";
+        return runs.CanSwitchOff(rule) ? "<p>A simulation can switch this rule off, but no saved run shows harm.</p>"
+            : "<p>There is no run to play, because no simulation can switch this rule off.</p>";
     }
 
-    private string Bugs(SpecPage page, string id)
+    private string Bugs(SpecPage page, SpecRule rule)
     {
-        var items = string.Concat(runs.BugsOf(id).Select(known => $"<li><b>{known.Bug.Id}</b> " + (known.Run is { } run
-            ? $"<a {Target(page, run.Address)}>{Escaped(known.Bug.Title)}</a>" : Escaped(known.Bug.Title))));
+        var items = string.Concat(runs.BugsOf(rule).Select(known => $"<li><b>{known.Bug.Id}</b> "
+            + (known.Run is { } run ? $"<a {Target(page, run.Address)}>{Escaped(known.Bug.Title)}</a>"
+                : Escaped(known.Bug.Title))));
         return items is "" ? "" : $"<p class=\"known\">Known bugs that break it</p><ul>{items}</ul>";
     }
 
-    /// <summary>Returns the drawing of a run. Only the first drawing of a page is visible without a click.</summary>
-    private string Drawing(SpecPage page, BrokenRun run) => $"<details{(_pagesWithDrawing.Add(page) ? " open" : "")}>"
+    /// <summary>Returns the drawing of a run. The first short run of each page is visible without a click.</summary>
+    private string Drawing(SpecPage page, BrokenRun run) =>
+        $"<details{(run.Last.Number <= ShortRunSteps && _pagesWithDrawing.Add(page) ? " open" : "")}>"
         + $"<summary>Picture of the run <span>{Words.Count(run.Last.Number, "step")}</span></summary>"
         + $"{Figure(page.Up + run.DrawingFile, run.Drawing)}</details>";
 
-    private string Code(string id)
+    private string Code(SpecRule rule)
     {
-        if (!code.Contains(id)) return "";
-        var names = string.Join(", ", code[id].Select(member => member.Name).Distinct());
-        var members = code[id].Select(member => $"<p class=\"remark\">{member.File}, line {member.Line}</p>"
+        if (!code.Contains(rule.Id)) return "";
+        var names = string.Join(", ", code[rule.Id].Select(member => member.Name).Distinct());
+        var members = code[rule.Id].Select(member => $"<p class=\"remark\">{member.File}, line {member.Line}</p>"
             + $"<pre>{string.Join('\n', member.Lines.Select(CodeLine))}</pre>");
         return $"<details><summary>Code <span>{names}</span></summary>{string.Concat(members)}</details>";
     }

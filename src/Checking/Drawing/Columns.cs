@@ -13,7 +13,7 @@ internal sealed record Columns(int Count)
     private const int Gap = 14;
 
     /// <summary>The distance between the lines of two neighbouring nodes.</summary>
-    public int Distance => Math.Max(200, 750 / Count);
+    public int Distance => Count > 5 ? 170 : Math.Max(200, 750 / Count);
 
     public int CardWidth => Distance - Gap;
 
