@@ -3,8 +3,8 @@ using System.IO.Compression;
 namespace Reference.Site;
 
 /// <summary>Packs the files of the site into one file, which becomes a part of the executable.</summary>
-/// <remarks>The pack is one Brotli stream with the name, the length and the bytes of each file. The runtime's files are
-/// also compressed one by one, because browsers download them in this form. Their names end in <c>.br</c>.</remarks>
+/// <remarks>The pack is one Brotli stream with the name, the length and the bytes of each file. The files of the start
+/// page are also compressed one by one, because browsers download them so. Their names end in <c>.br</c>.</remarks>
 public static class SitePack
 {
     private const int Window = 24;
@@ -28,10 +28,10 @@ public static class SitePack
     private static (string Name, byte[] Bytes) Read(string site, string name, string cache)
     {
         var bytes = File.ReadAllBytes(Path.Combine(site, name));
-        if (!name.StartsWith("_framework/", StringComparison.Ordinal)) return (name, bytes);
+        if (name.StartsWith("spec/", StringComparison.Ordinal)) return (name, bytes);
 
         // Good compression is slow, and most of these files are the same as in the last build.
-        var last = Path.Combine(cache, Path.GetFileName(name));
+        var last = Path.Combine(cache, name.Replace('/', '-'));
         if (!File.Exists(last) || !File.ReadAllBytes(last).AsSpan().SequenceEqual(bytes))
         {
             File.Delete(last);

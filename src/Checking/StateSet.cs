@@ -1,5 +1,3 @@
-using System.Numerics;
-
 namespace Reference.Checking;
 
 /// <summary>The set of all states that the explorer has visited. For each state, the set stores only a hash of 64
@@ -38,7 +36,7 @@ public sealed class StateSet(int capacityBits)
         _bits += 2;
         _slots = new ulong[1L << _bits];
         var part = Math.Max(1, old.LongLength / Environment.ProcessorCount);
-        Parallel.For(0, (int)BigInteger.Min((old.LongLength + part - 1) / part, int.MaxValue), p =>
+        Parallel.For(0, (int)Math.Min((old.LongLength + part - 1) / part, int.MaxValue), p =>
         {
             for (var at = p * part; at < Math.Min(old.LongLength, (p + 1) * part); at++)
                 if (old[at] != 0) Add(old[at]);

@@ -51,14 +51,16 @@ internal sealed class Deviation(NodeState before, Step wrong, Step right)
         if (wrong.Effects.OfType<Deliver>().Any()
             && right.Effects.Except(wrong.Effects).OfType<Deliver>().FirstOrDefault() is { } skipped)
             return $"skips {skipped.Zxid}";
-        return Compare(step => Outcome.Of(before, step).Where(o => o.Importance != Importance.None))
-            ?? Compare(VoteOf) ?? Compare(step => step.Effects.Select(OutcomeOf).OfType<Outcome>()) ?? Subtlety();
+        return Compare(step => Consequence.Of(before, step).Where(o => o.Importance != Importance.None))
+            ?? Compare(VoteOf) ?? Compare(step => step.Effects.Select(ConsequenceOf).OfType<Consequence>())
+            ?? Subtlety();
     }
 
-    private string? Compare(Func<Step, IEnumerable<Outcome>> outcomes)
+    private string? Compare(Func<Step, IEnumerable<Consequence>> consequences)
     {
-        if (outcomes(wrong).Except(outcomes(right)).FirstOrDefault() is { } extra) return $"wrongly {extra.Brief}";
-        return outcomes(right).Except(outcomes(wrong)).FirstOrDefault() is { } missing
+        if (consequences(wrong).Except(consequences(right)).FirstOrDefault() is { } extra)
+            return $"wrongly {extra.Brief}";
+        return consequences(right).Except(consequences(wrong)).FirstOrDefault() is { } missing
             ? $"fails to {missing.Verb} {missing.Rest}" : null;
     }
 
@@ -73,10 +75,10 @@ internal sealed class Deviation(NodeState before, Step wrong, Step right)
         return wrong.Effects.SequenceEqual(right.Effects) ? "records this step wrongly" : "reacts in a wrong way";
     }
 
-    private static IEnumerable<Outcome> VoteOf(Step step) =>
+    private static IEnumerable<Consequence> VoteOf(Step step) =>
         step.State.Phase == Phase.Election ? [new("vote", $"for server {step.State.Vote.Candidate}")] : [];
 
-    private static Outcome? OutcomeOf(Effect effect) => effect switch
+    private static Consequence? ConsequenceOf(Effect effect) => effect switch
     {
         Send e => new("send", ZabWords.Of(e.Message), $"{e.To}"),
         SendSnapshot => new("send", "SNAP"),

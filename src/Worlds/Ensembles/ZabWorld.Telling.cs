@@ -97,13 +97,13 @@ public sealed partial record ZabWorld
         var deviation = Deviation.Of(core, state, input);
         if (OfInput(at, move) is { } cause)
             yield return cause with { Event = cause.Event with { Rules = Acting(core, state, input) } };
-        foreach (var outcome in Outcome.Of(state, step))
+        foreach (var consequence in Consequence.Of(state, step))
         {
             var isRepeated = (move.Kind is ZabMoves.Name or ZabMoves.Follow && node == move.Owner + 1)
-                || deviation?.Brief().EndsWith(outcome.Brief, StringComparison.Ordinal) == true;
-            var isHidden = isRepeated && !(IsShortcut(move) && outcome.Importance == Importance.High);
-            var brief = outcome.Brief + (outcome.Verb == "lead" ? Lacking(Seen[at], step.State) : "");
-            yield return RankedEvent.Of(Note, node, outcome.Text, isHidden ? null : brief, outcome.Importance);
+                || deviation?.Brief().EndsWith(consequence.Brief, StringComparison.Ordinal) == true;
+            var isHidden = isRepeated && !(IsShortcut(move) && consequence.Importance == Importance.High);
+            var brief = consequence.Brief + (consequence.Verb == "lead" ? Lacking(Seen[at], step.State) : "");
+            yield return RankedEvent.Of(Note, node, consequence.Text, isHidden ? null : brief, consequence.Importance);
         }
         if (deviation is not null) yield return OfDeviation(deviation, at);
         if (Broken is null) yield break;

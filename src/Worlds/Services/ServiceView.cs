@@ -18,7 +18,7 @@ internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<
     public string ClientName(ConnectionId connection) => $"client {Letter(clientOf(connection))}";
 
     public string Name(SessionId session) =>
-        _sessions.IndexOf(session) is >= 0 and var index ? $"session {index + 1}" : "a new session";
+        _sessions.IndexOf(session) is >= 0 and var index ? $"session {index + 1}" : "new session";
 
     /// <summary>Describes a transaction with words that continue the sentence "The leader proposes to".</summary>
     public string Purpose(Transaction transaction) => transaction.Operation switch

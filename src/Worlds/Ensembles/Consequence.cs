@@ -9,14 +9,14 @@ namespace Reference.Worlds.Ensembles;
 /// <param name="Rest">The words that follow the verb: "1.1".</param>
 /// <param name="Text">The full description, for a terminal.</param>
 /// <param name="Importance">Decides whether a picture shows this result.</param>
-internal sealed record Outcome(string Verb, string Rest, string Text = "", Importance Importance = Importance.None)
+internal sealed record Consequence(string Verb, string Rest, string Text = "", Importance Importance = Importance.None)
 {
     /// <summary>The short description, as it follows the server's name: "commits 1.1".</summary>
     public string Brief => $"{(Verb == "apply" ? "applies" : $"{Verb}s")} {Rest}";
 
-    public static IEnumerable<Outcome> Of(NodeState before, Step step) => OfRole(before, step).Concat(OfData(step));
+    public static IEnumerable<Consequence> Of(NodeState before, Step step) => OfRole(before, step).Concat(OfData(step));
 
-    private static IEnumerable<Outcome> OfRole(NodeState before, Step step)
+    private static IEnumerable<Consequence> OfRole(NodeState before, Step step)
     {
         var (after, leader) = (step.State, step.State.Vote.Candidate);
         if (before.Leading is null && after.Leading is not null)
@@ -38,7 +38,7 @@ internal sealed record Outcome(string Verb, string Rest, string Text = "", Impor
             yield return new("serve", "clients", $"SERVES under {leader} in epoch {after.Epoch}", Importance.Medium);
     }
 
-    private static IEnumerable<Outcome> OfData(Step step)
+    private static IEnumerable<Consequence> OfData(Step step)
     {
         var leads = step.State.Leading is not null;
         if (step.Effects.OfType<Persist>().Select(p => p.Write).ToList() is [var first, ..] writes)
