@@ -1,7 +1,6 @@
 using Reference.Checking;
 using Reference.Checking.Searching;
 using Reference.Worlds.Catalog;
-using Reference.Worlds.Ensembles;
 
 namespace Reference.Worlds.Playground;
 
@@ -23,8 +22,8 @@ public sealed record Condition(string Id, string Text)
 
     /// <summary>Returns whether a crash and the restart after it are one step, so that no search sees a server that is
     /// down.</summary>
-    private static bool RestartsAtOnce(WorldEntry world) => world.Packed?.Invoke(new(Rules.True, [])) is
-        { Grain: Grain.Oracle, Reduced: true };
+    private static bool RestartsAtOnce(WorldEntry world) =>
+        world.Packed?.Invoke(new(Rules.True, [])) is { RestartsAtOnce: true };
 
     private static Condition[] OnPictures(string area) => area switch
     {
