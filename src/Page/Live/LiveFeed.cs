@@ -31,10 +31,11 @@ public sealed class LiveFeed : IDisposable
         while (!HasEnded)
         {
             _choiceChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            var pause = Task.Delay(PauseMs);
             if (await AskAsync() is { } report) Add(report);
             else HasEnded = true;
             changed();
-            await Task.WhenAny(Task.Delay(PauseMs), _choiceChanged.Task);
+            await Task.WhenAny(pause, _choiceChanged.Task);
         }
     }
 

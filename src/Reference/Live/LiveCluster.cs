@@ -14,7 +14,7 @@ namespace Reference.Live;
 /// <param name="mayKill">Whether a reader who knows the token may kill a process.</param>
 public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<ILocalServer> brokers, bool mayKill)
 {
-    private const int ShortestPauseMs = 150;
+    private const int ShortestPauseMs = 100;
 
     private readonly WatchedProcess[] _servers = [.. ensemble.Select(server => new WatchedProcess("server", server))];
     private readonly WatchedProcess[] _brokers = [.. brokers.Select(broker => new WatchedProcess("broker", broker))];

@@ -71,7 +71,9 @@ internal sealed class WatchedProcess(string kind, ILocalServer server)
 
     private void Accept(JsonNode? state)
     {
-        (_request, _state, _absence) = (null, state ?? _state, state is null ? CopyRole.Down : null);
+        // The admin port of a hanging server reports an error after some seconds.
+        var failure = server.Runs && _absence == CopyRole.Silent ? CopyRole.Silent : CopyRole.Down;
+        (_request, _state, _absence) = (null, state ?? _state, state is null ? failure : null);
         _wasRestartedByHand |= state is not null && _hadEnded;
     }
 
