@@ -38,8 +38,7 @@ public sealed partial record ClusterWorld
         var suspects = s.Brokers.Values.Where(broker => !broker.Registration.IsSettled).Select(broker => broker.Id);
         var doubt = new Evidence($"{Words.Capital(suspects.Nouns())} may have lost records.",
             "The controller knows this.", suspects.FirstOrDefault().Value);
-        var known = new Evidence($"The controller knows the registrations of {s.Brokers.Keys.Nouns()}.", "", me,
-            KnownBlock(s));
+        var known = new Evidence($"The controller knows the registrations of {s.Brokers.Keys.Nouns()}.", "", me);
         var strangers = s.Outboxes.Where(o => s.Brokers.GetValueOrDefault(o.Key)?.Epoch != o.Value.Epoch);
         return invariant switch
         {
