@@ -8,5 +8,6 @@ if (args is not [var repository, var site, var pack])
 }
 await Task.WhenAll(
     Task.Run(() => SpecSite.Write(repository, site)), FirstPicture.WriteAsync(site, SpecSite.RulesText(repository)));
+Bundles.Write(site);
 SitePack.Write(site, pack);
 return 0;

@@ -1,5 +1,7 @@
 // Connects the C# code with the browser: the address, the keys, the clipboard and the web worker.
 // Interop/Browser.cs describes each function of the object "page". No protocol is implemented here.
+import { loadBootResource } from './runtime.js';
+
 const root = document.documentElement;
 const files = {};
 let handleKey, pendingAddress, addressTimer, markedStep, worker, job, jobs = 0;
@@ -140,7 +142,9 @@ try {
   script.setAttribute('autostart', 'false');
   await Promise.all([...data, new Promise((onload, onerror) =>
     document.head.append(Object.assign(script, { onload, onerror })))]);
-  await Blazor.start();
+  // Compiling hot loops would delay the start. Only the worker runs long enough to gain from it.
+  const options = ['--no-jiterpreter-traces-enabled', '--jiterpreter-table-size=16'];
+  await Blazor.start({ loadBootResource, configureRuntime: runtime => runtime.withRuntimeOptions(options) });
 } catch (error) {
   document.getElementById('blazor-error-ui').style.display = 'block';
   throw error;

@@ -1,7 +1,8 @@
 // Runs the jobs of Searching/Jobs.cs in a second .NET runtime, so that the page stays responsive.
 import { dotnet } from './_framework/dotnet.js';
+import { loadBootResource } from './runtime.js';
 
-const ready = dotnet.create().then(async runtime => {
+const ready = dotnet.withResourceLoader(loadBootResource).create().then(async runtime => {
   const { Jobs } = (await runtime.getAssemblyExports('Reference.Page')).Reference.Page.Searching;
   postMessage({ kind: 'ready' });
   return Jobs;

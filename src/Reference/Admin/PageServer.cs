@@ -74,6 +74,7 @@ public sealed class PageServer : HttpPort
         ".json" => "application/json",
         ".svg" => "image/svg+xml",
         ".wasm" => "application/wasm",
+        ".bin" => "application/octet-stream",
         _ => "text/plain; charset=utf-8",
     };
 }

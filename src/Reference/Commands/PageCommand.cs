@@ -34,7 +34,7 @@ public static class PageCommand
     private static void Export(string folder)
     {
         if (folder is "" || File.Exists(folder)) throw new UserError($"--export {folder}: must name a folder");
-        var isEarlierExport = File.Exists(Path.Combine(folder, "_framework", "Reference.Page.wasm"));
+        var isEarlierExport = File.Exists(Path.Combine(folder, "_framework", "reference.bin"));
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any() && !isEarlierExport)
             throw new UserError($"--export {folder}: this folder has other files, so choose a new or an empty folder");
         SiteFiles.Export(folder);

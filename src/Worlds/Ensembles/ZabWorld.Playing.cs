@@ -28,7 +28,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
             AlreadyBroken = Broken is null ? [] : [.. StillBroken().Select(b => b.Broken.Invariant)],
         };
         if ((allowed with { Setup = setup, Broken = null, SeenBroken = null }).Take(move) is not { } after) return null;
-        after = after with { Setup = allowed.Setup };
+        // Any server may take the next step. Otherwise, random runs from this state would all begin at one server.
+        after = after with { Setup = allowed.Setup, Turn = -1 };
         return after.Broken is null && (Broken is not null || IsCrashByHand(move)) ? after.JudgedAgain() : after;
     }
 

@@ -70,6 +70,9 @@ public sealed partial record ZabWorld
                 $"never reached its disk: {string.Join(", ", pending.Skip(kept))}");
         yield return RankedEvent.Of(Fault, node, $"on its disk: {ZabWords.InFull(Servers[move.Owner].Disk)}",
             before.LossOf(move), Importance.High);
+        if (kept > 0 && Servers[move.Owner].Synced is not null)
+            yield return RankedEvent.Of(Difference, node, "RULE BROKEN HERE: doesn't sync these writes at its start",
+                "trusts unsynced data", Importance.Essential);
     }
 
     private IEnumerable<RankedEvent> LostOnTheWay(ZabWorld before)

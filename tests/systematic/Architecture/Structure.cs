@@ -69,9 +69,13 @@ public partial class Structure
         Directory.EnumerateFiles(Path.Combine(root, folder), "*.cs", SearchOption.AllDirectories)
             .Where(file => !IsBuilt().IsMatch(file)).Order(StringComparer.Ordinal);
 
-    private static AssemblyDefinition Read(string project) =>
-        AssemblyDefinition.ReadAssembly(Path.Combine(AppContext.BaseDirectory, project == "Reference" ? "Reference.dll"
-            : $"Reference.{project}.dll"));
+    /// <summary>Reads the assembly of a project from this project's own output folder.</summary>
+    private static AssemblyDefinition Read(string project)
+    {
+        var output = Path.GetRelativePath(Path.Combine(RuleIndex.Root(), "tests/systematic"), AppContext.BaseDirectory);
+        var name = project == "Reference" ? "Reference.dll" : $"Reference.{project}.dll";
+        return AssemblyDefinition.ReadAssembly(Path.Combine(RuleIndex.Root(), "src", project, output, name));
+    }
 
     private static Dictionary<string, Dictionary<string, SortedSet<string>>> Needs(ModuleDefinition module)
     {
@@ -81,8 +85,7 @@ public partial class Structure
             var from = FolderOf(type);
             if (from.Length == 0) continue;
             var used = needs.TryGetValue(from, out var known) ? known : needs[from] = [];
-            foreach (var other in TypesIn(type).Select(t => t.Resolve())
-                .Where(t => t is not null && t.Module == module))
+            foreach (var other in TypesIn(type).Where(t => t.Scope == module).Select(t => t.Resolve()))
             {
                 var to = FolderOf(other!);
                 if (to.Length == 0 || to == from) continue;

@@ -1,0 +1,17 @@
+// Downloads the .NET runtime. The assemblies come in two bundles, because 40 requests would delay the start.
+// eng/Site/Bundles.cs describes the format of a bundle.
+const engine = fetch('_framework/dotnet.native.wasm');
+const assemblies = Promise.all(['libraries', 'reference'].map(readBundle)).then(lists => new Map(lists.flat()));
+
+async function readBundle(bundle) {
+  const response = await fetch(`_framework/${bundle}.bin`, { cache: 'no-cache' });
+  const bytes = new Uint8Array(await response.arrayBuffer());
+  let end = bytes.indexOf(10) + 1;
+  const lengths = JSON.parse(new TextDecoder().decode(bytes.subarray(0, end)));
+  return Object.entries(lengths).map(([name, length]) => [name, bytes.subarray(end, end += length)]);
+}
+
+export function loadBootResource(type, name) {
+  if (type === 'dotnetwasm') return engine;
+  if (type === 'assembly') return assemblies.then(files => new Response(files.get(name)));
+}
