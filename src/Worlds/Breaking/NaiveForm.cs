@@ -20,7 +20,7 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     private static readonly ConcurrentDictionary<Type, ILookup<string, (NaiveForm Form, int Rules)>> ByCore = [];
     private static int _calls;
 
-    /// <summary>The class of the correct state machine that carries out the rule.</summary>
+    /// <summary>The state machine class that contains the correct version of the rule.</summary>
     public Type Core => Method.ReflectedType!;
 
     /// <summary>A generated subclass of the correct state machine. The subclass replaces one protocol rule with this
@@ -49,7 +49,8 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
         [.. (cores ?? Cores).SelectMany(core => FormsIn(core)[rule]).OrderBy(f => f.Rules)
             .ThenBy(f => Emitted.IsStep(f.Form.Method.ReturnType)).Select(f => f.Form)];
 
-    /// <summary>Returns the numbers of a state machine's rules for which a wrong version can be generated.</summary>
+    /// <summary>Returns the ids of the protocol rules in a state machine for which this class can generate a
+    /// deliberately wrong version.</summary>
     public static IEnumerable<string> RulesOf(Type core) => FormsIn(core).Select(forms => forms.Key);
 
     /// <summary>Finds a deliberately wrong version of a protocol rule by its name. Returns null if no version has this
@@ -60,17 +61,17 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     /// <summary>The types of all state machines that run in at least one simulation.</summary>
     public static ImmutableArray<Type> Cores => [.. WorldCatalog.All.SelectMany(w => w.Cores).Distinct()];
 
-    /// <summary>Returns a generated subclass with this wrong rule. Other rules may already be wrong in the parent
-    /// class.</summary>
+    /// <summary>Generates a subclass of <c>parent</c> that overrides one protocol rule with this wrong version. The
+    /// parent class may already contain other wrong rules.</summary>
     public Type Over(Type parent)
     {
         lock (Subclasses) return Subclasses.GetOrAdd((this, parent), key => Emit(key.Parent));
     }
 
-    /// <summary>Throws an exception if the stack is too deep. Without one of its rules, a state machine may call itself
-    /// forever.</summary>
-    /// <remarks>A browser's runtime may not notice that its stack is nearly full, so there this method also counts the
-    /// frames from time to time.</remarks>
+    /// <summary>Throws an exception if the call stack is too deep. A state machine may recurse forever when one of its
+    /// protocol rules is switched off.</summary>
+    /// <remarks>In a browser, the .NET runtime may not notice that the stack is nearly full. This method therefore also
+    /// counts the stack frames periodically when it runs in a browser.</remarks>
     public static void StopEndlessRecursion()
     {
         RuntimeHelpers.EnsureSufficientExecutionStack();

@@ -10,10 +10,12 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>Turns the settings of a simulation into a named simulation whose rules can be replaced.</summary>
+/// <summary>Creates the entries for the catalog of simulations. Each entry can start its simulation with correct or
+/// deliberately wrong protocol rules.</summary>
 public static class Entries
 {
-    /// <summary>Describes an ensemble. The parameter <c>note</c> says what else a reader must know about it.</summary>
+    /// <summary>Creates the catalog entry for a simulated ZAB ensemble. The optional <c>note</c> is appended to the
+    /// entry's description.</summary>
     public static WorldEntry Ensemble(string name, ZabSetup limits, string? note = null)
     {
         var entry = WorldEntry.Of(name, Areas.Zab, () => Limits.Of(limits) + (note is null ? "" : $"; {note}"),
@@ -33,7 +35,8 @@ public static class Entries
     /// <summary>Returns a function that creates the state machine of a ZAB server.</summary>
     public static Func<PeerSettings, Peer> Peers(Variant variant) => settings => variant.Rules.New<Peer>(settings);
 
-    /// <summary>Describes a partition without controllers. The simulation chooses the leaders itself.</summary>
+    /// <summary>Creates the catalog entry for a simulated partition that has no controller. The simulation itself
+    /// chooses the partition's leaders.</summary>
     public static WorldEntry Isr(string name, IsrSetup limits) =>
         WorldEntry.Of(name, Areas.Replicas, () => Limits.Of(limits), limits.Brokers, v => IsrWorld.Start(
             new(limits.Brokers, limits.MinInSync, limits.Epochs, limits.Records, limits.Shrinks, limits.Expands,
@@ -43,7 +46,8 @@ public static class Entries
                 OnlyKills = limits.OnlyKills, LostAnswers = limits.LostAnswers,
             }), typeof(Replica), typeof(Oracle)) with { Proof = Proof.Invariants };
 
-    /// <summary>Describes a partition with real controllers.</summary>
+    /// <summary>Creates the catalog entry for a simulated partition whose leaders are chosen by the controller's state
+    /// machine.</summary>
     public static WorldEntry Cluster(string name, Func<Rules, ClusterSetup> setup)
     {
         var limits = setup(Rules.True);
@@ -59,7 +63,7 @@ public static class Entries
         }
     }
 
-    /// <summary>Describes a consumer group without clocks.</summary>
+    /// <summary>Creates the catalog entry for a consumer group simulation that doesn't model time.</summary>
     public static WorldEntry Group(string name, GroupSetup limits) =>
         WorldEntry.Of(name, Areas.Groups, () => Limits.Of(limits), limits.Members + 1, v => new GroupWorld(limits with
         {
@@ -67,10 +71,11 @@ public static class Entries
         }), typeof(Coordinator)) with { Proof = Proof.AllStates };
 }
 
-/// <summary>Stands for the code that reads a ZAB server's disk after a restart. This code isn't part of a state
-/// machine, so a simulation imitates it.</summary>
+/// <summary>Configures how a simulated ZAB server reads its disk after a restart. A real server reads its disk outside
+/// the state machine, so the simulation has to imitate that code.</summary>
 public class Recovery
 {
-    /// <summary>Whether a restarted server syncs the data that it has read, as the rule ZAB-DISK-6 demands.</summary>
+    /// <summary>Whether a restarted server calls fsync on the data that it has read from its files, as the rule
+    /// ZAB-DISK-6 requires.</summary>
     public virtual bool SyncsWhatItReads => true;
 }

@@ -67,7 +67,7 @@ public static class WorldCatalog
     private static Func<BrokerId, Replica> Numbering(Rules rules)
     {
         var producers = rules.New<ProducerRules>();
-        // The classes of known bugs have no constructor that takes rules for producers.
+        // The Replica subclasses that reproduce known bugs have no constructor with a ProducerRules parameter.
         if (producers.GetType() == typeof(ProducerRules)) return me => rules.New<Replica>(me, ReplicaSetup.LagMs);
         return me => rules.New<Replica>(me, ReplicaSetup.LagMs, producers);
     }

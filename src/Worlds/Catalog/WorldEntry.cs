@@ -7,7 +7,8 @@ namespace Reference.Worlds.Catalog;
 /// <param name="Rules">Creates the state machines, whose rules may be wrong on purpose.</param>
 /// <param name="Judged">The invariants to evaluate. If the list is empty, all invariants are evaluated.</param>
 /// <param name="Tells">Whether the simulation must describe each event in words, which takes time.</param>
-/// <param name="Reduced">Whether to use simplifications that save time. Null keeps the simulation's default.</param>
+/// <param name="Reduced">Whether the simulation uses simplifications that speed up a search. Null selects the
+/// simulation's default.</param>
 public sealed record Variant(Rules Rules, ImmutableArray<string> Judged, bool Tells = true, bool? Reduced = null);
 
 /// <summary>The names of the protocols that can be simulated.</summary>
@@ -17,16 +18,19 @@ public static class Areas
         Producers = "Producers", Controllers = "Controllers", Groups = "Consumer groups";
 }
 
-/// <summary>Says what the explorer has proved when it finds no new state in a simulation.</summary>
+/// <summary>Says what a search has proved when it has explored a simulation to the end without finding an invariant
+/// violation.</summary>
 public enum Proof
 {
-    /// <summary>The simulation is made for random runs. States with different pasts may have the same hash.</summary>
+    /// <summary>The search proves nothing, because it may mistake two states with different histories for the same
+    /// state. Such a simulation is meant for random runs.</summary>
     Nothing,
 
-    /// <summary>No run breaks an invariant. The explorer skips states that don't matter to any invariant.</summary>
+    /// <summary>The search proves that no run violates an invariant, although it skips states that can't affect any
+    /// invariant.</summary>
     Invariants,
 
-    /// <summary>The explorer has visited every state of the simulation.</summary>
+    /// <summary>The search has visited every reachable state of the simulation.</summary>
     AllStates,
 }
 
@@ -41,29 +45,32 @@ public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type>
     /// <summary>Describes the simulation and its limits in one line.</summary>
     public abstract string About { get; }
 
-    /// <summary>The names of the situations that runs of this kind of simulation should reach.</summary>
+    /// <summary>The names of the simulation's coverage goals. A goal is a situation that at least one run should
+    /// reach.</summary>
     public abstract IReadOnlyList<string> Goals { get; }
 
     public Proof Proof { get; init; }
 
-    /// <summary>Returns the settings for <see cref="ZabModel"/>, which explores small ensembles especially fast. Null
-    /// for all other simulations.</summary>
+    /// <summary>A function that creates the settings for <see cref="ZabModel"/>, a fast model for exploring small ZAB
+    /// ensembles. The property is null if this simulation can't use that model.</summary>
     public Func<Variant, ZabSetup>? Packed { get; init; }
 
-    /// <summary>Creates the entry for a simulation. The parameter <c>nodes</c> says how many nodes appear in the
+    /// <summary>Creates the catalog entry for a simulation. The parameter <c>nodes</c> is the number of nodes in the
     /// diagram of a run.</summary>
     public static WorldEntry Of<TWorld>(string name, string area, Func<string> about, int nodes,
         Func<Variant, TWorld> start, params ImmutableArray<Type> cores) where TWorld : class, IWorld<TWorld> =>
         new Typed<TWorld>(name, area, cores, about, nodes, start);
 
-    /// <summary>Creates the simulation. If <c>mutant</c> names wrong rules, an exception in a state machine counts as a
-    /// broken invariant.</summary>
+    /// <summary>Creates the simulation. The parameter <c>mutant</c> names the injected bug, if any. With an injected
+    /// bug, the simulation reports an exception from a state machine as an invariant violation.</summary>
     public abstract Stage Make(Rules rules, ImmutableArray<string> judged, string? mutant);
 
-    /// <summary>Creates the simulation, and doesn't catch the exceptions of its state machines.</summary>
+    /// <summary>Creates the simulation without an exception handler, so that exceptions from its state machines reach
+    /// the caller.</summary>
     public abstract Stage Unguarded(Variant variant, string? mutant = null);
 
-    /// <summary>Visits the states of the simulation, until an invariant is broken or a bound is reached.</summary>
+    /// <summary>Explores the states of the simulation. The search stops early if it finds an invariant violation or
+    /// reaches a limit in <c>bounds</c>.</summary>
     public abstract Exploration Explore(Variant variant, ulong seed, Bounds bounds);
 
     private sealed record Typed<TWorld>(string Name, string Area, ImmutableArray<Type> Cores, Func<string> Describe,

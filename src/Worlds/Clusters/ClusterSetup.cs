@@ -68,7 +68,8 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <summary>Returns whether the invariant with the given number is checked.</summary>
     public bool Judges(string invariant) => Partition.Judges(invariant);
 
-    /// <summary>Returns these settings with correct rules for controllers, registrations and requests.</summary>
+    /// <summary>Returns a copy of these settings that uses the correct implementations of the controller, of broker
+    /// registration and of controller fencing.</summary>
     internal ClusterSetup Corrected()
     {
         var correct = new ClusterSetup(Rules.True, Partition, Controllers);

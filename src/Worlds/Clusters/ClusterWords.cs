@@ -3,10 +3,10 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>The names that readers see for a controller's requests.</summary>
+/// <summary>Formats a controller's requests as short texts for diagrams.</summary>
 internal static class ClusterWords
 {
-    /// <summary>Returns the text on the arrow of a request to a broker.</summary>
+    /// <summary>Returns the label that a diagram shows for a controller's request to a broker.</summary>
     public static string Label(ControllerRequest request) => request switch
     {
         LeaderAndIsr { Partitions: [var order, ..] } => PartitionWords.Label(order.State),
@@ -15,7 +15,7 @@ internal static class ClusterWords
         _ => "new metadata",
     };
 
-    /// <summary>Returns the text on the arrow of a request to the ensemble.</summary>
+    /// <summary>Returns the label that a diagram shows for a request to the ZooKeeper ensemble.</summary>
     public static string Label(Effect request) => $"{Verb(request)} {Subject(request)}";
 
     /// <summary>Says what a request to the ensemble is about, such as "the broker list".</summary>

@@ -3,7 +3,8 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Lets a reader choose the events of the simulation, also beyond its limits.</summary>
+/// <summary>Lets a user choose the simulation's next event, even an event that exceeds a configured limit such as the
+/// number of faults.</summary>
 public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparableWorld<ClusterWorld>
 {
     /// <inheritdoc/>
@@ -11,7 +12,7 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
     {
         var plain = new List<Move>();
         PlainMoves(plain);
-        // The invariants about records don't allow for a deleted topic, or for two brokers that lose data.
+        // The invariants about records assume that the topic is never deleted and that at most one broker loses data.
         var ofReplicas = _data.Offer()
             .Where(move => _setup.Deletions == 0 && (_diskLosses == 0 || !IsrWorld.IsPowerLoss(move)));
         return plain.Union(ofReplicas).Union(Unlimited().Listed());
@@ -32,7 +33,7 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
 
     internal IComparableWorld<ClusterWorld> Compared => this;
 
-    // Requests in flight are left out, because the simulation drops them as soon as their receiver would refuse them.
+    // The hash omits requests in flight, because the simulation drops a request once its receiver would refuse it.
     ulong IComparableWorld<ClusterWorld>.Outcome =>
         _now.Aggregate(_data.Compared.Outcome ^ _store.Hash, (hash, broker) => Kernel.Fingerprint.Of(broker, hash));
 
@@ -53,10 +54,12 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
         };
     }
 
-    /// <summary>Allows one more of each fault that the protocol tolerates now.</summary>
+    /// <summary>Returns a copy of the simulation that allows at least one more fault of each kind that the protocol can
+    /// currently tolerate.</summary>
     private ClusterWorld Unlimited() => this with
     {
-        // An expiry raises the leader epoch. For a topic that is created again, the epoch would then seem to go back.
+        // A session expiry raises the leader epoch. If the topic were then deleted and created again, the epoch would
+        // seem to decrease. So simulations that delete the topic get no extra expiry.
         _expiries = Math.Max(_setup.Deletions == 0 ? 1 : 0, _expiries),
         _breaks = Math.Max(1, _breaks),
         _ousts = Math.Max(1, _ousts),

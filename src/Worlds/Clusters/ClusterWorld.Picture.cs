@@ -12,7 +12,8 @@ public sealed partial record ClusterWorld
 
     private PartitionCast Cast => _data.Cast;
 
-    /// <summary>The broker that the ensemble names as controller, or null.</summary>
+    /// <summary>The broker that is registered as the controller in the ZooKeeper ensemble, or null if there is no
+    /// controller.</summary>
     private BrokerId? Seat => (Stored.Read(MetadataKey.Controller).Node?.Value as ControllerSeat)?.Broker;
 
     private string SeatBlock => Seat is { } seat ? $"controller {seat}" : "no controller";

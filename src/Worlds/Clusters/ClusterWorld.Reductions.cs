@@ -23,7 +23,8 @@ public sealed partial record ClusterWorld
         return world;
     }
 
-    /// <summary>Ends the simulation if a wrong rule makes a broker send requests for ever.</summary>
+    /// <summary>Throws an exception after too many steps, because an injected bug can make a broker send requests
+    /// forever.</summary>
     private static void ThrowIfEndless(int steps)
     {
         if (steps > 200) throw new InvalidOperationException("a broker never stops sending requests.");

@@ -110,7 +110,8 @@ public sealed partial record ClusterWorld
         }
     }
 
-    /// <summary>Returns whether the first request sets a watch, and the second one reads a watched znode.</summary>
+    /// <summary>Returns whether the sequence begins with a request that watches a znode, followed by a request that
+    /// reads the same znode.</summary>
     private static bool WatchesAndReads(Sequence<Effect> requests) => requests switch
     {
         [Watch watch, Read read, ..] => read.Keys.Intersect(watch.Keys).Any(),
@@ -243,7 +244,8 @@ public sealed partial record ClusterWorld
     /// state machine at once.</summary>
     private ClusterWorld Registers(int i, Input input)
     {
-        // With a wrong rule, a broker may answer each change of its registration with another change.
+        // An injected bug can cause endless recursion: a broker rewrites its registration whenever the registration
+        // changes.
         RuntimeHelpers.EnsureSufficientExecutionStack();
         var world = this;
         var inputs = new Queue<Input>([input]);

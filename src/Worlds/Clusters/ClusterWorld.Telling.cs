@@ -4,7 +4,7 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Describes the events of the simulation to a reader.</summary>
+/// <summary>Describes the events of the simulation to a user.</summary>
 public sealed partial record ClusterWorld
 {
     Cause IComparableWorld<ClusterWorld>.CauseOf(Move move)
@@ -114,7 +114,7 @@ public sealed partial record ClusterWorld
             yield return new(me, ClusterWords.Summary(requests), IsMinor: true);
     }
 
-    /// <summary>Returns the requests that a step has added to the end of a queue.</summary>
+    /// <summary>Compares the old and new contents of a queue, and returns the requests that were appended.</summary>
     private static Effect[] NewRequests(Sequence<Effect> was, Sequence<Effect> now)
     {
         var (old, present) = (Hashes(was), Hashes(now));

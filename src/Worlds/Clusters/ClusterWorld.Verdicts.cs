@@ -5,7 +5,8 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Explains the broken invariants of controllers, registrations and the ensemble's data.</summary>
+/// <summary>Explains violations of the invariants about controllers, broker registrations and the metadata in
+/// ZooKeeper.</summary>
 public sealed partial record ClusterWorld
 {
     private Verdict ExplainStore(string invariant, MetadataStore before, MetadataStore after)

@@ -5,13 +5,13 @@ using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect
 namespace Reference.Worlds.Ensembles;
 
 /// <summary>Describes one result of a server's step, for example that the server now leads.</summary>
-/// <param name="Verb">The verb of the short description, in its base form: "commit".</param>
-/// <param name="Rest">The words that follow the verb: "1.1".</param>
-/// <param name="Text">The full description, for a terminal.</param>
+/// <param name="Verb">The verb that says what the server does, in its base form, such as "commit".</param>
+/// <param name="Rest">The words that follow the verb, such as "1.1" in "commit 1.1".</param>
+/// <param name="Text">The long description that the command-line output shows.</param>
 /// <param name="Importance">Decides whether a picture shows this result.</param>
 internal sealed record Consequence(string Verb, string Rest, string Text = "", Importance Importance = Importance.None)
 {
-    /// <summary>The short description, as it follows the server's name: "commits 1.1".</summary>
+    /// <summary>A short phrase to display after the server's name, such as "commits 1.1".</summary>
     public string Brief => $"{(Verb == "apply" ? "applies" : $"{Verb}s")} {Rest}";
 
     public static IEnumerable<Consequence> Of(NodeState before, Step step) => OfRole(before, step).Concat(OfData(step));

@@ -4,7 +4,7 @@ using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>A step in which a server with a wrong rule acts differently from a correct server.</summary>
+/// <summary>A step in which a server with an injected bug acts differently from a correct server.</summary>
 internal sealed class Deviation(NodeState before, Step wrong, Step right)
 {
     /// <summary>Compares a server's step with the step of a correct server. Returns null if both do the same.</summary>
@@ -24,13 +24,13 @@ internal sealed class Deviation(NodeState before, Step wrong, Step right)
         }
     }
 
-    /// <summary>An acknowledgement that only the wrong server sends, while it still has data to write. Null if there is
-    /// no such acknowledgement.</summary>
+    /// <summary>An acknowledgement that the buggy server sends before its disk writes finish, and that a correct server
+    /// wouldn't send. Null if there is no such acknowledgement.</summary>
     public Send? EarlyAck => wrong.State.Outstanding.Writes.IsEmpty ? null : wrong.Effects.Except(right.Effects)
         .OfType<Send>().FirstOrDefault(send => send.Message is Ack
             || (send.Message is AckNewLeader or AckEpoch && !right.Effects.OfType<Send>().Any()));
 
-    /// <summary>Describes the whole difference, for a terminal.</summary>
+    /// <summary>Describes in detail how the buggy server's step differs from a correct server's step.</summary>
     public string InFull()
     {
         var (more, less) = (Extra(wrong, right), Extra(right, wrong));
@@ -43,8 +43,8 @@ internal sealed class Deviation(NodeState before, Step wrong, Step right)
             ? $"becomes {wrong.State}; a correct server becomes {right.State}" : Brief();
     }
 
-    /// <summary>Names the most important difference. The words continue a sentence that begins with the server's
-    /// name.</summary>
+    /// <summary>Describes the main difference between the buggy server's step and a correct server's step. The result
+    /// is a phrase to display after the server's name.</summary>
     public string Brief()
     {
         if (EarlyAck is not null) return "acknowledges from memory";

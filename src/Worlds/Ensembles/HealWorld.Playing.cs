@@ -3,7 +3,7 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Lets a reader cause faults in an ensemble, and then test whether the servers recover.</summary>
+/// <summary>Lets a user cause faults in an ensemble, and then test whether the servers recover.</summary>
 public sealed partial record HealWorld : IPlayable<HealWorld>
 {
     private IEnumerable<Move> Tests =>
@@ -68,7 +68,7 @@ public sealed partial record HealWorld : IPlayable<HealWorld>
     private NodeState? StateOf(NodeId id) => Present.Servers[id.Value - 1].State;
 
     /// <summary>Returns the servers that haven't recovered.</summary>
-    /// <remarks>If all servers serve clients, these are the servers that have applied the fewest
+    /// <remarks>If every server is already serving clients, the method returns the servers that have applied the fewest
     /// transactions.</remarks>
     private List<NodeId> Outsiders()
     {

@@ -34,13 +34,13 @@ public sealed partial record HealWorld(
     [NotInFingerprint("it is for people")]
     public int Rounds { get; private init; }
 
-    /// <summary>The recovery that has failed in the last step, with the seed of its order of events. Null if no
-    /// recovery has failed.</summary>
+    /// <summary>The result of the ensemble's failed attempt to recover, and the random seed that ordered the attempt's
+    /// events. Null unless such an attempt failed in the last step.</summary>
     [NotInFingerprint("a search ends when a recovery fails")]
     private (Healed Recovery, ulong? Seed)? Failure { get; init; }
 
-    /// <summary>The ensemble from which the run continues. After a failed recovery, this is the ensemble that is
-    /// stuck.</summary>
+    /// <summary>The current state of the simulated ensemble. If the servers have failed to recover, the property
+    /// returns the state in which they are stuck.</summary>
     private ZabWorld Present => Failure?.Recovery.World ?? Ensemble;
 
     /// <inheritdoc/>

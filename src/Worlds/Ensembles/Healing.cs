@@ -14,7 +14,8 @@ namespace Reference.Worlds.Ensembles;
 /// <param name="World">The ensemble after the last round.</param>
 public sealed record Healed(int Rounds, int Rings, Broken? Broken, IReadOnlyList<string> Story, ZabWorld World)
 {
-    /// <summary>The events of the recovery. The list is empty unless the caller has asked for a description.</summary>
+    /// <summary>The events that happened while the ensemble recovered. The list is empty unless the caller asked to
+    /// record these events.</summary>
     public IReadOnlyList<HealingStep> Steps { get; init; } = [];
 }
 
@@ -66,8 +67,8 @@ public static class Healing
     public static Healed Heal(ZabWorld world, ulong? seed = null, bool tell = false) =>
         new Cure(world, seed, tell).Run(Limit, int.MaxValue);
 
-    /// <summary>Lets an ensemble recover, and waits even for its longest timeout. The result shows how late a recovery
-    /// is.</summary>
+    /// <summary>Simulates an ensemble's recovery with a time limit that exceeds the servers' longest timeout. The
+    /// result shows how long a slow recovery takes.</summary>
     internal static Healed HealLate(ZabWorld world, ulong? seed) =>
         new Cure(world, seed, tell: false).Run(2 * Lengths.Max() * RoundsATimeout, mostEvents: 3000);
 

@@ -2,7 +2,7 @@ using Reference.Checking;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Says how much an event helps a reader to understand a step.</summary>
+/// <summary>Says how much an event helps a user to understand a step.</summary>
 internal enum Importance
 {
     /// <summary>Pictures never show the event.</summary>
@@ -11,7 +11,8 @@ internal enum Importance
     Medium,
     High,
 
-    /// <summary>The event starts the step, or breaks a rule of the protocol.</summary>
+    /// <summary>Diagrams always show the event, because the event either starts a simulation step or violates a
+    /// protocol rule.</summary>
     Essential,
 }
 
@@ -24,8 +25,8 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
         Importance importance = Importance.None, int from = 0) =>
         new(new(0, kind, node, from, text, []) { Brief = brief }, brief is null ? Importance.None : importance);
 
-    /// <summary>Gives all events the number of their step. Only the most important events keep their text for
-    /// pictures.</summary>
+    /// <summary>Sets the given step number on each event, and removes the diagram label from all but the most important
+    /// events.</summary>
     public static IEnumerable<RunEvent> Numbered(IReadOnlyList<RankedEvent> events, int number)
     {
         var shown = Enumerable.Range(0, events.Count).Where(at => events[at].Importance != Importance.None)
@@ -35,7 +36,8 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
             e.Event with { Move = number, Brief = shown.Contains(at) ? e.Event.Brief : null });
     }
 
-    /// <summary>Keeps only the first of the events in which a server breaks a rule, and all other events.</summary>
+    /// <summary>Returns a copy of the list without the second and later events of the kind <c>Difference</c>. Such an
+    /// event reports that a server violated a protocol rule.</summary>
     public static List<RankedEvent> WithOneDifference(List<RankedEvent> events)
     {
         var first = events.FindIndex(e => e.Event.Kind == RunEventKind.Difference);

@@ -3,7 +3,7 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Lets a reader play an ensemble with clocks.</summary>
+/// <summary>Lets a user choose the events in a simulation of a ZAB ensemble that models time.</summary>
 public sealed partial record TimedZab : IPlayable<TimedZab>
 {
     private TimedZab WithAPauseLeft => this with { Pauses = Math.Max(1, Pauses) };
@@ -26,7 +26,7 @@ public sealed partial record TimedZab : IPlayable<TimedZab>
     /// <inheritdoc/>
     public Choice Describe(Move move)
     {
-        // With clocks, a timer rings only when its time has come. So a timeout is an ordinary event, and not a fault.
+        // This simulation fires a timer only at its deadline, so a timeout is an ordinary event rather than a fault.
         if (move.Kind == ZabMoves.TimeOut) return Ensemble.Describe(move) with { Kind = ChoiceKind.Act };
         if (move.Kind < Tick) return Ensemble.Describe(move);
         var (node, kind) = (move.Owner + 1, move.Kind == Pause ? ChoiceKind.OtherFault : ChoiceKind.Act);
@@ -64,8 +64,8 @@ public sealed partial record TimedZab : IPlayable<TimedZab>
             .Select(a => $"{(Alarm)a} in {Ticks(clock.Left[a])}")))
         .Prepend(Ensemble.Dump()));
 
-    /// <summary>Returns whether the deadlines of this simulation cover an event. They cover neither a lost disk, nor
-    /// several messages in one step.</summary>
+    /// <summary>Returns whether this timed simulation supports the given event. Two events are unsupported: losing a
+    /// disk, and delivering several messages in one step.</summary>
     private static bool IsTimed(Move move) =>
         !ZabWorld.IsShortcut(move) && move is not { Kind: ZabMoves.Crash, Other: ZabWorld.Wiped };
 

@@ -104,8 +104,8 @@ public sealed partial record TimedZab(
         return InEnsemble(move, static (ensemble, move) => ensemble.After(move));
     }
 
-    /// <summary>Carries out an event of the ensemble, and sets deadlines for the new alarms, writes and
-    /// messages.</summary>
+    /// <summary>Applies an event to the simulated ensemble, and sets a deadline for each timer, disk write and message
+    /// that the event creates.</summary>
     private TimedZab? InEnsemble(Move move, Func<ZabWorld, Move, ZabWorld?> take)
     {
         if (!Allows(move)) return null;

@@ -35,8 +35,8 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// evaluated.</summary>
     public ImmutableArray<string> Judged { get; init; } = [];
 
-    /// <summary>The numbers of invariants that aren't evaluated, because an earlier step has already broken
-    /// them.</summary>
+    /// <summary>The ids of the invariants that an earlier step has already violated. The simulation doesn't check these
+    /// invariants again.</summary>
     internal ImmutableArray<string> AlreadyBroken { get; init; } = [];
 
     /// <summary>The parts of the ZAB protocol that the simulation runs.</summary>

@@ -4,7 +4,7 @@ using static Reference.Worlds.Ensembles.ZabWords;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Explains the broken invariants that concern a single server.</summary>
+/// <summary>Explains violations of the ZAB invariants that concern a single server.</summary>
 internal sealed partial class ZabVerdicts
 {
     private Verdict GapInHistory()

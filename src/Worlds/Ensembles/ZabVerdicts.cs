@@ -4,9 +4,10 @@ using static Reference.Worlds.Ensembles.ZabWords;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Explains each broken invariant of ZAB with two facts that contradict each other.</summary>
+/// <summary>Explains each violation of a ZAB invariant by showing the user two conflicting facts about the simulated
+/// run.</summary>
 /// <param name="seen">The history of the run, up to the server's step that broke the invariant.</param>
-/// <param name="servers">The servers as the reader sees them.</param>
+/// <param name="servers">The states of the servers that are displayed to the user.</param>
 internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<ZabServer> servers)
 {
     private NodeId Node => seen.Latest!.Value.Node;
@@ -181,7 +182,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         return new(text, "A server applied it earlier in this run, so clients rely on it.");
     }
 
-    /// <summary>Says that no majority has the present epoch and the given transaction on disk.</summary>
+    /// <summary>Builds the explanation that fewer than a majority of the servers have both the current epoch and the
+    /// given transaction on disk.</summary>
     private Evidence TooFewDisks(Zxid zxid)
     {
         var epoch = Epoch(After.Epoch);
@@ -193,7 +195,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
             $"So far, {holders} saved this data. {Majority}", other.Value, Has(disk, zxid) ? epoch : $"{zxid}");
     }
 
-    /// <summary>Returns a fact about the server whose step broke the invariant.</summary>
+    /// <summary>Creates one statement for the explanation of an invariant violation. The statement refers to the server
+    /// that caused the violation.</summary>
     private Evidence Here(string text, string detail = "", string? block = null) =>
         new(text, detail, Node.Value, block);
 

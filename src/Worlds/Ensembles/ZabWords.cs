@@ -3,7 +3,7 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Gives the messages, writes and states of ZAB short names that fit into pictures and sentences.</summary>
+/// <summary>Provides short display names for ZAB's messages, disk writes and server states.</summary>
 internal static class ZabWords
 {
     public static string Of(Message message) => message switch
@@ -43,7 +43,8 @@ internal static class ZabWords
 
     public static string Applied(Zxid zxid) => $"applied {zxid}";
 
-    /// <summary>Names the snapshot and the transactions of a history, in their order.</summary>
+    /// <summary>Returns the labels for a server's history: first the snapshot, if there is one, and then each
+    /// transaction.</summary>
     public static IEnumerable<string> Entries(History history)
     {
         var entries = history.Entries.Select(e => $"{e.Zxid}");
@@ -52,7 +53,7 @@ internal static class ZabWords
 
     public static string UpTo(Zxid last) => last == Zxid.Zero ? "no transaction" : $"the transactions up to {last}";
 
-    /// <summary>Names some servers: "no server", "server 1" or "servers 1 and 2".</summary>
+    /// <summary>Formats a list of servers as text, such as "no server", "server 1" or "servers 1 and 2".</summary>
     public static string Servers(IEnumerable<NodeId> servers) => servers.ToArray() switch
     {
         [] => "no server",
@@ -60,8 +61,7 @@ internal static class ZabWords
         var all => $"servers {Words.List(all)}",
     };
 
-    /// <summary>Says what a server does now. The words continue a sentence that begins with the server's
-    /// name.</summary>
+    /// <summary>Describes a server's current activity, as a phrase to display after the server's name.</summary>
     public static string Status(NodeState? state) => state switch
     {
         null => "is down",
@@ -73,7 +73,7 @@ internal static class ZabWords
         _ => "has no leader",
     };
 
-    /// <summary>Says what a server does when one of its alarms rings.</summary>
+    /// <summary>Describes what a server does when the given timer fires.</summary>
     public static string Of(Alarm alarm) => alarm switch
     {
         Alarm.ElectionResend => "repeats its vote",
@@ -85,7 +85,7 @@ internal static class ZabWords
         _ => "gives up on its leader",
     };
 
-    /// <summary>Says what a server waits for while one of its alarms is set.</summary>
+    /// <summary>Describes what a server is waiting for while the given timer runs.</summary>
     public static string Purpose(Alarm alarm) => alarm switch
     {
         Alarm.ElectionResend => "repeating its vote",

@@ -3,11 +3,11 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Lists the events that a reader can choose, and describes each of them in a sentence.</summary>
+/// <summary>Lists the events that a user can choose, and describes each of them in a sentence.</summary>
 public sealed partial record ZabWorld
 {
-    /// <summary>Values of <c>Move.Detail</c> for a connection that breaks. They say which of the two servers still
-    /// receives its messages: the one with the lower number, the other one, or both.</summary>
+    /// <summary>Values of <c>Move.Detail</c> for a broken connection between two servers. The value says who still
+    /// receives the messages in flight: the server with the lower id, the server with the higher id, or both.</summary>
     private const int KeepsLower = 1, KeepsHigher = 2, KeepsBoth = 3;
 
     /// <inheritdoc/>
@@ -82,7 +82,8 @@ public sealed partial record ZabWorld
         }
     }
 
-    /// <summary>Orders the choices. The most natural ways to continue a run have the lowest rank.</summary>
+    /// <summary>Returns the sort key of an event in the user's list of choices. The events that continue the run most
+    /// naturally come first.</summary>
     private int Rank(Move move) => move.Kind switch
     {
         ZabMoves.Deliver when move.Detail == UntilIdle => 2,
@@ -94,7 +95,8 @@ public sealed partial record ZabWorld
         _ => 3,
     };
 
-    /// <summary>Returns whether a server ignores an alarm, because the alarm belongs to an earlier phase.</summary>
+    /// <summary>Returns whether a server ignores a timer because the server set that timer in an earlier phase of the
+    /// protocol.</summary>
     private bool IsStale(Move alarm) => (Alarm)alarm.Detail switch
     {
         Alarm.ElectionResend or Alarm.ElectionSettles => Servers[alarm.Owner].State!.Phase != Phase.Election,
@@ -137,7 +139,8 @@ public sealed partial record ZabWorld
         _ => null,
     };
 
-    /// <summary>Returns the end of an event's sentence, which tells the event apart from similar events.</summary>
+    /// <summary>Returns extra words for an event's description that distinguish the event from similar ones, such as
+    /// the data lost in a crash.</summary>
     private string DetailsOf(Move move)
     {
         if (move.Kind is ZabMoves.Ring or ZabMoves.TimeOut && IsStale(move))

@@ -3,7 +3,7 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Shows the servers of a simulated ensemble, with memory and disk apart.</summary>
+/// <summary>Draws the servers of a simulated ensemble. Each server's memory and disk are shown separately.</summary>
 public sealed partial record ZabWorld
 {
     /// <inheritdoc/>
@@ -44,7 +44,8 @@ public sealed partial record ZabWorld
     private IEnumerable<Block> InMemory(ZabServer server)
     {
         var cached = server.Synced is { } synced ? Blocks(server.Disk.History).Except(Blocks(synced)) : [];
-        // The applied transactions are shown only if they differ from those of the other servers.
+        // The picture shows a transaction that this server has applied only if the transaction differs from what the
+        // other servers have applied.
         var applied = server.Service.Where((entry, at) => at >= Observed.Log.Count || Observed.Log[at] != entry);
         return cached.Concat(server.Pending.Select(BlockOf))
             .Concat(applied.Select(entry => new Block(BlockKind.Other, ZabWords.Applied(entry.Zxid))));

@@ -3,18 +3,21 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Carries out the events that a reader chooses, also beyond the limits of the simulation.</summary>
+/// <summary>Executes the events that a user chooses, even events that exceed a configured limit such as the number of
+/// crashes.</summary>
 public sealed partial record ZabWorld : IPlayable<ZabWorld>
 {
-    /// <summary>Values of <c>Move.Other</c> for crashes that a reader causes. The server stays down until the reader
+    /// <summary>Values of <c>Move.Other</c> for crashes that a user causes. The server stays down until the user
     /// restarts it.</summary>
     internal const int Killed = 3, PowerCut = 4, Wiped = 5;
 
-    /// <summary>Values of <c>Move.Detail</c> that turn a delivery into a shortcut. In a shortcut, two servers exchange
-    /// messages and finish writes until they are idle, or until the follower has promised its leader's epoch.</summary>
+    /// <summary>Values of <c>Move.Detail</c> that combine several message deliveries and disk writes of two servers
+    /// into one step. The step ends when both servers are idle (<c>UntilIdle</c>), or when the follower has accepted
+    /// its leader's epoch (<c>UntilPromised</c>).</summary>
     private const int UntilIdle = 1, UntilPromised = 2;
 
-    /// <summary>A shortcut ends after this many events, because servers with a wrong rule may never be idle.</summary>
+    /// <summary>The maximum number of message deliveries and disk writes that are combined into one step. Without a
+    /// limit, servers with an injected bug could exchange messages forever.</summary>
     private const int LongestShortcut = 100;
 
     /// <inheritdoc/>
@@ -28,7 +31,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
             AlreadyBroken = Broken is null ? [] : [.. StillBroken().Select(b => b.Broken.Invariant)],
         };
         if ((allowed with { Setup = setup, Broken = null, SeenBroken = null }).Take(move) is not { } after) return null;
-        // Any server may take the next step. Otherwise, random runs from this state would all begin at one server.
+        // Turn = -1 lets any server act next. Otherwise, the same server would act first in every random run that
+        // starts from this state.
         after = after with { Setup = allowed.Setup, Turn = -1 };
         return after.Broken is null && (Broken is not null || IsCrashByHand(move)) ? after.JudgedAgain() : after;
     }
@@ -36,8 +40,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// <inheritdoc/>
     public Verdict? Explain() => Broken is null ? null : new ZabVerdicts(SeenBroken!, Servers).Of(Broken.Invariant);
 
-    /// <summary>Forgets which invariant the last step broke, and reports only an invariant that is still
-    /// false.</summary>
+    /// <summary>Checks the invariants again. The returned copy of the simulation reports a violation only if an
+    /// invariant is false in the current state.</summary>
     internal ZabWorld JudgedAgain()
     {
         var (broken, seen) = StillBroken().FirstOrDefault();
@@ -48,8 +52,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
 
     private static bool IsCrashByHand(Move move) => move is { Kind: ZabMoves.Crash, Other: >= Killed };
 
-    /// <summary>Returns whether the numbers of an event have a meaning. They may come from a mistyped web
-    /// address.</summary>
+    /// <summary>Returns whether all fields of <c>move</c> are in their valid ranges. The values may come from a
+    /// mistyped URL.</summary>
     internal bool IsWellFormed(Move move)
     {
         if ((uint)move.Owner >= Servers.Length || move.Other < 0 || move.Detail < 0) return false;
@@ -66,7 +70,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         };
     }
 
-    /// <summary>Raises the limits of the simulation just enough for one event.</summary>
+    /// <summary>Returns a copy of the simulation with higher limits on writes, faults and elections, so that the given
+    /// event can happen.</summary>
     private ZabWorld Allowing(Move move) => move.Kind switch
     {
         ZabMoves.Propose when Proposals == 0 =>
@@ -90,7 +95,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         return events == 0 ? null : frame.World();
     }
 
-    /// <summary>Returns the next event of a shortcut, or null if the shortcut is complete.</summary>
+    /// <summary>Returns the next message delivery or disk write in a step that combines several such events. Returns
+    /// null when the step is complete.</summary>
     private static Move? NextOf(Move shortcut, in Frame frame)
     {
         var (a, b) = (shortcut.Owner, shortcut.Other);
@@ -118,11 +124,12 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         return after with { Observed = after.Observed with { Disks = disks } };
     }
 
-    /// <summary>Whether ZAB promises to survive the loss of a disk now. All earlier losses must be repaired.</summary>
+    /// <summary>Whether ZAB can currently tolerate the loss of one disk. The ensemble needs at least three servers, and
+    /// every server that lost its disk earlier must have recovered.</summary>
     private bool SurvivesEmptyDisk => Servers.Length > 2 && Servers.All(server => server.Disk.HasVote);
 
-    /// <summary>Returns how many unfinished writes survive a crash. A number above the count of these writes means that
-    /// the server loses them all, and also its page cache.</summary>
+    /// <summary>Returns how many of a server's pending disk writes survive a crash. A result greater than the number of
+    /// pending writes is a special value: the server loses all pending writes and its page cache.</summary>
     private int KeptWrites(Move crash) => crash.Other switch
     {
         Killed => Servers[crash.Owner].Pending.Count,
@@ -130,7 +137,7 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         _ => crash.Detail,
     };
 
-    /// <summary>Finds the invariants that are false even if no server takes a step.</summary>
+    /// <summary>Returns the invariants that the current state of the ensemble violates.</summary>
     private IEnumerable<(Broken Broken, EnsembleHistory Seen)> StillBroken()
     {
         for (var i = 0; i < Servers.Length; i++)

@@ -30,7 +30,8 @@ public sealed partial record ZabWorld
         static bool IsShown(RankedEvent e) => e.Importance != Importance.None;
     }
 
-    /// <summary>Hides the ordinary arrow of each message that the picture shows as a broken rule.</summary>
+    /// <summary>Prevents a diagram from showing a message twice. If a message is drawn as a protocol violation, this
+    /// method hides the message's normal arrow.</summary>
     private static void HideReplacedArrows(List<RankedEvent> events)
     {
         for (var at = 0; at < events.Count; at++)
@@ -91,8 +92,7 @@ public sealed partial record ZabWorld
         }
     }
 
-    /// <summary>Describes one step of a server's state machine. The parameter <c>at</c> is an index into
-    /// <c>Seen</c>.</summary>
+    /// <summary>Describes the step of a server's state machine that is recorded in <c>Seen[at]</c>.</summary>
     private IEnumerable<RankedEvent> InServer(int at, Move move)
     {
         var (id, state, input, step) = Seen[at].Latest!.Value;
@@ -117,7 +117,8 @@ public sealed partial record ZabWorld
     private static string Lacking(EnsembleHistory seen, NodeState leader) =>
         ZabVerdicts.LostBy(leader, seen).Select(entry => $" without {entry.Zxid}").FirstOrDefault("");
 
-    /// <summary>Describes the input of a server's step. Returns null if another event already says the same.</summary>
+    /// <summary>Describes the input that a server handles in a step. Returns null if the description would only repeat
+    /// another event's description.</summary>
     private RankedEvent? OfInput(int at, Move move)
     {
         var (id, state, input, step) = Seen[at].Latest!.Value;
@@ -142,8 +143,8 @@ public sealed partial record ZabWorld
         RankedEvent Noted(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
     }
 
-    /// <summary>Describes a broken rule. An early acknowledgement becomes an arrow if it arrives in the same
-    /// step.</summary>
+    /// <summary>Describes how a server violated a protocol rule. If the server sent an acknowledgement too early, and
+    /// that message arrives in the same step, the diagram shows the violation as a message arrow.</summary>
     private RankedEvent OfDeviation(Deviation deviation, int at)
     {
         var (node, text) = (Seen[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.InFull()}");
@@ -154,9 +155,10 @@ public sealed partial record ZabWorld
             : RankedEvent.Of(Difference, node.Value, text, deviation.Brief(), Importance.Essential);
     }
 
-    /// <summary>Returns the numbers of the rules that a step applies.</summary>
-    /// <remarks>Rules that every step applies are left out if there are others. The result is empty in a native
-    /// executable, which can't record rules, and in a browser, where recording is too slow.</remarks>
+    /// <summary>Returns the ids of the protocol rules that a server executes when it handles the given input.</summary>
+    /// <remarks>The result omits the routine heartbeat and disk rules, unless the server executed no other rule. The
+    /// result is empty under Native AOT, which can't trace the rules, and in a browser, where tracing is too
+    /// slow.</remarks>
     private static ImmutableArray<string> Acting(Peer core, NodeState state, Input input)
     {
         if (OperatingSystem.IsBrowser()) return [];

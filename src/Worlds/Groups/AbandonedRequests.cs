@@ -2,13 +2,16 @@ using Reference.Replication.Groups;
 
 namespace Reference.Worlds.Groups;
 
-/// <summary>Keeps a restarted member from receiving responses to the requests of its previous process.</summary>
+/// <summary>Prevents a restarted member of a consumer group from receiving responses to requests that it sent before
+/// the restart.</summary>
 internal static class AbandonedRequests
 {
-    /// <summary>The token of a request whose response reaches nobody.</summary>
+    /// <summary>The request id that marks a request as abandoned. Nobody receives the response to such a
+    /// request.</summary>
     public const long Token = -1;
 
-    /// <summary>Replaces the tokens of some requests that wait at the coordinator.</summary>
+    /// <summary>Marks the coordinator's pending requests that match <c>isAbandoned</c>, so that nobody receives their
+    /// responses.</summary>
     public static CoordinatorState Abandon(this CoordinatorState state, Func<long, bool> isAbandoned)
     {
         foreach (var (name, group) in state.Groups)

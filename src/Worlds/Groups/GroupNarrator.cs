@@ -7,13 +7,13 @@ using static Reference.Worlds.Groups.GroupWords;
 namespace Reference.Worlds.Groups;
 
 /// <summary>Says what the members and the coordinator of a simulated consumer group do in one step.</summary>
-/// <param name="report">Collects the actions.</param>
+/// <param name="report">The report to which this class adds a description of each action.</param>
 /// <param name="coordinator">The number of the coordinator's node in the picture.</param>
-/// <param name="senderOf">Returns the node that sent the request with a given token, or 0 if that process has
-/// died.</param>
+/// <param name="senderOf">Maps a request's id to the number of the node that sent the request, or to 0 if the sender
+/// has crashed since then.</param>
 internal sealed class GroupNarrator(StepReport report, int coordinator, Func<long, int> senderOf)
 {
-    /// <summary>Reports how a member reacts to an input.</summary>
+    /// <summary>Reports how a member of the consumer group reacts to an input.</summary>
     public void Add(int m, ConsumerState before, ConsumerInput input, Step<ConsumerState, ConsumerEffect> step,
         GroupConsumer correct) =>
         report.AddReaction(m + 1, step, () => correct.Take(before, input),

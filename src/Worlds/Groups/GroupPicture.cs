@@ -29,7 +29,7 @@ internal static class GroupPicture
     public static ImmutableArray<Block> Blocks(IEnumerable<string> texts, BlockKind kind = BlockKind.Other) =>
         [.. texts.Distinct().Select(text => new Block(kind, text))];
 
-    /// <summary>Returns the states of the members and of the coordinator as text, for experts.</summary>
+    /// <summary>Returns the detailed state of a consumer group's members and coordinator as text.</summary>
     public static string Dump(IEnumerable<ConsumerState?> members, CoordinatorState coordinator) =>
         string.Join('\n', members.Select((state, m) => $"{MemberName(m)}: {(state is null ? "down" : Dump(state))}")
             .Append($"coordinator: {coordinator.Phase}, epoch {coordinator.Epoch}, {coordinator.Appends.Count} appends")

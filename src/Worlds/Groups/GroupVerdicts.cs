@@ -5,11 +5,12 @@ using static Reference.Worlds.Groups.GroupWords;
 
 namespace Reference.Worlds.Groups;
 
-/// <summary>Explains the broken invariants of a consumer group. Each method takes members as indexes from 0.</summary>
+/// <summary>Explains invariant violations in a consumer group. The methods identify each group member by its zero-based
+/// index.</summary>
 /// <param name="coordinator">The number of the coordinator's node in the picture.</param>
 internal sealed class GroupVerdicts(int coordinator)
 {
-    /// <summary>Explains an invariant about the coordinator's own state.</summary>
+    /// <summary>Explains the violation of an invariant about the group coordinator's state.</summary>
     public Verdict Of(Invariant<CoordinatorState> invariant, Group group) =>
         invariant.Rule == CoordinatorState.LeaderIsAMember.Rule ? NoLeader(group) : ListedTwice(group);
 

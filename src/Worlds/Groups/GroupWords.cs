@@ -5,16 +5,18 @@ using Reference.Replication.Groups.Membership;
 
 namespace Reference.Worlds.Groups;
 
-/// <summary>The words with which pictures and sentences name the parts of a simulated consumer group.</summary>
+/// <summary>Provides display names for the parts of a simulated consumer group.</summary>
 internal static class GroupWords
 {
-    /// <summary>Names the member with the given index. Indexes begin at 0.</summary>
+    /// <summary>Returns the display name of the group member with the given zero-based index.</summary>
     public static string MemberName(int m) => $"member {m + 1}";
 
-    /// <summary>Names the member that got the given id. For example, "2.1" is the first id of member 2.</summary>
+    /// <summary>Returns the display name for a group member's id. For example, the id "2.1" belongs to "member
+    /// 2".</summary>
     public static string MemberName(string id) => $"member {id.Split('.')[0]}";
 
-    /// <summary>Names the coordinator's entry for a member that has got an id, but hasn't joined yet.</summary>
+    /// <summary>Returns the label for a pending member, which has received an id from the coordinator but hasn't joined
+    /// the group yet.</summary>
     public static string PendingName(string id) => $"awaits {MemberName(id)}";
 
     public static string GenerationName(int generation) => $"generation {generation}";
@@ -31,7 +33,8 @@ internal static class GroupWords
 
     public static string Seconds(long ms) => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0} s");
 
-    /// <summary>Says how long ago something happened. The present time is 0.</summary>
+    /// <summary>Formats a past time as text, such as "just now". The parameter <c>atMs</c> is relative to the present,
+    /// so past times are negative.</summary>
     public static string Ago(long atMs) => atMs switch
     {
         0 => "just now",

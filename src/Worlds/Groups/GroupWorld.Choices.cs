@@ -7,7 +7,8 @@ namespace Reference.Worlds.Groups;
 
 public sealed partial record GroupWorld
 {
-    /// <summary>A dead member starts again. Only a reader can choose this event.</summary>
+    /// <summary>The event that restarts a crashed group member. A user can choose this event, but automatic searches
+    /// never do.</summary>
     private const int Restart = FailOver + 1;
 
     /// <inheritdoc/>
@@ -64,7 +65,8 @@ public sealed partial record GroupWorld
         : new(ChoiceKind.CutPower, CoordinatorNode,
             $"The coordinator loses power and {Words.Count(lost, "unfinished write")}, and moves to another broker");
 
-    /// <summary>Changes how many commits and faults of each kind may still happen.</summary>
+    /// <summary>Returns a copy of the simulation in which the limits on offset commits and on each kind of fault are
+    /// raised by <c>more</c>.</summary>
     private GroupWorld WithLimitsRaisedBy(int more) => this with
     {
         _commits = Math.Max(0, _commits + more),

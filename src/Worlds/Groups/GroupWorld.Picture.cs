@@ -39,7 +39,8 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
         return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
     }
 
-    /// <summary>Returns the action with which an event begins, or null if a state machine begins the event.</summary>
+    /// <summary>Returns the first action that a diagram shows for an event. Returns null if the event begins directly
+    /// with a step of a state machine.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
         Read => NodeAction.Message(move.Owner + 1, CoordinatorNode, "FETCH OFFSETS", High),
@@ -57,8 +58,8 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
     private int SenderOf(long token) =>
         token != AbandonedRequests.Token && _members[(int)token / Tokens].IsUp ? ((int)token / Tokens) + 1 : 0;
 
-    /// <summary>Reports how the coordinator reacts to an input. Times and alarms don't count, because this simulation
-    /// has no clock.</summary>
+    /// <summary>Reports how the group coordinator reacts to an input. The report omits timestamps and timers, because
+    /// this simulation doesn't model time.</summary>
     private void Narrate(CoordinatorState before, GroupInput input, Step<CoordinatorState, GroupEffect> step)
     {
         var correct = _setup.Rules.GetType() == typeof(Coordinator) ? _setup.Rules : GroupWorlds.Group().Rules;

@@ -497,7 +497,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
                 ? (state.Generation, state.Owned) : (-1, []);
     }
 
-    /// <summary>Checks that a member gets no offset that is older than an acknowledged commit.</summary>
+    /// <summary>Checks that the offsets that a group member fetches are at least as recent as the acknowledged offset
+    /// commits.</summary>
     private GroupWorld JudgedOffsets(int m, OffsetsAnswer answer)
     {
         foreach (var (partition, offset) in answer.Offsets)
@@ -509,7 +510,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         return this;
     }
 
-    /// <summary>Returns whether an invariant is checked and false, and no other invariant was broken before.</summary>
+    /// <summary>Returns true if the given invariant is enabled and violated, unless the simulation has already recorded
+    /// a violation.</summary>
     private bool Breaks<T>(Invariant<T> invariant, T of) =>
         Broken is null && (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(of);
 

@@ -7,11 +7,12 @@ namespace Reference.Worlds.Groups;
 
 public sealed partial record TimedGroup
 {
-    /// <summary>Events that only a reader can choose. <c>Wait</c> lets some seconds pass, with all their heartbeats and
-    /// alarms.</summary>
+    /// <summary>Events that a user can choose, but that automatic searches never use. <c>Wait</c> advances the clock,
+    /// and runs the heartbeats and timers that become due.</summary>
     private const int Wait = Die + 1, Restart = Die + 2;
 
-    /// <summary>A wrong rule can set the same alarm again and again. After this many alarms, time goes on.</summary>
+    /// <summary>The maximum number of timers that fire in one clock tick. Without a limit, an injected bug that keeps
+    /// setting the same timer would stop the simulated clock.</summary>
     private const int MostAlarmsPerTick = 32;
 
     /// <inheritdoc/>
@@ -25,7 +26,8 @@ public sealed partial record TimedGroup
     }
 
     /// <inheritdoc/>
-    /// <remarks>A story may also let several seconds pass in one step.</remarks>
+    /// <remarks>This method also accepts an event that waits for several seconds at once, for use in
+    /// tutorials.</remarks>
     public TimedGroup? Play(Move move)
     {
         var world = this with { Broken = null, _verdict = null, Trail = [] };
@@ -59,8 +61,8 @@ public sealed partial record TimedGroup
     private string NextTimer =>
         _alarms[0].Member is "" ? "the rebalance timer" : $"{MemberName(_alarms[0].Member)}'s session";
 
-    /// <summary>Returns whether the session with the given id has timed out. An empty id stands for the
-    /// rebalance.</summary>
+    /// <summary>Returns whether the session of the group member with the given id has timed out. If <c>id</c> is empty,
+    /// returns whether the group's rebalance has timed out.</summary>
     private bool IsTimeout(string id) => Group is { } group && (id is ""
         ? group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance, RebalanceMs: <= 0 }
         : group.Pending.ContainsKey(id)
@@ -77,7 +79,8 @@ public sealed partial record TimedGroup
         return world.JudgedWhole();
     }
 
-    /// <summary>Lets every member check its timers, and rings all alarms that are due.</summary>
+    /// <summary>Lets every group member check its timers, and fires all of the coordinator's timers that are
+    /// due.</summary>
     private TimedGroup RunsTimers()
     {
         var world = this;

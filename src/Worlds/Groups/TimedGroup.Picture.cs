@@ -44,7 +44,8 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
         return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
     }
 
-    /// <summary>Returns the action with which an event begins, or null if only time passes.</summary>
+    /// <summary>Returns the first action that a diagram shows for an event, or null if the event only advances the
+    /// clock.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
         Ring => new(CoordinatorNode, "check", NextTimer, Fallback),

@@ -21,7 +21,8 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     /// <remarks>A member sends a heartbeat in each tick.</remarks>
     internal const int TickMs = 1_000, SessionMs = 3_000, MaxPollMs = 6_000;
 
-    /// <summary>The earliest time that the simulation stores, relative to the present.</summary>
+    /// <summary>The lower bound for timestamps, in milliseconds relative to the current simulated time. Older
+    /// timestamps are clamped to this value.</summary>
     internal const long LongAgoMs = -(2 * MaxPollMs) - (2 * TickMs);
 
     internal static GroupSettings CoordinatorSettings { get; } = new(MinSessionTimeoutMs: 0, InitialDelayMs: 0);
@@ -357,7 +358,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
         return this;
     }
 
-    /// <summary>Returns whether an invariant is checked and false, and no other invariant was broken before.</summary>
+    /// <summary>Returns true if the given invariant is enabled and violated, unless the simulation has already recorded
+    /// a violation.</summary>
     private bool Breaks<T>(Invariant<T> invariant, T of) =>
         Broken is null && (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(of);
 

@@ -3,9 +3,10 @@ using Reference.Checking.Playing;
 
 namespace Reference.Worlds.Live;
 
-/// <summary>Turns a moment of a real log into the start of a simulation.</summary>
-/// <remarks>The simulation keeps only the entries at which the copies end or begin to differ. So a copy that is ahead
-/// of another copy in the real cluster is also ahead in the simulation.</remarks>
+/// <summary>Converts the observed state of a replicated log in a real cluster into the initial state of a
+/// simulation.</summary>
+/// <remarks>The simulation keeps only the log entries at which a replica's log ends or diverges from another log. A
+/// replica that is ahead of another replica in the real cluster is still ahead in the simulation.</remarks>
 public sealed class Continuation
 {
     private readonly ReplicatedLog _log;
@@ -25,7 +26,7 @@ public sealed class Continuation
     public ShortLog Start =>
         new(Array.IndexOf(_log.Copies, _leader), _log.Term?.MinInSync ?? 0, [.. _log.Copies.Select(Shorten)]);
 
-    /// <summary>Says in sentences how the simulation differs from the real cluster.</summary>
+    /// <summary>A text that tells the user how the simulation differs from the real cluster.</summary>
     public string Differences => string.Join(' ', (string[])
     [
         Shortening(),
@@ -33,8 +34,8 @@ public sealed class Continuation
         .. _log.Copies.SelectMany(DifferencesOf),
     ]);
 
-    /// <summary>Returns the web address of the simulation, with a note for the reader.</summary>
-    /// <param name="source">A sentence that says how the real state was obtained.</param>
+    /// <summary>Returns the web address of the simulation, with a note for the user.</summary>
+    /// <param name="source">A sentence that tells the user how the state of the real cluster was obtained.</param>
     public string Link(string source) =>
         $"{new Address(Start.Name, "", "")}&note={Uri.EscapeDataString($"{source} {Differences}")}";
 
@@ -62,8 +63,9 @@ public sealed class Continuation
 
     private LogPosition[] Reported(LogCopy copy) => [.. _kept.Where(e => copy.Has(e, _committed.Contains(e)))];
 
-    /// <summary>Returns a copy's entries, including the entries that must have arrived after its server reported.
-    /// The servers report at slightly different times, so a follower can seem to be ahead of its leader.</summary>
+    /// <summary>Returns the log entries that a server has reported, plus the entries that it must have according to the
+    /// other servers. Servers report at slightly different times, so a follower could otherwise seem to be ahead of its
+    /// leader.</summary>
     private LogPosition[] Completed(LogCopy copy)
     {
         var longest = _log.Copies.MaxBy(other => other.Last)!;

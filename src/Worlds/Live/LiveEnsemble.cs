@@ -6,8 +6,9 @@ using Reference.Zab;
 namespace Reference.Worlds.Live;
 
 /// <summary>Creates a simulated ensemble that starts in the state of a real ensemble.</summary>
-/// <remarks>Earlier epochs are simply put on the disks. The leader's epoch is played with the correct rules, because
-/// only the protocol itself can create the state of a leader and its followers.</remarks>
+/// <remarks>This class writes the transactions of earlier epochs directly to the simulated disks. It then runs the
+/// correct protocol for the current epoch, because only the protocol can create the state of a leader and its
+/// followers.</remarks>
 public sealed class LiveEnsemble(ShortLog log)
 {
     private const int Proposals = 2, Elections = 2;
@@ -63,7 +64,8 @@ public sealed class LiveEnsemble(ShortLog log)
     private static History HistoryOf(IEnumerable<int> epochs) => new(Zxid.Zero,
         [.. epochs.GroupBy(e => e).SelectMany(same => EnsembleWorlds.Disk(same.Key, same.Count()).History.Entries)]);
 
-    /// <summary>Tells the checker which transactions are already committed, so that it notices their loss.</summary>
+    /// <summary>Records which transactions are already committed, so that the invariant checks can detect the loss of
+    /// such a transaction.</summary>
     private ZabWorld WithCommitted(ZabWorld world)
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;
@@ -82,7 +84,8 @@ public sealed class LiveEnsemble(ShortLog log)
         return world;
     }
 
-    /// <summary>Stops a server that is down in the real ensemble, or makes a server leave its leader.</summary>
+    /// <summary>Makes simulated server <c>i</c> match the real server. The simulated server crashes if the real one is
+    /// down, and leaves its leader if the real one is waiting for a leader.</summary>
     private ZabWorld TakeRole(ZabWorld world, int i) => log.Copies[i] switch
     {
         { Runs: false } => Try(world with { Crashes = 1 }, new(ZabMoves.Crash, i, 0, world.Servers[i].Pending.Count)),
@@ -91,7 +94,8 @@ public sealed class LiveEnsemble(ShortLog log)
         _ => world,
     };
 
-    /// <summary>Returns whether no server has received or synced more of this epoch than the real server has.</summary>
+    /// <summary>Checks that no simulated server is ahead of the corresponding real server, in memory or on disk. Only
+    /// transactions of the current epoch count.</summary>
     private bool IsWithinRealLogs(ZabWorld world)
     {
         return _members.All(i => world.Servers[i] is not { State: { } state } server
@@ -101,7 +105,8 @@ public sealed class LiveEnsemble(ShortLog log)
             data.History.Last.Epoch < log.Epoch || data.History.Entries.Count <= most;
     }
 
-    /// <summary>Opens connections, delivers messages and finishes writes, as long as the results are allowed.</summary>
+    /// <summary>Keeps opening connections, delivering messages and finishing disk writes while <c>isAllowed</c> accepts
+    /// the resulting state.</summary>
     private static ZabWorld RunWhile(ZabWorld world, Func<ZabWorld, bool> isAllowed)
     {
         while (true)

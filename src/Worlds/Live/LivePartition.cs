@@ -10,7 +10,8 @@ public sealed class LivePartition(ShortLog log)
 {
     private const int Records = 2, Elections = 2;
 
-    /// <summary>The different records of all copies. A record is identified by its epoch and its offset.</summary>
+    /// <summary>The positions of the records on all replicas, without duplicates. A position identifies a record by its
+    /// epoch and its offset.</summary>
     private readonly List<LogPosition> _records = [.. log.Copies.SelectMany(PositionsOf).Distinct().Order()];
 
     public static string Limits => $"at most {Elections} more leader epochs, {Records} more records and 1 crash";
@@ -24,7 +25,7 @@ public sealed class LivePartition(ShortLog log)
         {
             Tells = variant.Tells,
             Oracle = variant.Rules.New<Oracle>(),
-            // The protocol promises to survive a power failure only if committed records have two copies.
+            // The protocol tolerates a power failure only if at least two replicas have each committed record.
             OnlyKills = Math.Min(log.MinInSync, stored.Isr.Union(stored.Elr).Count) < 2,
         };
         return IsrWorld.Resume(setup, stored, log.Copies.Select((_, i) => Broker(setup, stored, i)), Past(), Records);
@@ -36,7 +37,8 @@ public sealed class LivePartition(ShortLog log)
     private BrokerSet BrokersWith(Trust trust) => BrokerSet.Of(Enumerable.Range(1, log.Copies.Length)
         .Where(id => log.Copies[id - 1].Trust == trust).Select(id => new BrokerId(id)));
 
-    /// <remarks>In the simulation, an even value marks a record that was sent with acks=all.</remarks>
+    /// <remarks>Every record gets an even number as its value, because the simulation treats such records as sent with
+    /// acks=all.</remarks>
     private Sequence<HistoryRecord> RecordsOf(ShortCopy copy) =>
         [.. PositionsOf(copy).Select(at => new HistoryRecord(new(at.Epoch), 2 * (_records.IndexOf(at) + 1)))];
 
@@ -51,8 +53,8 @@ public sealed class LivePartition(ShortLog log)
             copy.Runs ? [stored] : [], [], [], [], null, null);
     }
 
-    /// <summary>Counts the committed records as acknowledged and read, so that the checker notices their
-    /// loss.</summary>
+    /// <summary>Builds a history in which every committed record was already acknowledged and consumed. The invariant
+    /// checks can then detect the loss of such a record.</summary>
     private IsrHistory Past()
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;

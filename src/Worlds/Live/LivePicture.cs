@@ -2,7 +2,8 @@ using Reference.Checking;
 
 namespace Reference.Worlds.Live;
 
-/// <summary>Draws the copies of a real log. One block stands for many entries, because real logs are long.</summary>
+/// <summary>Draws each server's copy of a log in a running cluster. Real logs are long, so one box in the picture
+/// represents many entries.</summary>
 public static class LivePicture
 {
     public static Picture Of(ReplicatedLog log) => new([.. log.Copies.Select(copy => Of(log, copy))], []);

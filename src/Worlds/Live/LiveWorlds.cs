@@ -6,10 +6,11 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Live;
 
-/// <summary>The simulations that continue a moment of a real cluster.</summary>
+/// <summary>Creates simulations that start from the observed state of a real cluster.</summary>
 public static class LiveWorlds
 {
-    /// <summary>Returns the simulation whose name is a <see cref="ShortLog.Name"/>, or null for other names.</summary>
+    /// <summary>Returns the simulation whose initial state is encoded in <c>name</c>. Returns null if the name doesn't
+    /// have the format of <see cref="ShortLog.Name"/>.</summary>
     public static WorldEntry? Find(string name) => ShortLog.Parse(name) is { } log
         ? (log.IsEnsemble ? Ensemble(log) : Partition(log)) with { Proof = Proof.Invariants } : null;
 

@@ -2,14 +2,16 @@ using System.Text.Json.Serialization;
 
 namespace Reference.Worlds.Live;
 
-/// <summary>The copies of one log in a running cluster. The log is the ensemble's history, or a partition.</summary>
+/// <summary>All servers' copies of one log in a running cluster. The log holds either the ZAB ensemble's transactions
+/// or a partition's records.</summary>
 /// <param name="Name">The name of the partition, or <see cref="EnsembleName"/>.</param>
 /// <param name="Copies">The copies, ordered by the ids of their servers.</param>
 public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
 {
     public const string EnsembleName = "ensemble";
 
-    /// <summary>The newest partition state that any replica knows. Null for the ensemble's history.</summary>
+    /// <summary>The newest partition state that any replica knows. Null if this log belongs to the ZAB ensemble rather
+    /// than to a partition.</summary>
     [JsonIgnore]
     public PartitionTerm? Term => Copies.Select(copy => copy.Term).Aggregate(PartitionTerm.Newer);
 
@@ -17,7 +19,7 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
     [JsonIgnore]
     public int Epoch => Copies.Max(copy => copy.Epoch);
 
-    /// <summary>The copy whose server responds and leads the latest epoch, or null.</summary>
+    /// <summary>The leader's copy of the log. Null if the latest epoch has no leader that responds.</summary>
     [JsonIgnore]
     public LogCopy? Leader => Copies.FirstOrDefault(copy => copy.Role == CopyRole.Leads && copy.Epoch == Epoch);
 
@@ -25,13 +27,14 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
     [JsonIgnore]
     public LogPosition Committed => Copies.Max(copy => copy.Committed)!;
 
-    /// <summary>Returns the name of a server inside a sentence, such as "broker 1".</summary>
+    /// <summary>Returns the display name of the server that stores the given copy of the log, such as "broker
+    /// 1".</summary>
     public string NameOf(LogCopy copy) => $"{(Name == EnsembleName ? "server" : "broker")} {copy.Id}";
 }
 
 /// <summary>One server's copy of a log. If the server doesn't respond, the data is from its last response.</summary>
 /// <param name="Id">The id of the ensemble server or broker.</param>
-/// <param name="Role">What the server does with this log.</param>
+/// <param name="Role">The server's role in replicating the log, such as leader or follower.</param>
 /// <param name="Epoch">The last epoch that the server has entered, or −1 if the server has never responded.</param>
 /// <param name="Ends">The last entry of each epoch in this copy, in ascending order.</param>
 /// <param name="Synced">The last entry that is certainly on disk.</param>
@@ -50,11 +53,12 @@ public sealed record LogCopy(int Id, CopyRole Role, int Epoch, LogPosition[] End
     [JsonIgnore]
     public bool Responds => Role < CopyRole.Silent;
 
-    /// <summary>Returns the copy of a server that has reported nothing about this log.</summary>
+    /// <summary>Returns an empty placeholder for a server that hasn't reported the state of its log.</summary>
     public static LogCopy Unknown(int id) => new(id, CopyRole.Waits, -1, [], LogPosition.None, LogPosition.None);
 
-    /// <summary>Returns whether this copy has an entry. Entries before the copy's first epoch count as present if they
-    /// are committed, because a snapshot or retention has removed them.</summary>
+    /// <summary>Returns whether this copy of the log contains the given entry. A committed entry from before the copy's
+    /// oldest epoch also counts, because the server had that entry until a snapshot or log retention removed
+    /// it.</summary>
     public bool Has(LogPosition entry, bool isCommitted) =>
         Ends.Any(end => end.Epoch == entry.Epoch && end.Number >= entry.Number)
         || (isCommitted && Ends is [var first, ..] && entry.Epoch < first.Epoch);
@@ -76,7 +80,8 @@ public enum CopyRole
 
 /// <summary>Identifies an entry of a log.</summary>
 /// <param name="Epoch">The epoch of the leader that created the entry.</param>
-/// <param name="Number">The counter in a transaction's zxid, or a record's offset plus 1.</param>
+/// <param name="Number">For a ZAB transaction, the counter part of its zxid. For a partition's record, its offset plus
+/// 1.</param>
 public sealed record LogPosition(int Epoch, long Number) : IComparable<LogPosition>
 {
     /// <summary>The position before the first entry.</summary>
@@ -90,7 +95,7 @@ public sealed record LogPosition(int Epoch, long Number) : IComparable<LogPositi
 }
 
 /// <summary>Says which broker leads a partition, and which replicas are in sync.</summary>
-/// <param name="Version">A number that grows with each change of this data.</param>
+/// <param name="Version">A number that increases whenever the partition's state changes.</param>
 /// <param name="Leader">The id of the leader, or −1 if the partition has no leader.</param>
 /// <param name="Replicas">The brokers that store the partition.</param>
 /// <param name="Isr">The in-sync replicas.</param>

@@ -3,9 +3,11 @@ using System.Globalization;
 namespace Reference.Worlds.Live;
 
 /// <summary>A real log that was shortened to a few entries, so that a simulation can start with it.</summary>
-/// <param name="Leader">The index of the leader's copy, or −1. The leader of a partition may be down.</param>
-/// <param name="MinInSync">The setting min.insync.replicas of a partition, or 0 for the ensemble's history.</param>
-/// <param name="Copies">The copy of each server.</param>
+/// <param name="Leader">The leader's index in <c>Copies</c>, or −1 if there is no leader. A partition's leader may be a
+/// broker that is down.</param>
+/// <param name="MinInSync">The partition's min.insync.replicas setting, or 0 if the log belongs to the ZAB
+/// ensemble.</param>
+/// <param name="Copies">Each server's copy of the log.</param>
 public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
 {
     public const string Prefix = "live-";
@@ -16,13 +18,14 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
 
     public int Epoch => Copies.Max(copy => copy.Epoch);
 
-    /// <summary>The name of the simulation. It contains all data of this log, so a web address needs nothing
-    /// else.</summary>
+    /// <summary>The name of the simulation that starts from this log. The name encodes the whole log, so a URL with
+    /// this name is enough to recreate the simulation.</summary>
     public string Name => $"{Prefix}{Leader + 1}.{MinInSync}" + string.Concat(Copies.Select(c =>
         $"-{(int)c.Role}.{(int)c.Trust}.{c.Epoch}.{c.Synced}.{c.Committed}"
         + string.Concat(c.Entries.Select(epoch => $".{epoch}"))));
 
-    /// <summary>Reads the log from the name of a simulation. Returns null if the name doesn't describe a log.</summary>
+    /// <summary>Decodes the log that is encoded in a simulation's name. Returns null if the name isn't a valid encoding
+    /// of a log.</summary>
     public static ShortLog? Parse(string name)
     {
         if (!name.StartsWith(Prefix, StringComparison.Ordinal)) return null;
@@ -43,7 +46,7 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
 }
 
 /// <summary>One server's copy of a shortened log.</summary>
-/// <param name="Role">What the server does with this log.</param>
+/// <param name="Role">The server's role in replicating the log, such as leader or follower.</param>
 /// <param name="Trust">Whether a broker may become the partition's leader.</param>
 /// <param name="Epoch">The last epoch that the server has entered.</param>
 /// <param name="Synced">The number of entries that are on disk.</param>

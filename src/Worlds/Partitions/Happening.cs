@@ -3,14 +3,15 @@ using Reference.Checking;
 namespace Reference.Worlds.Partitions;
 
 /// <summary>One thing that happens in a step: a message arrives, or a node does something.</summary>
-/// <param name="Node">The node that acts or receives the message, counted from 1.</param>
+/// <param name="Node">The one-based number of the node that acts or that receives the message.</param>
 /// <param name="Text">The name of the message, or words that follow the node's name, such as "appends A".</param>
-/// <param name="From">The sender of the message, or 0.</param>
-/// <param name="IsMinor">Whether pictures show this happening only if a wrong rule has caused it.</param>
-/// <param name="IsFault">Whether this happening is a fault, such as a crash or a lost message.</param>
+/// <param name="From">The number of the node that sent the message, or 0 if this event isn't a message.</param>
+/// <param name="IsMinor">If true, diagrams hide this event unless an injected bug caused it.</param>
+/// <param name="IsFault">Whether this event is a fault, such as a crash or a lost message.</param>
 internal sealed record Happening(int Node, string Text, int From = 0, bool IsMinor = false, bool IsFault = false)
 {
-    /// <summary>Says that this happening didn't take place: "appends A" becomes "doesn't append A".</summary>
+    /// <summary>Returns a copy with a negated description. For example, "appends A" becomes "doesn't append
+    /// A".</summary>
     public Happening Negated()
     {
         if (From > 0) return new(From, $"doesn't send “{Text}”");
@@ -26,10 +27,12 @@ internal sealed record Happening(int Node, string Text, int From = 0, bool IsMin
     }
 }
 
-/// <summary>The event that begins a step: its sentence for the reader, and its rows in a diagram.</summary>
+/// <summary>Describes the event that starts a simulation step, both as a sentence for the user and as rows in a
+/// diagram.</summary>
 internal sealed record Cause(Choice Choice, params ImmutableArray<Happening> Rows)
 {
-    /// <summary>Describes an event at one node. Only the sentence has the words in <c>more</c>.</summary>
+    /// <summary>Describes an event at one node, both as a sentence and as a diagram label. The text in <c>more</c> is
+    /// appended to the sentence, but not to the label.</summary>
     public static Cause At(int node, string name, string does, string more = "", ChoiceKind kind = ChoiceKind.Act)
     {
         var choice = new Choice(kind, node, $"{Words.Capital(name)} {does}{more}");

@@ -3,10 +3,12 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Lets a reader choose the events of the simulation, also beyond its limits.</summary>
+/// <summary>Lets a user choose the simulation's next event, even an event that exceeds a configured limit such as the
+/// number of faults.</summary>
 public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<IsrWorld>
 {
-    /// <summary>As the <c>Other</c> of a fetch, this value lets the follower join the ISR beyond the limit.</summary>
+    /// <summary>A value of <c>Move.Other</c> for a fetch event. The value lets the follower join the ISR even if the
+    /// simulation has reached its limit on ISR expansions.</summary>
     private const int MayJoin = 1;
 
     private static readonly ImmutableArray<int> OfferedOrder =
@@ -39,13 +41,14 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
 
     internal IComparableWorld<IsrWorld> Compared => this;
 
-    /// <summary>Whether one more broker may lose records, in addition to the faults within the limits.</summary>
+    /// <summary>Whether the protocol can tolerate a user-chosen fault that makes a broker lose records, in addition to
+    /// the faults that the simulation's settings allow.</summary>
     internal bool ToleratesLoss =>
         (Crashes == 0 || Setup.OnlyKills) && _brokers.All(b => b.Value.KeptTail) && History.IsComplete();
 
     internal static bool IsPowerLoss(Move move) => move is { Kind: Crash, Detail: >= 0 };
 
-    // Late fetches are left out, because the simulation drops them as soon as their receiver would refuse them.
+    // The hash omits delayed fetch requests, because the simulation drops a request once its receiver would refuse it.
     ulong IComparableWorld<IsrWorld>.Outcome => _brokers.Aggregate(_stored.Hash ^ _observed.Hash,
         (hash, broker) => Kernel.Fingerprint.Of(broker.Value with { Late = [] }, hash));
 
@@ -67,7 +70,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
 
     internal IsrWorld Unbroken() => this with { Breach = null };
 
-    /// <summary>Raises the limits of the simulation, so that the given event can happen.</summary>
+    /// <summary>Returns a copy of the simulation with higher limits on writes, faults and elections, so that the given
+    /// event can happen.</summary>
     internal IsrWorld Unlimited(Move move)
     {
         var more = move.Kind == Produce && Records == 0 && Setup.Records < PartitionWords.Letters ? 1 : 0;
@@ -83,7 +87,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         };
     }
 
-    /// <summary>Restores the limits after a reader's event, and checks whether an invariant is still broken.</summary>
+    /// <summary>Restores the simulation's limits after they were raised for an event that the user chose. If an
+    /// invariant was violated before that event, this method checks all invariants again.</summary>
     internal IsrWorld Continuing(IsrWorld before, Move move) => WithEarlierLoss(before, move) with
     {
         Setup = before.Setup with { Records = Setup.Records },
@@ -93,7 +98,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         Breach = Breach ?? (before.Breach is null ? null : JudgeAll()),
     };
 
-    /// <summary>After an additional kill, a leader may still count the records that the broker lost earlier.</summary>
+    /// <summary>When a user kills a broker, preserves the list of records that the broker lost in an earlier power
+    /// failure. The leader may still believe that the broker has those records.</summary>
     private IsrWorld WithEarlierLoss(IsrWorld before, Move move)
     {
         if (move.Kind != Crash || IsPowerLoss(move) || Crashes < before.Crashes) return this;
@@ -119,7 +125,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         }
     }
 
-    /// <summary>Returns whether a fetch has no effect, because no more followers may join the ISR.</summary>
+    /// <summary>Returns whether the simulation blocks a follower's fetch because the fetch would exceed the configured
+    /// number of ISR expansions.</summary>
     private bool IsHeldBack(Move move)
     {
         if (move is not { Kind: Fetch or Arrive, Other: not MayJoin }) return false;

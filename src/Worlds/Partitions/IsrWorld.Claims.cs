@@ -201,8 +201,8 @@ public sealed partial record IsrWorld
         return null;
     }
 
-    /// <summary>Checks an invariant for some replicas. The parameter <c>brokers</c> has the numbers of their
-    /// brokers.</summary>
+    /// <summary>Checks an invariant for the replicas in <c>partition</c>. The parameter <c>brokers</c> lists the broker
+    /// id of each replica.</summary>
     private Breach? Judge(Invariant<PartitionHistory> invariant, PartitionHistory partition,
         params ReadOnlySpan<int> brokers) =>
         !Setup.Judges(invariant.Rule) || invariant.Holds(partition) ? null

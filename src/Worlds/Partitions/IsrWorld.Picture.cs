@@ -3,7 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Shows the state and the events of the simulation to a reader.</summary>
+/// <summary>Shows the state and the events of the simulation to a user.</summary>
 public sealed partial record IsrWorld
 {
     internal PartitionCast Cast => new(Setup.Brokers);

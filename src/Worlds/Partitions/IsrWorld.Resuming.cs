@@ -4,12 +4,14 @@ namespace Reference.Worlds.Partitions;
 
 public sealed partial record IsrWorld
 {
-    /// <summary>Creates a partition whose brokers already have records. The running brokers take their roles at
-    /// once.</summary>
-    /// <param name="setup">The limits of the simulation. They include the records and epochs of the past.</param>
+    /// <summary>Creates a simulated partition whose brokers already have records. Each running broker immediately takes
+    /// its role as leader or follower.</summary>
+    /// <param name="setup">The settings of the simulation. Existing records and past epochs count toward the limits in
+    /// these settings.</param>
     /// <param name="stored">The state of the partition that is stored in the ensemble.</param>
     /// <param name="brokers">The brokers, each in its state after a restart.</param>
-    /// <param name="past">What producers and consumers have already learned.</param>
+    /// <param name="past">The records that were acknowledged to producers or read by consumers before the simulation
+    /// starts.</param>
     /// <param name="records">The number of records that producers may still send.</param>
     public static IsrWorld Resume(IsrSetup setup, PartitionState stored, IEnumerable<IsrBroker> brokers,
         IsrHistory past, int records)

@@ -17,8 +17,9 @@ public sealed partial record IsrWorld
                 new FetchReceived(Id(at.i), fetch.Life, fetch.Epoch, fetch.From, 0), null));
         }, (World: this, i, leader));
 
-    /// <summary>Returns what a leader would do with a fetch, or null if a wrong rule throws an exception. The
-    /// exception is reported when the fetch really happens.</summary>
+    /// <summary>Computes how the leader would handle a follower's fetch, without changing the simulation. Returns null
+    /// if an injected bug causes an exception. The simulation reports that exception later, when it executes the
+    /// fetch.</summary>
     private IsrStep? PreviewFetch(int i, int leader)
     {
         try

@@ -3,7 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Shows the simulation to a reader, and lets the reader choose its events.</summary>
+/// <summary>Shows the simulation to a user, and lets the user choose its events.</summary>
 public sealed partial record LoadWorld : IPlayable<LoadWorld>, IComparableWorld<LoadWorld>
 {
     private const int Leader = 1, Follower = 2, Producer = 3, RecordsShown = 5;

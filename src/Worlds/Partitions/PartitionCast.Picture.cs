@@ -4,12 +4,14 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Draws the replicas of a partition, the ensemble's data, and what the client was told.</summary>
+/// <summary>Draws the replicas of a partition, the partition's metadata in ZooKeeper, and the results that the client
+/// has received.</summary>
 internal readonly partial record struct PartitionCast
 {
     private const int EpochsShown = 2;
 
-    /// <summary>Draws a partition. <c>hasSession</c> gets the index of a broker, counted from 0.</summary>
+    /// <summary>Draws a partition. The function <c>hasSession</c> takes a broker's zero-based index, and returns
+    /// whether that broker has a ZooKeeper session.</summary>
     public Picture Draw(PartitionHistory partition, Func<int, bool> hasSession, IEnumerable<MessageInFlight> inFlight)
     {
         var brokers = partition.Replicas.Select((replica, i) => DrawReplica(i + 1, replica) with
@@ -24,7 +26,8 @@ internal readonly partial record struct PartitionCast
         };
     }
 
-    /// <summary>Returns the messages in flight between a broker and the ensemble or the controller.</summary>
+    /// <summary>Returns the messages in flight that a broker exchanges with the ZooKeeper ensemble or with the
+    /// controller.</summary>
     public IEnumerable<MessageInFlight> Traffic(int broker, IEnumerable<object> sent, IEnumerable<object> awaited)
     {
         foreach (var message in awaited) yield return Message(Ensemble, broker, message);

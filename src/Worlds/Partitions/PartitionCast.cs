@@ -4,13 +4,14 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>The nodes in the picture of a partition: first the brokers, then the ensemble, then one client. This type
-/// describes the events that all simulations of a partition share. Nodes are counted from 1.</summary>
+/// <summary>Numbers the nodes in the diagram of a partition, starting at 1: first the brokers, then the ZooKeeper
+/// ensemble, then one client. This type also describes the events that are common to all partition
+/// simulations.</summary>
 internal readonly partial record struct PartitionCast(int Brokers)
 {
     public int Ensemble => Brokers + 1;
 
-    /// <summary>The node that stands for all producers and consumers.</summary>
+    /// <summary>The number of the diagram node that represents all producers and consumers.</summary>
     public int Client => Brokers + 2;
 
     public string Name(int node) =>

@@ -4,10 +4,11 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Explains the broken invariants that compare replicas with each other, or with what clients know.</summary>
+/// <summary>Explains invariant violations in which a partition's replicas disagree with each other, or with the
+/// responses that clients have received.</summary>
 internal sealed class PartitionVerdicts(PartitionCast cast, PartitionHistory partition)
 {
-    /// <summary>For each replica in the history, the number of its broker.</summary>
+    /// <summary>The broker id of each replica, in the order of <c>partition.Replicas</c>.</summary>
     public ImmutableArray<int> Brokers { get; init; } = [.. Enumerable.Range(1, cast.Brokers)];
 
     private IEnumerable<(int Broker, HistoryReplica Log)> Replicas => Brokers.Zip(partition.Replicas);

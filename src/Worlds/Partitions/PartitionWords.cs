@@ -4,20 +4,21 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>The names that readers see for the records and messages of a partition.</summary>
+/// <summary>Provides display names for the records and messages of a partition.</summary>
 internal static class PartitionWords
 {
-    /// <summary>The largest number of records that a reader can send. Each record is named by a letter.</summary>
+    /// <summary>The maximum number of records that a user can produce in a simulation. Each record is named by one
+    /// letter of the alphabet.</summary>
     public const int Letters = 26;
 
     /// <summary>Returns the name of a record: A for record 1, B for record 2, and so on.</summary>
     public static string Letter(int number) => number is > 0 and <= Letters ? $"{(char)('@' + number)}" : $"R{number}";
 
-    /// <summary>Returns the text on a record's block, such as "A" or "batch 0".</summary>
+    /// <summary>Returns the label that a diagram shows for a record, such as "A" or "batch 0".</summary>
     public static string Name(this HistoryRecord record) =>
         record.Value < SimulatedProducer.ValuesPerEpoch ? Letter(record.Value / 2) : $"{BatchName.Of(record.Value)}";
 
-    /// <summary>Returns a record's name inside a sentence, such as "record A" or "batch 0".</summary>
+    /// <summary>Returns a record's name for use in a sentence, such as "record A" or "batch 0".</summary>
     public static string Noun(this HistoryRecord record) =>
         record.Value < SimulatedProducer.ValuesPerEpoch ? $"record {record.Name()}" : record.Name();
 
@@ -27,7 +28,7 @@ internal static class PartitionWords
     public static string Numbers(this IEnumerable<BrokerId> brokers) =>
         brokers.Any() ? string.Join(", ", brokers) : "none";
 
-    /// <summary>Names brokers inside a sentence, such as "broker 1" or "brokers 1 and 2".</summary>
+    /// <summary>Formats a list of brokers as text, such as "broker 1" or "brokers 1 and 2".</summary>
     public static string Nouns(this IEnumerable<BrokerId> brokers) => brokers.Count() switch
     {
         0 => "no broker",
@@ -35,7 +36,7 @@ internal static class PartitionWords
         _ => $"brokers {Words.List(brokers)}",
     };
 
-    /// <summary>Returns the text on the arrow of a message.</summary>
+    /// <summary>Returns the label that a diagram shows for a message.</summary>
     public static string Label(object message) => message switch
     {
         PartitionState state when state.Leader == BrokerId.None => $"no leader in epoch {state.LeaderEpoch}",
@@ -63,12 +64,13 @@ internal static class PartitionWords
     };
 }
 
-/// <summary>Identifies a batch of an idempotent producer for readers.</summary>
+/// <summary>The display name of a record batch from an idempotent producer.</summary>
 /// <param name="Epoch">The producer epoch. A producer that replaces another producer has the next epoch.</param>
-/// <param name="Number">Each producer counts its batches from 0.</param>
+/// <param name="Number">The zero-based position of the batch among the batches of its producer.</param>
 internal readonly record struct BatchName(int Epoch, int Number)
 {
-    /// <summary>Names the batch for a value that <see cref="SimulatedProducer.ValueOf"/> has computed.</summary>
+    /// <summary>Returns the name of the batch that contains a record with the given value. The value must come from
+    /// <see cref="SimulatedProducer.ValueOf"/>.</summary>
     public static BatchName Of(int value)
     {
         var batch = SimulatedProducer.BatchOf(value);

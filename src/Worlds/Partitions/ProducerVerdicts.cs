@@ -2,9 +2,9 @@ using Reference.Checking;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Explains the broken invariants about the batches of an idempotent producer.</summary>
-/// <param name="broker">The node that has the log.</param>
-/// <param name="producer">The node of the producer.</param>
+/// <summary>Explains violations of the invariants about an idempotent producer's batches.</summary>
+/// <param name="broker">The number of the diagram node for the broker that stores the log.</param>
+/// <param name="producer">The number of the diagram node for the producer.</param>
 /// <param name="log">The batches in the log.</param>
 /// <param name="saved">The acknowledged batches that the log must contain.</param>
 internal sealed class ProducerVerdicts(

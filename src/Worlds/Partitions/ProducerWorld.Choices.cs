@@ -3,7 +3,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Lets a reader choose the events of the simulation, also beyond its limits.</summary>
+/// <summary>Lets a user choose the simulation's next event, even an event that exceeds a configured limit such as the
+/// number of faults.</summary>
 public sealed partial record ProducerWorld : IPlayable<ProducerWorld>, IComparableWorld<ProducerWorld>
 {
     /// <inheritdoc/>
@@ -38,7 +39,8 @@ public sealed partial record ProducerWorld : IPlayable<ProducerWorld>, IComparab
             _restarts = Math.Min(_restarts, after._restarts),
         };
 
-    /// <summary>Raises the limits of the simulation, so that an event of the given kind can happen.</summary>
+    /// <summary>Returns a copy of the simulation with higher limits on the number of events, so that an event of the
+    /// given kind can happen.</summary>
     private ProducerWorld Unlimited(int kind) => this with
     {
         _setup = kind == Send ? _setup with { Records = Math.Max(_setup.Records, _next + 1) } : _setup,

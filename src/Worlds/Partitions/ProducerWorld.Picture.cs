@@ -3,7 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Shows the state and the events of the simulation to a reader.</summary>
+/// <summary>Shows the state and the events of the simulation to a user.</summary>
 public sealed partial record ProducerWorld
 {
     private const int Producer = 1, Leader = 2, Follower = 3;
@@ -18,7 +18,7 @@ public sealed partial record ProducerWorld
         .. _acknowledged.Select(Present),
     ];
 
-    /// <summary>The batch that comes next, according to what the leader knows of the producer.</summary>
+    /// <summary>The batch that the leader expects to receive next from the producer.</summary>
     private BatchName Expected => _known.States.Values.FirstOrDefault() is { } known
         ? new(known.Epoch, NumberOf(known.Batches[^1]) + 1) : default;
 

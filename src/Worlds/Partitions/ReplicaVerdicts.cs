@@ -3,7 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Explains the broken invariants that concern one step of a single replica.</summary>
+/// <summary>Explains violations of the invariants that concern one step of a single replica.</summary>
 internal static class ReplicaVerdicts
 {
     public static Verdict Of(string invariant, int broker, ReplicaState was, ReplicaState now)
@@ -30,7 +30,7 @@ internal static class ReplicaVerdicts
         return new(headline, new(first, Node: broker), new(second, Node: broker));
     }
 
-    /// <summary>Says in a sentence where the leader epochs of a log begin.</summary>
+    /// <summary>Returns a sentence that says where each leader epoch begins in the given log.</summary>
     public static string Epochs(ReplicaLog log)
     {
         var starts = log.Epochs.Entries.Select(entry => $"epoch {entry.Epoch} from offset {entry.StartOffset}");

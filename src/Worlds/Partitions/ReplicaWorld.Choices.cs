@@ -2,7 +2,8 @@ using Reference.Checking;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Lets a reader choose the events of the simulation, also beyond its limits.</summary>
+/// <summary>Lets a user choose the simulation's next event, even an event that exceeds a configured limit such as the
+/// number of faults.</summary>
 public sealed partial record ReplicaWorld : IPlayable<ReplicaWorld>, IComparableWorld<ReplicaWorld>
 {
     private static readonly ImmutableArray<int> OfferedOrder =
@@ -47,7 +48,8 @@ public sealed partial record ReplicaWorld : IPlayable<ReplicaWorld>, IComparable
         };
     }
 
-    /// <summary>Raises the limits of the simulation, so that an event of the given kind can happen.</summary>
+    /// <summary>Returns a copy of the simulation with higher limits on the number of events, so that an event of the
+    /// given kind can happen.</summary>
     private ReplicaWorld Unlimited(int kind)
     {
         var more = kind == Produce && Records == 0 && Setup.Records < PartitionWords.Letters ? 1 : 0;

@@ -3,7 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Shows the state and the events of the simulation to a reader.</summary>
+/// <summary>Shows the state and the events of the simulation to a user.</summary>
 public sealed partial record ReplicaWorld
 {
     private PartitionCast Cast => new(Brokers.Length);
@@ -59,8 +59,8 @@ public sealed partial record ReplicaWorld
         _ => "saves its high watermark",
     };
 
-    /// <summary>Describes a broken connection. Bit 0 of <c>kept</c> keeps the messages from broker <c>a</c>, and bit 1
-    /// keeps those from broker <c>b</c>.</summary>
+    /// <summary>Describes a broken connection between two brokers. If bit 0 of <c>kept</c> is set, the messages in
+    /// flight from broker <c>a</c> still arrive. Bit 1 means the same for broker <c>b</c>.</summary>
     private Cause BreakBetween(int a, int b, int kept)
     {
         if (kept is 0 or 3)

@@ -33,7 +33,8 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
     /// <summary>The set of all brokers. Each broker has a replica of the partition.</summary>
     public BrokerSet All { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
 
-    /// <summary>Returns state machines with the correct rules, for the same brokers.</summary>
+    /// <summary>Returns a replacement for each given replica state machine, with the same broker id but without
+    /// injected bugs.</summary>
     internal static ImmutableArray<Replica> Corrected(ImmutableArray<Replica> replicas) =>
         [.. replicas.Select(replica => new Replica(replica.Me, replica.LagTimeMaxMs))];
 }

@@ -2,16 +2,19 @@ using Reference.Checking;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>A simulation that can repeat a step with the correct rules, to show what a wrong rule changed.</summary>
+/// <summary>A simulation that can repeat a step with the correct protocol rules, to show the effect of an injected
+/// bug.</summary>
 internal interface IComparableWorld<TSelf> where TSelf : class
 {
-    /// <summary>A hash of the state that rules can influence.</summary>
+    /// <summary>A hash of the simulation's state, used to detect whether an injected bug has changed the result of a
+    /// step.</summary>
     ulong Outcome { get; }
 
-    /// <summary>Returns the same state in a simulation whose rules are all correct.</summary>
+    /// <summary>Returns a copy of the simulation that has the same state, but no injected bugs.</summary>
     TSelf Corrected();
 
-    /// <summary>Carries out an event, even if the event exceeds the limits of the simulation.</summary>
+    /// <summary>Executes an event, even if the event exceeds a configured limit such as the number of
+    /// crashes.</summary>
     TSelf? Force(Move move);
 
     Cause CauseOf(Move move);
@@ -19,7 +22,8 @@ internal interface IComparableWorld<TSelf> where TSelf : class
     IEnumerable<Happening> ChangesSince(TSelf before);
 }
 
-/// <summary>Describes a step, and marks the place where correct rules would have done something else.</summary>
+/// <summary>Describes a simulation step, and marks where an injected bug made the step differ from the correct
+/// protocol.</summary>
 internal static class StepComparison
 {
     public static IEnumerable<RunEvent> Tell<T>(T before, Move move, T after, int number)
@@ -53,7 +57,7 @@ internal static class StepComparison
         }
         catch (Exception e) when (Thrown.IsByCore(e))
         {
-            return null; // an earlier wrong step has led to a state that the correct rules can't handle
+            return null; // An injected bug has led to a state that the correct state machines can't handle.
         }
     }
 

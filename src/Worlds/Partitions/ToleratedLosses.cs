@@ -2,10 +2,12 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Decides how much data a reader may destroy without exceeding what the protocol promises.</summary>
+/// <summary>Decides how much data loss the replication protocol tolerates, to limit the faults that a user can cause in
+/// a simulation.</summary>
 internal static class ToleratedLosses
 {
-    /// <summary>Returns whether all replicas are in sync, and none of them still recovers from lost data.</summary>
+    /// <summary>Returns true if all replicas are in the ISR and no replica is still recovering from data
+    /// loss.</summary>
     public static bool IsComplete(this PartitionHistory partition) =>
         partition.Stored.Isr.Count == partition.Replicas.Length && !partition.Replicas.Any(r => r.State.MayLackRecords);
 

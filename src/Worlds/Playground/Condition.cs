@@ -4,10 +4,10 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>Something that a reader can demand of a run. An event may happen at any step of the run, but a condition
-/// about a state must be true after the last step.</summary>
+/// <summary>A condition that a user can set when searching for a simulated run. A required event may happen at any step
+/// of the run. A required state must hold after the last step.</summary>
 /// <param name="Id">The name of the condition in a web address.</param>
-/// <param name="Text">Continues the words "a run where".</param>
+/// <param name="Text">The condition as a phrase to display after the words "a run where".</param>
 public sealed record Condition(string Id, string Text)
 {
     internal Wanted Wanted { get; private init; } = new();
@@ -20,8 +20,8 @@ public sealed record Condition(string Id, string Text)
             new Condition(goal.Replace(' ', '-'), GoalTexts.Of(goal, world.Area)) { Wanted = new(Goals: 1ul << bit) }),
     ];
 
-    /// <summary>Returns whether a crash and the restart after it are one step, so that no search sees a server that is
-    /// down.</summary>
+    /// <summary>Returns whether the simulation crashes and restarts a server in a single step. In such a simulation, a
+    /// search never finds a state in which a server is down.</summary>
     private static bool RestartsAtOnce(WorldEntry world) =>
         world.Packed?.Invoke(new(Rules.True, [])) is { RestartsAtOnce: true };
 

@@ -2,10 +2,12 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>Explains the short names of the situations that runs of a simulation should reach.</summary>
+/// <summary>Provides readable descriptions of coverage goals. A goal is a situation that at least one run of a
+/// simulation should reach.</summary>
 internal static class GoalTexts
 {
-    /// <summary>Returns words that continue "a run where". Some names are already such words.</summary>
+    /// <summary>Describes a coverage goal as a phrase to display after the words "a run where". If the goal's name is
+    /// already a suitable phrase, the method returns that name.</summary>
     public static string Of(string goal, string area) => goal switch
     {
         "committed" when area == Areas.Zab => "a transaction is committed",

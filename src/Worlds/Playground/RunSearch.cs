@@ -6,16 +6,17 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>The answer to a reader who asks for a run.</summary>
+/// <summary>The result of a search for a simulated run that meets a user's conditions.</summary>
 /// <param name="Moves">The events of the run, or null if the search found no run.</param>
-/// <param name="Says">Tells the reader how the run was found, or how far the search has looked.</param>
+/// <param name="Says">Tells the user how the run was found, or how far the search has looked.</param>
 public sealed record SearchResult(ImmutableArray<Move>? Moves, string Says);
 
-/// <summary>Looks for a run that meets a reader's conditions, and says what the result proves.</summary>
+/// <summary>Searches for a simulated run that meets a user's conditions, and explains how conclusive the search
+/// was.</summary>
 public static class RunSearch
 {
-    /// <summary>Searches on the caller's thread, and reports the progress about five times a second. By default, the
-    /// search gives up after three minutes.</summary>
+    /// <summary>Searches for a simulated run that meets the given conditions. The search blocks the calling thread,
+    /// reports progress about five times a second, and by default gives up after three minutes.</summary>
     /// <exception cref="InvalidDataException">A condition doesn't exist, or the simulation can't start.</exception>
     public static SearchResult Find(
         Scenario scenario, IReadOnlyList<string> conditionIds, Action<string> progress, TimeSpan? limit = null)

@@ -3,8 +3,8 @@ using Reference.Checking.Playing;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>Runs that break an invariant because a rule is switched off. The command <c>runs</c> of the systematic
-/// tests finds these runs, and writes them to <c>SavedRuns.txt</c>.</summary>
+/// <summary>Stored simulation runs, each of which violates an invariant because a protocol rule is switched off. The
+/// <c>runs</c> command in <c>tests/systematic</c> generates them and writes them to <c>SavedRuns.txt</c>.</summary>
 public static class SavedRuns
 {
     private const string Heading = """
@@ -17,15 +17,17 @@ public static class SavedRuns
 
     public static IEnumerable<Address> All => Lines.Select(AddressOf);
 
-    /// <summary>Returns a run in which a known bug does harm, or null if there is no bug with this number.</summary>
+    /// <summary>Returns a saved run in which the known bug with the given id violates an invariant, or null if there is
+    /// no such run.</summary>
     public static Address? OfBug(string id) => All.FirstOrDefault(run => run.Off == id);
 
-    /// <summary>Returns a run that breaks an invariant without the given rule, or null if none is known.</summary>
+    /// <summary>Returns a saved run that violates an invariant when the given protocol rule is switched off, or null if
+    /// there is no such run.</summary>
     public static Address? OfRule(string rule) =>
         Array.Find(Lines, line => line[0] == rule) is { } found ? AddressOf(found) : null;
 
-    /// <summary>Repeats a run, and returns the invariant that its last event breaks. Returns null if the run is no
-    /// longer possible, or breaks nothing.</summary>
+    /// <summary>Replays a saved run, and returns the invariant that the run's last event violates. Returns null if the
+    /// run can no longer be replayed or violates no invariant.</summary>
     public static Broken? BrokenBy(Address run)
     {
         var (scenario, moves) = (new Scenario(run.World, run.Off), MoveText.Read(run.Moves));

@@ -7,45 +7,49 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>A simulation together with the rules that are switched off in it.</summary>
+/// <summary>Identifies a simulation and the protocol rules that are switched off in that simulation.</summary>
 /// <param name="World">The name of the simulation.</param>
-/// <param name="Off">The wrong versions that replace rules, separated by commas. Each is the number of a known bug, or
-/// the name of a <see cref="NaiveForm"/>.</param>
-/// <remarks>The members throw <see cref="InvalidDataException"/> if the simulation or a wrong version doesn't
-/// exist.</remarks>
+/// <param name="Off">A comma-separated list of the bugs to inject. Each item is the id of a known bug or the name of a
+/// <see cref="NaiveForm"/>.</param>
+/// <remarks>The methods and properties throw <see cref="InvalidDataException"/> if <c>World</c> or <c>Off</c> contains
+/// an unknown name.</remarks>
 public sealed record Scenario(string World, string Off = "")
 {
-    /// <summary>All simulations, grouped by protocol. The general simulations of a protocol come before those that
-    /// were made for a known bug.</summary>
+    /// <summary>All simulations, grouped by protocol. In each group, the general-purpose simulations come first,
+    /// followed by the simulations that reproduce a specific bug.</summary>
     public static IEnumerable<(string Area, string Name, string About)> Worlds =>
         WorldCatalog.All.Concat(ZooBugs.Each.Select(bug => bug.Home)).DistinctBy(world => world.Name)
             .GroupBy(world => world.Area, world => (world.Area, world.Name, world.About)).SelectMany(area => area);
 
-    /// <summary>Describes the simulation and its limits in one line, without a full stop.</summary>
+    /// <summary>A one-line description of the simulation and its limits, with no period at the end.</summary>
     public string About => Entry.About;
 
-    /// <summary>The numbers of the rules that are switched off, in the order of <see cref="Off"/>.</summary>
+    /// <summary>The ids of the protocol rules that are switched off, in the same order as in
+    /// <see cref="Off"/>.</summary>
     public IReadOnlyList<string> RulesOff => [.. Versions.Select(WrongVersions.RuleOf)];
 
-    /// <summary>The numbers of all rules that have a wrong version in this simulation.</summary>
+    /// <summary>The ids of all protocol rules that a user can replace with a deliberately wrong version in this
+    /// simulation.</summary>
     public IReadOnlyList<string> Rules => WrongVersions.RulesIn(Entry);
 
-    /// <summary>The conditions that a reader can combine in a search for a run.</summary>
+    /// <summary>The conditions that a user can combine in a search for a run.</summary>
     public IReadOnlyList<Condition> Conditions => Condition.In(Entry);
 
-    /// <summary>The known bug that this simulation was made for, if no other rule is off. Otherwise null.</summary>
+    /// <summary>The known bug that this simulation is designed to reproduce. Null unless that bug is the only injected
+    /// bug.</summary>
     public ZooBug? Bug => Versions is [var only] && WrongVersions.BugOf(only) is { } bug && bug.World == World
         ? bug : null;
 
     internal WorldEntry Entry => ZooBugs.Each.FirstOrDefault(bug => bug.World == World)?.Home ?? OtherEntry();
 
-    /// <summary>The rules, and the invariants to evaluate. A known bug may break other invariants by accident before
-    /// its real harm shows, so its own simulation evaluates only the invariants that show this harm.</summary>
+    /// <summary>The protocol rules to run and the invariants to check. A simulation that reproduces a known bug checks
+    /// only the invariants listed for that bug. Otherwise, an incidental violation could end the run too
+    /// early.</summary>
     internal Variant Variant => new(WrongVersions.Combine(Versions, Entry), Bug?.Invariants ?? []);
 
     private string[] Versions => Off.Split(',', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Returns a known bug in the simulation that was made for it.</summary>
+    /// <summary>Selects the simulation that reproduces the known bug with the given id, and injects that bug.</summary>
     public static Scenario OfBug(string id) => new(WrongVersions.Bug(id).World, id);
 
     public Stage Stage()
@@ -54,9 +58,9 @@ public sealed record Scenario(string World, string Off = "")
         return Entry.Make(variant.Rules, variant.Judged, Off is "" ? null : Off);
     }
 
-    /// <summary>Switches a rule off if it is on, and on if it is off.</summary>
-    /// <remarks>If a known bug can't be combined with the new wrong rule, a generated version replaces this
-    /// bug.</remarks>
+    /// <summary>Returns a copy in which the given protocol rule is toggled on or off.</summary>
+    /// <remarks>Switching a rule off can conflict with a known bug that is already injected. The method then replaces
+    /// the known bug with an automatically generated bug that affects the same rule as the known bug.</remarks>
     /// <exception cref="InvalidDataException">The simulation can't start without the rule.</exception>
     public Scenario Switch(string rule)
     {
@@ -66,8 +70,8 @@ public sealed record Scenario(string World, string Off = "")
             ?? throw new InvalidDataException($"this simulation can't start without the rule {rule}");
     }
 
-    /// <summary>Returns whether the wrong rules can be combined, and whether the servers then get to the first state of
-    /// a run.</summary>
+    /// <summary>Returns true if the injected bugs can be combined and the simulation reaches its initial state without
+    /// an error.</summary>
     public bool CanStart()
     {
         try
@@ -88,8 +92,8 @@ public sealed record Scenario(string World, string Off = "")
     private Scenario? Without(string rule) => WrongVersions.Of(rule, Entry)
         .Select(version => With([.. Versions, version])).FirstOrDefault(scenario => scenario.CanStart());
 
-    /// <summary>Finds a simulation that no known bug uses. The method isn't inlined, so that a browser creates the
-    /// catalog only when it is needed.</summary>
+    /// <summary>Looks up a simulation that doesn't belong to a known bug. The method isn't inlined, so that the browser
+    /// builds the catalog of simulations only on demand.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WorldEntry OtherEntry() => LiveWorlds.Find(World) ?? WorldCatalog.Find(World)
         ?? throw new InvalidDataException($"there is no simulation with the name {World}");

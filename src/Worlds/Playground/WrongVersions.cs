@@ -6,14 +6,15 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>Finds and combines the wrong versions of rules. A version is either a known bug, such as <c>B2</c>, or a
-/// generated <see cref="NaiveForm"/>, such as <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
+/// <summary>Finds and combines deliberately wrong versions of protocol rules. A wrong version is either a known bug,
+/// such as <c>B2</c>, or a generated <see cref="NaiveForm"/>, such as <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
 internal static class WrongVersions
 {
     public static ZooBug Bug(string id) =>
         ZooBugs.Find(id) ?? throw new InvalidDataException($"there is no bug with the number {id}");
 
-    /// <summary>Returns the known bug that a version names, or null for a generated version.</summary>
+    /// <summary>Returns the known bug whose id is <c>version</c>, or null if <c>version</c> names an automatically
+    /// generated bug.</summary>
     public static ZooBug? BugOf(string version) => IsGenerated(version) ? null : Bug(version);
 
     public static string RuleOf(string version) => BugOf(version)?.Rule ?? version.Split('/')[0];
@@ -25,8 +26,8 @@ internal static class WrongVersions
         return [.. rules.Distinct().Order(SpecRule.ById)];
     }
 
-    /// <summary>Lists the wrong versions of a rule. Those that most likely do harm in the simulation come
-    /// first.</summary>
+    /// <summary>Lists the deliberately wrong versions of a protocol rule. The versions that are most likely to violate
+    /// an invariant in the given simulation come first.</summary>
     public static IEnumerable<string> Of(string rule, WorldEntry world)
     {
         var bugs = ZooBugs.Each.Where(bug => bug.Rule == rule && bug.Fits(world));
@@ -35,12 +36,13 @@ internal static class WrongVersions
         foreach (var version in Generated(rule, world)) yield return version;
     }
 
-    /// <summary>Replaces a known bug by a generated version of the same rule, if there is such a version.</summary>
+    /// <summary>Given the id of a known bug, returns the name of an automatically generated bug in the same protocol
+    /// rule. Returns <c>version</c> unchanged if there is no such replacement.</summary>
     public static string AsGenerated(string version, WorldEntry world) =>
         IsGenerated(version) ? version : Generated(RuleOf(version), world).FirstOrDefault(version);
 
-    /// <summary>Returns rules that contain all given versions. A state machine can contain one known bug, and any
-    /// number of generated versions in subclasses on top of each other.</summary>
+    /// <summary>Returns the protocol rules with all given bugs injected. Each state machine can contain at most one
+    /// hand-written bug and any number of generated bugs. Each generated bug adds one level of subclassing.</summary>
     public static Rules Combine(string[] versions, WorldEntry world)
     {
         var rules = Rules.True;

@@ -6,12 +6,13 @@ using static Reference.Worlds.Services.ServiceWords;
 namespace Reference.Worlds.Services;
 
 /// <summary>Says what the servers of a simulated coordination service do in one step.</summary>
-/// <param name="report">Collects the actions.</param>
-/// <param name="view">Names the clients and the sessions.</param>
+/// <param name="report">The report to which this class adds a description of each action.</param>
+/// <param name="view">Provides the display names of clients and sessions.</param>
 /// <param name="correct">The state machine of each server, with the correct rules.</param>
 internal sealed class ServiceNarrator(StepReport report, ServiceView view, ImmutableArray<Server> correct)
 {
-    /// <summary>Reports an input, and the reaction of the server with the index <c>i</c>.</summary>
+    /// <summary>Adds two things to the step's report: the input that server <c>i</c> receives, and that server's
+    /// reaction.</summary>
     public void Add(int i, ServerState before, Input input, Step<ServerState, Effect> step, long nowMs)
     {
         var node = i + 1;

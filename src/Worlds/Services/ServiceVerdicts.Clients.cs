@@ -79,7 +79,8 @@ internal sealed partial class ServiceVerdicts
                 $"The response claims to show the state after transaction {ZxidText(reply.Zxid)}."));
     }
 
-    /// <summary>Says which response a client should get. The words follow the client's name in a sentence.</summary>
+    /// <summary>Describes the response that a client should have received, as a phrase to display after the client's
+    /// name.</summary>
     private static string Expectation(Reply reply, ClientHistory history)
     {
         var key = (reply.Connection, reply.Xid);
@@ -109,8 +110,9 @@ internal sealed partial class ServiceVerdicts
         return (reply, ClientHistoryAfter(index));
     }
 
-    /// <summary>Finds the response that breaks an invariant. The argument tells whether the invariant is broken after a
-    /// given number of the step's effects.</summary>
+    /// <summary>Finds the first response in a server's step that violates an invariant. The call
+    /// <c>isBrokenAfter(n)</c> must return whether the invariant is violated after the server's first n
+    /// outputs.</summary>
     private (Reply Reply, int Index) FirstWrongReply(Func<int, bool> isBrokenAfter)
     {
         var (index, effect) = seen.Step.Effects.Index().First(e => isBrokenAfter(e.Index + 1));

@@ -181,7 +181,8 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
     private IEnumerable<string> Facts(Specification data) =>
         Blocks(data).Append($"{data.Things["/"].Creations} as the number for the next znode");
 
-    /// <summary>Says how some data differs from other data, for example "/a v2" or "no session 1".</summary>
+    /// <summary>Describes the znodes and sessions in which <c>data</c> differs from <c>other</c>, for example "/a v2"
+    /// or "no session 1".</summary>
     private string Contrast(Specification data, Specification other) => Words.List(Facts(data).Except(Facts(other)),
         Words.List(Facts(other).Except(Facts(data)).Select(fact => $"no {fact}"), Words.List(Blocks(data))));
 }

@@ -4,9 +4,11 @@ using static Reference.Worlds.Services.ServiceWords;
 
 namespace Reference.Worlds.Services;
 
-/// <summary>Names and draws the servers, clients and sessions in one run of the coordination service.</summary>
+/// <summary>Draws and labels the servers, clients and sessions in a simulated run of the coordination
+/// service.</summary>
 /// <param name="servers">The number of servers. In a picture, the clients come after the servers.</param>
-/// <param name="log">The transactions of the run. Sessions are numbered in the order of this log.</param>
+/// <param name="log">The transactions of the simulated run. Sessions are numbered in the order in which these
+/// transactions create them.</param>
 /// <param name="clientOf">Returns the index of the client that opened a connection.</param>
 internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<ConnectionId, int> clientOf)
 {
@@ -20,7 +22,7 @@ internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<
     public string Name(SessionId session) =>
         _sessions.IndexOf(session) is >= 0 and var index ? $"session {index + 1}" : "new session";
 
-    /// <summary>Describes a transaction with words that continue the sentence "The leader proposes to".</summary>
+    /// <summary>Describes a transaction, as a phrase to display after the words "The leader proposes to".</summary>
     public string Purpose(Transaction transaction) => transaction.Operation switch
     {
         CreateSession => $"open {Name(transaction.Header.Session)}",
@@ -65,8 +67,8 @@ internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<
             Memory = session == SessionId.None ? [] : [new(BlockKind.Other, Name(session))],
         };
 
-    /// <summary>Returns which part of a session's time is left at the leader, from 0 to 1. Without a leader, a session
-    /// can't expire.</summary>
+    /// <summary>Returns the time until the leader expires a session, as a fraction of <c>longestMs</c> from 0 to 1. A
+    /// session can't expire while there is no leader.</summary>
     public static double? SessionLeft(SessionId session, ServerState leader, long nowMs, int longestMs)
     {
         if (session == SessionId.None) return null;
@@ -74,13 +76,13 @@ internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<
         return Math.Clamp((double)(leadership.Due.GetValueOrDefault(session, nowMs) - nowMs) / longestMs, 0, 1);
     }
 
-    /// <summary>Returns the text of the block that shows the last transaction that a server has applied.</summary>
+    /// <summary>Returns the diagram label for a server's last applied transaction.</summary>
     public static string AppliedText(ServerState state) => $"applied {ZxidText(state.Committed.LastZxid)}";
 
     public static IEnumerable<Block> Blocks(BlockKind kind, IEnumerable<string> texts) =>
         texts.Distinct().Select(text => new Block(kind, text));
 
-    /// <summary>Returns the state of a server as lines of text, for experts.</summary>
+    /// <summary>Returns the detailed state of a server as lines of text.</summary>
     public static IEnumerable<string> Dump(ServerState state, int i) =>
     [
         $"server {i + 1}: epoch {state.Epoch}, {state}",

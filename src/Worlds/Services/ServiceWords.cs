@@ -3,11 +3,11 @@ using Reference.Coordination;
 
 namespace Reference.Worlds.Services;
 
-/// <summary>The words with which pictures and sentences name the data and the messages of the coordination
-/// service.</summary>
+/// <summary>Provides display names for the data and messages of the coordination service.</summary>
 internal static class ServiceWords
 {
-    /// <summary>Returns the letter of the client with the given index. Servers have numbers instead.</summary>
+    /// <summary>Returns the letter that identifies a client in diagrams: A for index 0, B for index 1, and so
+    /// on.</summary>
     public static string Letter(int client) => $"{(char)('A' + client)}";
 
     public static string ZxidText(long zxid) => $"{zxid >> 32}.{(uint)zxid}";
@@ -22,7 +22,7 @@ internal static class ServiceWords
     public static IEnumerable<string> Znodes(Specification data) =>
         data.Things.Where(znode => znode.Key != "/").Select(znode => ZnodeText(znode.Key, znode.Value.Version));
 
-    /// <summary>Returns the label of a request's arrow.</summary>
+    /// <summary>Returns the label that a diagram shows for a client's request.</summary>
     public static string Text(Request request) => request switch
     {
         CreateRequest r => $"create {r.Path}{(r.Mode == CreateMode.Persistent ? "" : "N")}",
@@ -39,7 +39,7 @@ internal static class ServiceWords
         _ => $"{request}",
     };
 
-    /// <summary>Describes a request with words that continue the sentence "The client asks the server to".</summary>
+    /// <summary>Describes a request, as a phrase to display after the words "The client asks the server to".</summary>
     public static string Purpose(Request request) => request switch
     {
         CreateRequest { Mode: CreateMode.EphemeralSequential } => "create an ephemeral znode",

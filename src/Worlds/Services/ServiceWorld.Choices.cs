@@ -7,11 +7,11 @@ namespace Reference.Worlds.Services;
 
 public sealed partial record ServiceWorld
 {
-    /// <summary>Events that only a reader can choose. In this simulation, a stopped process and a power failure both
-    /// lose only a server's memory.</summary>
+    /// <summary>Events that a user can choose, but that automatic searches never use. <c>Stop</c> and <c>CutPower</c>
+    /// have the same effect in this simulation: the server loses only its in-memory state.</summary>
     private const int Drop = Tick + 1, Stop = Tick + 2, CutPower = Tick + 3, StartAgain = Tick + 4;
 
-    /// <summary>One bit for each server that a reader has stopped.</summary>
+    /// <summary>A bit mask of the servers that the user has stopped.</summary>
     private uint Down { get; init; }
 
     private ServiceWorld WithoutLimits() => this with
@@ -40,7 +40,8 @@ public sealed partial record ServiceWorld
     /// <inheritdoc/>
     public ServiceWorld? Play(Move move)
     {
-        // In a shortened run, a server may load a snapshot although it lacks no transaction.
+        // Accept a join with a snapshot (Detail = 1) even if the server lacks no transaction. Such a join can remain
+        // after a failing run has been minimized.
         if (!Offer().Contains(move is { Kind: Join, Detail: 1 } ? move with { Detail = 0 } : move)) return null;
         var (i, world) = (move.Owner, WithoutViolations().WithoutLimits());
         var next = move.Kind switch
@@ -103,7 +104,7 @@ public sealed partial record ServiceWorld
 
     private bool IsDown(int i) => (Down >> i & 1) != 0;
 
-    /// <summary>Returns whether an event is impossible because a reader has stopped servers. A commit and an election
+    /// <summary>Returns whether an event is impossible because a user has stopped servers. A commit and an election
     /// each need a majority of running servers.</summary>
     private bool NeedsStoppedServer(Move move)
     {
@@ -111,11 +112,12 @@ public sealed partial record ServiceWorld
         return move.Kind != Tick && IsDown(move.Owner) || move.Kind is Commit or Elect && 2 * absent >= Servers.Length;
     }
 
-    /// <summary>Returns the server that leaves its epoch when a message is lost. A message is lost only together with
-    /// its connection.</summary>
+    /// <summary>Returns the follower that loses its leader when the given message is dropped. The simulation can drop a
+    /// message only by breaking the connection that carries it.</summary>
     private int ServerThatLeaves(Move drop) => Leads(drop.Owner) ? drop.Other : drop.Owner;
 
-    /// <summary>Forgets the violations in earlier steps, so that the next step is judged on its own.</summary>
+    /// <summary>Clears the invariant violations of earlier steps, so that they don't affect the checks of the next
+    /// step.</summary>
     private ServiceWorld WithoutViolations() => Broken is null ? this : this with
     {
         Broken = null,
@@ -129,8 +131,8 @@ public sealed partial record ServiceWorld
         },
     };
 
-    /// <summary>Returns whether the broken invariant is about a server's state, and this state hasn't
-    /// changed.</summary>
+    /// <summary>Returns true if a server's state violates the reported invariant, and that server has the same state in
+    /// <c>next</c>.</summary>
     private bool IsStillBrokenIn(ServiceWorld next) =>
         Verdicts?.Server - 1 is { } i && ReferenceEquals(Servers[i], next.Servers[i])
         && Invariants.OfServers.Any(invariant => invariant.Rule == Broken!.Invariant && !invariant.Holds(Servers[i]));

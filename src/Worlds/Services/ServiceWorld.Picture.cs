@@ -48,7 +48,8 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         return report.Record(() => (before with { Narrator = new(report, View, correct) }).Play(move));
     }
 
-    /// <summary>Returns what happens in an event before any state machine gets an input.</summary>
+    /// <summary>Returns the actions that a diagram shows at the start of an event, before any server handles an
+    /// input.</summary>
     private NodeAction[] FirstActions(Move move)
     {
         var node = move.Owner + 1;

@@ -11,8 +11,8 @@ public sealed partial record ServiceWorld
 
     private static ulong Goal(int own) => 1ul << (WitnessGoals.Length + own);
 
-    /// <summary>Returns the id of a client's connection. In hexadecimal, the second digit from the right names the
-    /// client, and the other digits count the client's connections.</summary>
+    /// <summary>Builds the id of a client's connection. In the id's hexadecimal form, the second digit from the right
+    /// identifies the client. The other digits hold <c>number</c>, the client's connection counter.</summary>
     private static ConnectionId ConnectionOf(int c, int number) => new(number / 16 * 256 + (c + 1) * 16 + number % 16);
 
     private static int ClientOf(ConnectionId connection) => (int)(connection.Value / 16 % 16) - 1;
@@ -162,7 +162,8 @@ public sealed partial record ServiceWorld
 
     /// <summary>Passes an input to a server's state machine, carries out the effects, and checks all
     /// invariants.</summary>
-    /// <remarks>An event is completed even after it has broken an invariant, so that a reader can play on.</remarks>
+    /// <remarks>The simulation finishes an event even if the event violates an invariant, so that the user can continue
+    /// the run.</remarks>
     private ServiceWorld Step(int i, Input input)
     {
         var before = Servers[i];

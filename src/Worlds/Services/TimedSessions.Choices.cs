@@ -6,7 +6,7 @@ namespace Reference.Worlds.Services;
 public sealed partial record TimedSessions
 {
     /// <inheritdoc/>
-    /// <remarks>A reader can't drop messages here, because the invariants assume that messages arrive in
+    /// <remarks>A user can't drop messages in this simulation, because its invariants assume that messages arrive on
     /// time.</remarks>
     public IEnumerable<Move> Offer()
     {

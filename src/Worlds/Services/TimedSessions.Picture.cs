@@ -47,13 +47,14 @@ public sealed partial record TimedSessions : IPlayable<TimedSessions>
         var report = new StepReport(number);
         if (move.Kind == Tick) report.AddTime(move.Owner + 1, $"{SessionSetup.TickMs} ms");
         if (before.FirstAction(move) is { } action) report.Add(action, isFault: move.Kind == Die);
-        // A connection that no client had before this step belongs to the client that connects now.
+        // An unknown connection id belongs to the client that connects in this step.
         var view = new ServiceView(Servers.Length, Log, id => before.ClientOf(id) is >= 0 and var c ? c : move.Other);
         var correct = SessionSetup.CoresOf(Servers.Length, settings => new(settings));
         return report.Record(() => (before with { Narrator = new(report, view, correct) }).Play(move));
     }
 
-    /// <summary>Returns what happens in an event before any state machine gets an input, or null.</summary>
+    /// <summary>Returns the action that a diagram shows at the start of an event, before any server handles an input.
+    /// Returns null if there is no such action.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
         Deliver when move.Other != move.Owner && Oldest(move) is Delivered commit =>

@@ -1,6 +1,6 @@
 namespace Reference.Worlds.Stories;
 
-/// <summary>The stories about consumer groups.</summary>
+/// <summary>The tutorials about consumer groups.</summary>
 public static class GroupLessons
 {
     public static ImmutableArray<Lesson> All { get; } =

@@ -1,6 +1,6 @@
 namespace Reference.Worlds.Stories;
 
-/// <summary>The stories about the replicas of a partition, and about the controller.</summary>
+/// <summary>The tutorials about partition replication and about the controller.</summary>
 public static class KafkaLessons
 {
     private const string TwoBrokers = "Two servers, called brokers, each keep a copy of one log. A controller chooses "

@@ -3,39 +3,44 @@ using Reference.Checking.Playing;
 
 namespace Reference.Worlds.Stories;
 
-/// <summary>A story for learners: a run with a sentence for each step, and a question before the last step.</summary>
-/// <param name="Name">The name of the story in web addresses.</param>
-/// <param name="Title">The heading of the story.</param>
-/// <param name="Summary">Says in one or two sentences what goes wrong.</param>
-/// <param name="Rule">The number of the rule that is switched off.</param>
-/// <param name="Bug">The number of the known bug that replaces the rule. The story runs in this bug's
-/// simulation.</param>
+/// <summary>A tutorial that explains a simulated run step by step, and then asks the user to choose the last
+/// step.</summary>
+/// <param name="Name">The name of the tutorial in URLs.</param>
+/// <param name="Title">The heading of the tutorial.</param>
+/// <param name="Summary">One or two sentences about the failure that the tutorial demonstrates.</param>
+/// <param name="Rule">The id of the protocol rule that the tutorial switches off.</param>
+/// <param name="Bug">The id of the known bug that the tutorial demonstrates. The tutorial uses the simulation that
+/// reproduces this bug.</param>
 public sealed record Lesson(string Name, string Title, string Summary, string Rule, string Bug)
 {
-    /// <summary>Explains the first picture to a reader who doesn't know the protocol.</summary>
+    /// <summary>The text that explains the tutorial's initial state to a user who doesn't know the protocol.</summary>
     public required string Opening { get; init; }
 
-    /// <summary>The steps of the run. The last step answers the question.</summary>
+    /// <summary>The steps of the tutorial. The last step is the answer to <see cref="Question"/>.</summary>
     public required ImmutableArray<LessonStep> Steps { get; init; }
 
-    /// <summary>Asks the reader to choose the last step.</summary>
+    /// <summary>The question that asks the user to choose the tutorial's last step.</summary>
     public required string Question { get; init; }
 
-    /// <summary>Helps a reader who has chosen a harmless step.</summary>
+    /// <summary>The hint that appears when the user answers the tutorial's question with a step that causes no
+    /// failure.</summary>
     public required string Hint { get; init; }
 
-    /// <summary>Explains how the rule prevents this run.</summary>
+    /// <summary>The closing text, which explains how the correct protocol prevents the failure shown in the
+    /// tutorial.</summary>
     public required string Moral { get; init; }
 
     public IEnumerable<Move> Moves => Steps.SelectMany(step => MoveText.Read(step.Move));
 
-    /// <summary>Returns the text for a step. Step 0 is the first picture.</summary>
+    /// <summary>Returns the explanation of the given tutorial step. Step 0 is the initial state.</summary>
     public string TextAt(int step) => step == 0 ? Opening : Steps[step - 1].Text;
 
-    /// <summary>Returns whether a reader's last step breaks the same invariant as the story's last step.</summary>
+    /// <summary>Returns whether the step that the user chose violates the same invariant as the tutorial's own last
+    /// step.</summary>
     public bool IsAnsweredBy(Moment chosen) =>
         chosen.Broken is { } broken && broken.Invariant == chosen.Before!.After(Moves.Last())?.Broken?.Invariant;
 }
 
-/// <summary>One step of a story: an event in the notation of <see cref="MoveText"/>, and its explanation.</summary>
+/// <summary>One step of a tutorial. <c>Move</c> is a simulation event in the format of <see cref="MoveText"/>, and
+/// <c>Text</c> explains that event.</summary>
 public sealed record LessonStep(string Move, string Text);

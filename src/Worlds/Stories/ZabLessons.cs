@@ -1,6 +1,6 @@
 namespace Reference.Worlds.Stories;
 
-/// <summary>The stories about ZAB, the protocol by which the servers of an ensemble agree on transactions.</summary>
+/// <summary>The tutorials about ZAB, the protocol by which the servers of an ensemble agree on transactions.</summary>
 public static class ZabLessons
 {
     public static ImmutableArray<Lesson> All { get; } = [HalfIsNotAMajority, OnlyInMemory, TheMissingFirstStep];

@@ -38,8 +38,8 @@ public class NewByAQuorum(PeerSettings settings) : Peer(settings)
 
 /// <summary>Bug G4: after a restart, a server acknowledges transactions that it has read from the page cache, but that
 /// aren't synced to disk. If the power then fails, a committed transaction can be lost.</summary>
-/// <remarks>Source: an earlier version of our server. The code around the state machine carries out this rule
-/// (ZAB-DISK-6), so the simulation contains the bug.</remarks>
+/// <remarks>An earlier version of our server had this bug. A real server implements the violated rule, ZAB-DISK-6,
+/// outside its state machine. This class therefore injects the bug into the simulation's restart code.</remarks>
 public class CountsWhatItRead : Recovery
 {
     /// <inheritdoc/>

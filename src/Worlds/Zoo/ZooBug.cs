@@ -31,10 +31,10 @@ public sealed record Effort(long Runs, long States, int Workers = 0)
 
 /// <summary>A known bug, with a simulation in which this bug breaks an invariant.</summary>
 /// <param name="Id">The number of the bug, such as A1.</param>
-/// <param name="Rule">The number of the rule that the bug ignores.</param>
+/// <param name="Rule">The id of the protocol rule that the bug violates.</param>
 /// <param name="Title">Says in one sentence what a server with this bug does wrong.</param>
 /// <param name="Classes">The subclasses of state machines that contain the bug.</param>
-/// <param name="Home">A simulation in which the bug does harm.</param>
+/// <param name="Home">A simulation in which the bug causes an invariant violation.</param>
 /// <param name="Engine">The tool that looks for the bug: <c>walk</c> for random runs, or <c>explorer</c> for a shortest
 /// run.</param>
 /// <param name="Invariants">The invariants that the bug must break. The search ignores all other invariants, because
@@ -58,20 +58,20 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// <summary>The name of the simulation that contains the bug.</summary>
     public string World => Home.Name;
 
-    /// <summary>The name that identifies this bug in files. It consists of the simulation's name and the bug's
-    /// number.</summary>
+    /// <summary>The name that identifies this bug in files. The name consists of the simulation's name and the bug's
+    /// id.</summary>
     public string File => $"{World}:{Id}";
 
-    /// <summary>How many ordinary states the explorer could visit in the time that one state of this bug's simulation
-    /// takes.</summary>
+    /// <summary>The relative cost of exploring one state of this bug's simulation. A state of a typical simulation
+    /// costs 1.</summary>
     public int StateCost { get; init; } = 1;
 
-    /// <summary>A whole search for some bugs takes too long in a browser. There, the search begins after this many
-    /// steps of the bug's saved run.</summary>
+    /// <summary>The number of steps to replay from a saved run before the search for this bug begins. For some bugs, a
+    /// search from the initial state takes too long in a browser.</summary>
     public int HeadStart { get; init; }
 
-    /// <summary>Explores the states of the simulation that contains the bug. The caller chooses whether the explorer
-    /// takes shortcuts to save time. This property is null if the simulation offers no such shortcuts.</summary>
+    /// <summary>A function that explores the states of this bug's simulation, with or without state-space reductions.
+    /// The property is null if the simulation has no such reductions.</summary>
     public ExploreMutant? Explore => Home.Proof != Proof.Invariants ? null
         : (judged, reduced, bounds) => Home.Explore(Wrong with { Judged = judged, Reduced = reduced }, 0, bounds);
 
@@ -81,7 +81,7 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
 
     private Variant Wrong => new(AddTo(Rules.True), Invariants);
 
-    /// <summary>Returns the given rules, with this bug in them.</summary>
+    /// <summary>Returns a copy of the given protocol rules with this bug injected.</summary>
     public Rules AddTo(Rules rules) => Classes.Aggregate(rules, (others, wrong) => others.With(wrong));
 
     /// <summary>Returns whether a simulation runs all the state machines that this bug changes.</summary>

@@ -7,14 +7,14 @@ namespace Reference.Worlds.Zoo;
 
 public static partial class ZooBugs
 {
-    /// <summary>A state from which the checker simulates whole recoveries costs as much as this many ordinary
-    /// states.</summary>
+    /// <summary>The relative cost of exploring one state when the checker also simulates the ensemble's full recovery
+    /// from that state. An ordinary state costs 1.</summary>
     private const int RecoveryCost = 2000;
 
-    /// <summary>The number of the invariant that is broken when an ensemble recovers too slowly.</summary>
+    /// <summary>The id of the invariant that is violated when an ensemble recovers too slowly.</summary>
     private static string Late => Liveness.AllServeAsOne.Rule;
 
-    /// <summary>The numbers of the invariants that are broken when a committed transaction is lost.</summary>
+    /// <summary>The ids of the invariants that are violated when a committed transaction is lost.</summary>
     private static readonly ImmutableArray<string> Lost = ["ZAB-INV-9", "ZAB-INV-10"];
 
     /// <summary>Data on the disks when a run begins: server 1 has two proposals of epoch 1 that no other server has.
@@ -48,8 +48,8 @@ public static partial class ZooBugs
 
     /// <summary>Data on the disks when a run begins: servers 1 and 2 have a transaction of epoch 1. Server 3 is already
     /// in epoch 2, but has no transactions.</summary>
-    /// <remarks>Server 3 tried to lead epoch 2, without a quorum. In epoch 3, server 2 copied the transaction from
-    /// server 1, but neither of them has entered epoch 3.</remarks>
+    /// <remarks>Server 3 tried to lead epoch 2, but had no quorum. While synchronizing for epoch 3, server 2 copied the
+    /// transaction from server 1. Neither server 1 nor server 2 has entered epoch 3 yet.</remarks>
     private static Beginning OldCopies { get; } =
         new("old-copies", "servers 1 and 2 begin with an uncommitted transaction",
             Disk(3, 1, (1, 1)), Disk(3, 1, (1, 1)), Disk(2, 2));

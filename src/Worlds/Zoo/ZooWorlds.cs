@@ -41,12 +41,14 @@ public static class ZooWorlds
     public static WorldEntry ReadFromCache() =>
         Entries.Ensemble("read-from-cache", EnsembleWorlds.Oracle(rounds: 2, crashes: 2, breaks: 0, proposals: 1));
 
-    /// <summary>Creates a new ensemble whose servers must soon serve clients.</summary>
+    /// <summary>Returns a simulation that checks whether a newly started ensemble begins to serve clients within a time
+    /// limit.</summary>
     public static WorldEntry Start() => WorldEntry.Of("start", Areas.Zab,
         () => "the start of an ensemble: 3 servers that must soon serve clients",
         3, v => LivenessWorlds.Start(Entries.Peers(v), v.Judged), typeof(Peer));
 
-    /// <summary>Creates a running ensemble whose servers must soon serve clients again after a crash.</summary>
+    /// <summary>Returns a simulation that checks whether an ensemble serves clients again within a time limit after a
+    /// crash.</summary>
     public static WorldEntry Restart() => WorldEntry.Of("restart", Areas.Zab,
         () => "the recovery of an ensemble: 3 servers that must soon serve clients again, at most 2 crashes",
         3, v => LivenessWorlds.Restart(Entries.Peers(v), v.Judged), typeof(Peer));
