@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace Reference.Bench;
 
-/// <summary>Controls the installed Chromium, without a window.</summary>
+/// <summary>Controls the installed Chromium browser in headless mode.</summary>
 public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncDisposable
 {
     /// <summary>The path of the browser, or null if it isn't in a folder of <c>PATH</c>.</summary>
@@ -19,7 +19,7 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
             new() { ExecutablePath = program, Args = ["--disable-gpu", "--disable-lcd-text"] }));
     }
 
-    /// <summary>Opens a tab with an empty cache, of the size of a laptop's or a phone's screen.</summary>
+    /// <summary>Opens a browser tab with an empty cache. The tab has the size of a laptop or phone screen.</summary>
     public async Task<IPage> NewTabAsync(bool isPhone = false, bool runsScripts = true)
     {
         var tab = await browser.NewPageAsync(new()
@@ -33,7 +33,7 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
         return tab;
     }
 
-    /// <summary>Opens an address of the page, and waits until the page reacts to keys.</summary>
+    /// <summary>Loads our web page from the given URL, and waits until the page is ready for input.</summary>
     public static async Task LoadAsync(IPage tab, string address)
     {
         await tab.GotoAsync(address);

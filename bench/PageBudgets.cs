@@ -8,12 +8,13 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Bench;
 
-/// <summary>Measures in Chromium how fast the page loads and reacts, and compares each figure with its
-/// budget.</summary>
+/// <summary>Measures in Chromium how fast our web page loads and reacts, and compares each measurement with its allowed
+/// maximum.</summary>
 public sealed class PageBudgets
 {
-    /// <summary>Carries out an action once in each of several frames. The time of an action includes the layout of the
-    /// new picture, but not the wait for the display.</summary>
+    /// <summary>A JavaScript function that runs the placeholder <c>ACTION</c> once for each value, and returns the
+    /// durations. Each duration includes the browser's layout work, but not the wait for the next screen
+    /// refresh.</summary>
     private const string TimeEach = """
         async values => {
           const times = [];
@@ -50,7 +51,7 @@ public sealed class PageBudgets
         using var server = await PageServer.OpenAsync(0);
         await using var browser = await Chromium.StartAsync();
         var (budgets, site) = (new PageBudgets(), server.Url + "/");
-        // This first visit doesn't count, because the browser and the server are still starting.
+        // The first page load isn't measured, because the browser and the web server are still warming up.
         var first = await browser.NewTabAsync();
         await Chromium.LoadAsync(first, site);
         if (findsBugs) await budgets.FindBugs(first, site);
@@ -113,7 +114,7 @@ public sealed class PageBudgets
         }
     }
 
-    /// <summary>Returns a run of 1,000 random steps of three servers.</summary>
+    /// <summary>Simulates 1,000 random steps of three ZAB servers, and returns the web address of this run.</summary>
     private static Address LongRun()
     {
         var (at, draws) = (Moment.First(new Scenario("zab").Stage()), new Draws(1));
@@ -136,7 +137,8 @@ public sealed class PageBudgets
     private void Add(string name, double budget, params double[] values) =>
         _figures.AddRange(values.Select(value => (name, budget, value)));
 
-    /// <summary>Prints a table. Returns the exit code 1 if a median is over its budget.</summary>
+    /// <summary>Prints the measurements as a table. Returns the exit code 1 if any median exceeds its allowed
+    /// maximum.</summary>
     private int Print()
     {
         var rows = _figures.GroupBy(f => (f.Name, f.Budget), f => f.Value).ToList();

@@ -8,8 +8,8 @@ using Reference.Page.Playing;
 
 namespace Reference.Site;
 
-/// <summary>Draws the start page with the page's own components, so that readers see it before any code has
-/// loaded.</summary>
+/// <summary>Renders the web site's start page as static HTML during the build, so that users see the page before any
+/// code has loaded.</summary>
 public sealed class FirstPicture : IErrorBoundaryLogger
 {
     private const string Place = "<!-- first picture -->";

@@ -2,9 +2,10 @@ using System.IO.Compression;
 
 namespace Reference.Site;
 
-/// <summary>Packs the files of the site into one file, which becomes a part of the executable.</summary>
-/// <remarks>The pack is one Brotli stream with the name, the length and the bytes of each file. The files of the start
-/// page are also compressed one by one, because browsers download them so. Their names end in <c>.br</c>.</remarks>
+/// <summary>Packs all files of the web site into one archive, which the build embeds in the executable.</summary>
+/// <remarks>The archive is one Brotli stream with the name, the length and the bytes of each file. Each file outside
+/// <c>spec/</c> is also compressed separately and gets the extension <c>.br</c>, so that the web server can send it in
+/// compressed form.</remarks>
 public static class SitePack
 {
     private const int Window = 24;
@@ -30,7 +31,7 @@ public static class SitePack
         var bytes = File.ReadAllBytes(Path.Combine(site, name));
         if (name.StartsWith("spec/", StringComparison.Ordinal)) return (name, bytes);
 
-        // Good compression is slow, and most of these files are the same as in the last build.
+        // Strong compression is slow, so compress a file again only if it has changed since the last build.
         var last = Path.Combine(cache, name.Replace('/', '-'));
         if (!File.Exists(last) || !File.ReadAllBytes(last).AsSpan().SequenceEqual(bytes))
         {

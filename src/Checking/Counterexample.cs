@@ -39,7 +39,7 @@ public sealed record Counterexample(
     public static Counterexample Of(Stage stage, Finding finding, string engine)
     {
         var telling = stage.Tell(finding.Moves);
-        // A description may also mention clients and the ensemble, which have no events of their own.
+        // The events may also mention clients and the ensemble, which stage.Nodes doesn't count.
         var nodes = telling.Events.Select(e => Math.Max(e.Node, e.From)).Append(stage.Nodes).Max();
         return new(1, stage.World, stage.Mutant, finding.Seed, engine, nodes,
             [.. finding.Moves.Select(m => string.Create(CultureInfo.InvariantCulture, $"{stage.Kinds[m.Kind]} "

@@ -15,9 +15,10 @@ public sealed record Bounds(long MaxStates = 100_000_000, int MaxDepth = int.Max
     /// <summary>The explorer calls this function regularly to report its progress.</summary>
     public Action<Progress>? Watch { get; init; }
 
-    /// <summary>Before it expands a state, the explorer passes its depth and its number of states to this function. The
-    /// explorer stops if the function returns false.</summary>
-    /// <remarks>With this function, the explorer also stops in the middle of a level at a broken invariant.</remarks>
+    /// <summary>The explorer calls this function before it expands a state, and stops if the result is false. The
+    /// arguments are the current search depth and the number of states found so far.</summary>
+    /// <remarks>If this function is set, the explorer stops as soon as it finds a broken invariant, without visiting
+    /// the remaining states of the same depth.</remarks>
     public Func<int, long, bool>? GoesOn { get; init; }
 }
 

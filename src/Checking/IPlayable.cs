@@ -4,18 +4,18 @@ namespace Reference.Checking;
 /// hand.</summary>
 public interface IPlayable<TSelf> : INarrator<TSelf> where TSelf : class
 {
-    /// <summary>Returns what a reader sees of the present state.</summary>
+    /// <summary>Returns the data that is needed to draw the current state of the simulation.</summary>
     Picture Draw();
 
-    /// <summary>Returns the events that a reader can choose now. The list also has faults and requests that exceed the
-    /// limits of the simulation.</summary>
+    /// <summary>Returns the events that a user can choose as the next step. The user may cause more faults and client
+    /// requests than the simulation allows in automatic runs.</summary>
     IEnumerable<Move> Offer();
 
     /// <summary>Describes an event that can happen in the present state.</summary>
     Choice Describe(Move move);
 
-    /// <summary>Returns the simulation after an event that a reader has chosen, or null if the event can't happen.
-    /// The run may exceed the limits of the simulation, and may continue after a broken invariant.</summary>
+    /// <summary>Returns the simulation after an event that a user has chosen, or null if the event can't happen. This
+    /// method ignores the limits on faults and requests, and works even after an invariant was broken.</summary>
     /// <remarks>For an event that <c>IWorld.Moves</c> lists, the result is the same as that of <c>IWorld.After</c>.
     /// The result reports a broken invariant only if the invariant is false after this event.</remarks>
     TSelf? Play(Move move);
@@ -31,14 +31,14 @@ public interface IPlayable<TSelf> : INarrator<TSelf> where TSelf : class
         Explain() is { } verdict ? [$"{verdict.First}", $"{verdict.Second}"] : [];
 }
 
-/// <summary>An event that a reader can choose as the next step of a run.</summary>
+/// <summary>An event that a user can choose as the next step of a run.</summary>
 /// <param name="Kind">Decides which key or button causes the event.</param>
 /// <param name="Node">The node where the event happens, counted from 1. For a message, this is the receiver.</param>
 /// <param name="Text">A sentence without its full stop, such as "NEWLEADER reaches server 2".</param>
 /// <param name="From">The sender of the message that arrives or is lost. 0 for other events.</param>
 public sealed record Choice(ChoiceKind Kind, int Node, string Text, int From = 0)
 {
-    /// <summary>Whether a diagram may hide this step, because the step only prepares more interesting steps.</summary>
+    /// <summary>Whether this step is so unimportant that a diagram may hide it.</summary>
     public bool IsRoutine { get; init; }
 
     public bool IsFault => Kind >= ChoiceKind.Drop;
@@ -75,9 +75,9 @@ public sealed record Verdict(string Headline, Evidence First, Evidence Second);
 /// <summary>One of the two facts that show why an invariant is broken.</summary>
 /// <param name="Text">The fact as a short sentence.</param>
 /// <param name="Detail">Further sentences that support the fact, or an empty text.</param>
-/// <param name="Node">The node at which a reader can see the fact, counted from 1. 0 if there is no such node.</param>
-/// <param name="Block">The text of the block that a picture marks. If the node lacks this block, the picture shows an
-/// open slot.</param>
+/// <param name="Node">The node that the fact is about, counted from 1. 0 if there is no such node.</param>
+/// <param name="Block">The label of the data to highlight at the node, such as "epoch 1". If the node lacks this data,
+/// the drawing shows it as missing.</param>
 public sealed record Evidence(string Text, string Detail = "", int Node = 0, string? Block = null)
 {
     /// <inheritdoc/>

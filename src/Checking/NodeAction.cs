@@ -1,10 +1,10 @@
 namespace Reference.Checking;
 
-/// <summary>Something that one node does in a step of a run, in a few words.</summary>
+/// <summary>A short description of what one node does in one step of a simulated run.</summary>
 /// <param name="Node">The node that acts, counted from 1.</param>
 /// <param name="Verb">The verb in its base form, such as "remove".</param>
 /// <param name="Rest">The words after the verb, such as "member 2".</param>
-/// <param name="Importance">Decides whether diagrams and pictures show the action.</param>
+/// <param name="Importance">Decides whether drawings of the run show the action.</param>
 /// <param name="To">The receiver, if the action is a message. Otherwise 0.</param>
 public sealed record NodeAction(int Node, string Verb, string Rest, Importance Importance, int To = 0)
 {
@@ -15,17 +15,17 @@ public sealed record NodeAction(int Node, string Verb, string Rest, Importance I
         new(from, "send", text, importance, to);
 }
 
-/// <summary>Says how much an action of a node matters to a reader. A picture shows only the most important actions of
-/// each step.</summary>
+/// <summary>Says how important a node's action is for understanding a run. The web page draws only the most important
+/// actions of each step.</summary>
 public enum Importance
 {
-    /// <summary>The reader sees the action only if a wrong rule causes or prevents it.</summary>
+    /// <summary>The action is shown only if an injected bug causes or prevents it.</summary>
     Hidden,
 
-    /// <summary>A full sequence diagram shows the action, but a picture doesn't.</summary>
+    /// <summary>The action appears in detailed text diagrams, but not on the web page or in SVG drawings.</summary>
     Detail,
 
-    /// <summary>The reader sees the action only if the step has no more important action.</summary>
+    /// <summary>The user sees the action only if the step has no more important action.</summary>
     Fallback,
 
     Low,

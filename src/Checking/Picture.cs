@@ -1,6 +1,6 @@
 namespace Reference.Checking;
 
-/// <summary>What a reader sees of a cluster at one moment: the nodes, and the messages in flight.</summary>
+/// <summary>The data that is needed to draw a cluster at one moment: the nodes, and the messages in flight.</summary>
 /// <param name="Nodes">The servers and clients. Every picture of a run has the same nodes in the same order.</param>
 /// <param name="InFlight">The messages that were sent and haven't arrived. Older messages come first.</param>
 public sealed record Picture(ImmutableArray<NodePicture> Nodes, ImmutableArray<MessageInFlight> InFlight)
@@ -9,9 +9,9 @@ public sealed record Picture(ImmutableArray<NodePicture> Nodes, ImmutableArray<M
     public string? Caption { get; init; }
 }
 
-/// <summary>What a reader sees of one server or client.</summary>
+/// <summary>The data that is needed to draw one server or client.</summary>
 /// <param name="Name">The node's name inside a sentence, such as "server 1" or "the coordinator".</param>
-/// <param name="Badge">The one or two characters in the node's circle.</param>
+/// <param name="Badge">One or two characters that label the circle that represents the node.</param>
 /// <param name="Role">Decides how the node's circle looks.</param>
 /// <param name="Status">What the node does now, such as "leads epoch 1".</param>
 public sealed record NodePicture(string Name, string Badge, NodeRole Role, string Status)
@@ -58,7 +58,8 @@ public enum BlockKind
     /// <summary>An entry of a log. Copies of the same entry have the same text on all nodes.</summary>
     Entry,
 
-    /// <summary>A bar between the entries of a log. Consumers may read the entries before the bar.</summary>
+    /// <summary>The high watermark, drawn as a bar between log entries. Consumers may read the entries before the
+    /// bar.</summary>
     HighWatermark,
 
     /// <summary>Any other data, such as a vote or a watch.</summary>

@@ -31,9 +31,9 @@ public enum RunEventKind
 public sealed partial record RunEvent(int Move, RunEventKind Kind, int Node, int From, string Text,
     ImmutableArray<string> Rules)
 {
-    /// <summary>The few words that a picture shows for this event, or null if pictures leave the event out.</summary>
-    /// <remarks>For an event between two nodes, the words name the message: "PROPOSE 1.1". Otherwise they continue a
-    /// sentence that begins with the node's name: "commits 1.1".</remarks>
+    /// <summary>The short label of this event in drawings, or null if drawings omit the event.</summary>
+    /// <remarks>The label of a message is its name, such as "PROPOSE 1.1". Any other label says what the node does,
+    /// such as "commits 1.1".</remarks>
     public string? Brief { get; init; }
 
     /// <summary>Turns lines of text into events for a diagram. For example, the line <c>1→2 PING</c> becomes a message

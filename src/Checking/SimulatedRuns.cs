@@ -100,12 +100,12 @@ public static class SimulatedRuns
 
     /// <summary>Removes unnecessary events from a run. The condition <c>holds</c> must still be true at the end of the
     /// shorter run.</summary>
-    /// <remarks>In a run of at most <c>longestForPairs</c> events, the method also tries to remove any two events at
-    /// once. This takes much more time.</remarks>
+    /// <remarks>If the run has at most <c>longestForPairs</c> events, this method also tries to remove each pair of
+    /// events, which is much slower than removing single events.</remarks>
     public static ImmutableArray<Move> Shorten<TWorld>(Func<TWorld> make, ImmutableArray<Move> moves,
         Func<TWorld, bool> holds, int longestForPairs = 60) where TWorld : class, IWorld<TWorld>
     {
-        List<TWorld> states = [make()]; // before and after each event of the best run
+        List<TWorld> states = [make()]; // all states of the shortest run found so far
         var best = Do(() => states[0], moves, (_, state) => states.Add(state)).Done;
         for (var before = int.MaxValue; best.Length < before;)
         {

@@ -1,7 +1,7 @@
 namespace Reference.Checking;
 
-/// <summary>Collects what the nodes do in one step of a run, and marks the actions that come from a wrong
-/// rule.</summary>
+/// <summary>Collects what the nodes do in one step of a simulated run, and marks the actions that an injected bug
+/// causes.</summary>
 /// <param name="number">The number of the step, counted from 1.</param>
 public sealed class StepReport(int number)
 {
@@ -9,18 +9,19 @@ public sealed class StepReport(int number)
 
     private readonly List<(RunEvent Event, Importance Importance)> _events = [];
 
-    /// <summary>Adds an action. A message that is a fault gets lost.</summary>
+    /// <summary>Records a node's action. If the action is a message and <c>isFault</c> is true, the message is recorded
+    /// as lost.</summary>
     public void Add(NodeAction action, bool isFault = false)
     {
         if (isFault) Add(action, RunEventKind.Fault, action.To > 0 ? "  (lost)" : "");
         else Add(action, action.To > 0 ? RunEventKind.Message : RunEventKind.Note);
     }
 
-    /// <summary>Adds that some time passes on a node's clock.</summary>
+    /// <summary>Records that the given time has passed on a node's clock.</summary>
     public void AddTime(int node, string duration) => Add(new(node, "run", $"for {duration}", Importance.High));
 
-    /// <summary>Adds a node's reaction to one input, and compares it with the reaction under the correct
-    /// rules.</summary>
+    /// <summary>Records how a node reacts to one input, and marks where the correct code would react
+    /// differently.</summary>
     public void AddReaction<TState, TEffect>(int node, Step<TState, TEffect> actual,
         Func<Step<TState, TEffect>> takeCorrectly, Func<Step<TState, TEffect>, IEnumerable<NodeAction>> describe)
         where TState : IFingerprinted
@@ -43,8 +44,8 @@ public sealed class StepReport(int number)
         else if (Fingerprint.Of(actual.State) != Fingerprint.Of(correct.State)) AddDifference(node, "ignores a rule");
     }
 
-    /// <summary>Runs a step that adds its actions to this report, and returns all events of the report. Only the most
-    /// important events get a text for pictures.</summary>
+    /// <summary>Calls <paramref name="takeStep"/>, which must add its actions to this report, and returns the recorded
+    /// events. Only the most important events keep their <see cref="RunEvent.Brief"/> label.</summary>
     public IEnumerable<RunEvent> Record(Action takeStep)
     {
         TolerateFailure(takeStep);
@@ -75,7 +76,7 @@ public sealed class StepReport(int number)
         }
         catch (Exception e) when (Thrown.IsByCore(e))
         {
-            // A wrong rule can lead to a state that even correct code can't handle. The report keeps what it has.
+            // After an injected bug, even correct code may throw. The report keeps the events recorded so far.
         }
     }
 }

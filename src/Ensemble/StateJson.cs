@@ -61,7 +61,7 @@ public static class StateJson
         }),
     };
 
-    /// <summary>Returns the last transaction of the history that is certainly on disk.</summary>
+    /// <summary>Returns the zxid of the newest transaction that is known to be on the server's disk.</summary>
     private static Zxid LastSynced(NodeState s) =>
         s.Outstanding.Writes.FirstOrDefault(write => write is Append or InstallSnapshot) switch
         {

@@ -17,7 +17,8 @@ internal sealed record BrokenRun(Address Address, Moment Last)
 
     /// <summary>Repeats a saved run. Returns null if there is no run, or if the run no longer breaks an
     /// invariant.</summary>
-    /// <remarks>A stale run must not fail the build, because the command that finds new runs needs the build.</remarks>
+    /// <remarks>An outdated saved run must not fail the build. Otherwise nobody could build the tool that updates the
+    /// saved runs.</remarks>
     public static BrokenRun? Of(Address? address)
     {
         if (address is null) return null;
@@ -43,11 +44,12 @@ internal sealed class BrokenRuns
 
     private readonly Dictionary<string, BrokenRun> _shown = [];
 
-    /// <summary>The runs that <see cref="Show"/> has returned. The site needs a drawing of each.</summary>
+    /// <summary>The runs that <see cref="Show"/> has returned so far. The build writes an SVG drawing of each
+    /// run.</summary>
     public IEnumerable<BrokenRun> Shown => _shown.Values;
 
-    /// <summary>Returns the run in which a rule is switched off. For an invariant, returns the shortest run in which a
-    /// known bug breaks this invariant. Returns null if there is no such run.</summary>
+    /// <summary>Returns a saved run that shows what goes wrong without the given rule, or null if there is none. If the
+    /// rule is an invariant, the result is the shortest saved run in which a known bug breaks it.</summary>
     public BrokenRun? Show(SpecRule rule)
     {
         var run = BrokenRun.Of(SavedRuns.OfRule(rule.Id)) ?? _bugs.Select(known => known.Run).OfType<BrokenRun>()
@@ -59,8 +61,8 @@ internal sealed class BrokenRuns
 
     public bool CanSwitchOff(SpecRule rule) => _switches.Contains(rule.Id);
 
-    /// <summary>Returns the bugs that break a rule or an invariant. A bug can break several rules, so the result also
-    /// has the bugs that the specification lists after "Checked by".</summary>
+    /// <summary>Returns the known bugs that break a rule or an invariant. The result includes the bugs that the
+    /// specification lists in the rule's paragraph "Checked by".</summary>
     public IEnumerable<(ZooBug Bug, BrokenRun? Run)> BugsOf(SpecRule rule)
     {
         var listed = rule.Why.Split("*Checked by*") is [_, var checks] ? checks.Split(' ', ',', ';', '.') : [];

@@ -3,14 +3,15 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Reference.Site.Spec;
 
-/// <summary>The source code of a member that cites a rule with the attribute <c>Rule</c>.</summary>
+/// <summary>The source code of a C# member whose <c>[Rule]</c> attribute names a rule of the specification.</summary>
 /// <param name="File">The path of the source file inside the repository.</param>
 /// <param name="Line">The line at which the member begins, counted from 1.</param>
 /// <param name="Name">The name of the member.</param>
 /// <param name="Lines">The member with its comments, and without its indentation.</param>
 internal sealed record CodeExcerpt(string File, int Line, string Name, ImmutableArray<string> Lines)
 {
-    /// <summary>Finds the members in the folder <c>src/</c> that cite each rule.</summary>
+    /// <summary>Finds all C# members in <c>src/</c> that have a <c>[Rule]</c> attribute, and groups them by
+    /// rule.</summary>
     public static ILookup<string, CodeExcerpt> ByRule(string root) =>
         SourceFiles(Path.Combine(root, "src")).Order(StringComparer.Ordinal)
             .SelectMany(path => Citations(root, path)).ToLookup(found => found.Rule, found => found.Code);

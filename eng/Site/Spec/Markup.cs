@@ -22,7 +22,7 @@ internal static class Markup
         return $"{renderer.Render(part)}";
     }
 
-    /// <summary>Returns the words of a part of a page as one line.</summary>
+    /// <summary>Returns the text of a Markdown element as one line, without formatting.</summary>
     public static string PlainText(MarkdownObject part) => part switch
     {
         ContainerBlock blocks => string.Join(' ', blocks.Select(PlainText)).Trim(),
@@ -34,7 +34,7 @@ internal static class Markup
         _ => "",
     };
 
-    /// <summary>Escapes a text that stands between tags.</summary>
+    /// <summary>Escapes a text for use as the content of an HTML element.</summary>
     public static string Escaped(string text) => text.Replace("&", "&amp;").Replace("<", "&lt;");
 
     /// <summary>Returns an image that the browser loads when it becomes visible. The image scrolls sideways on a

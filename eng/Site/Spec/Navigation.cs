@@ -38,8 +38,8 @@ internal static class Navigation
         <div class="hits" hidden><p role="status"></p><ol></ol></div></header>
         """;
 
-    /// <summary>Lists the pages, and the sections of the current page. The list exists twice: a wide screen shows it
-    /// beside the text, and a narrow screen shows it after a tap.</summary>
+    /// <summary>Returns the HTML that lists all pages, and the sections of the current page. The HTML contains the list
+    /// twice: as a sidebar for wide screens, and as a collapsed menu for narrow screens.</summary>
     public static string SideBar(Specification spec, SpecPage current)
     {
         var unlisted = spec.Pages.Where(page => !page.IsGenerated).ExceptBy(Chapters.Select(c => c.File), p => p.File)

@@ -48,8 +48,8 @@ internal sealed partial class PageHtml(Specification spec, RuleHtml rules)
         _ => Html(block),
     };
 
-    /// <summary>Makes a link lead to an HTML page. A link to a file that isn't part of the site becomes text, with
-    /// the file's path in the repository.</summary>
+    /// <summary>Changes a link to a Markdown page into a link to the matching HTML page. If the link's target isn't
+    /// part of the web site, this method replaces the link with the target's path as text.</summary>
     private void Redirect(SpecPage page, LinkInline link)
     {
         var target = link.Url!.Split('#')[0];
@@ -66,8 +66,8 @@ internal sealed partial class PageHtml(Specification spec, RuleHtml rules)
             : new LiteralInline($"{text} (in {path})"), copyChildren: false);
     }
 
-    /// <summary>Returns a link that plays the saved run of a generated page, or an empty text for other
-    /// pages.</summary>
+    /// <summary>Returns the link "Play this run" if the page describes a saved run. Otherwise returns an empty
+    /// string.</summary>
     private string PlayLink(SpecPage page)
     {
         var path = spec.PathOf($"traces/{Path.GetFileNameWithoutExtension(page.File)}.json");
@@ -80,8 +80,8 @@ internal sealed partial class PageHtml(Specification spec, RuleHtml rules)
     private string PathOf(SpecPage page, string link) =>
         spec.PathOf(Path.Combine(Path.GetDirectoryName(page.File)!, link));
 
-    /// <summary>Matches the number of a rule. Also matches whole tags, links, code blocks and drawings, so that the
-    /// numbers inside them are skipped.</summary>
+    /// <summary>Matches a rule number such as <c>ZAB-SYNC-9</c>. Also matches whole HTML tags, links, code blocks and
+    /// drawings, so that the caller can skip the rule numbers inside them.</summary>
     [GeneratedRegex(@"<(a|pre|svg)\b.*?</\1>|<[^>]*>|\b[A-Z]+(?:-[A-Z]+)*-\d+\b", RegexOptions.Singleline)]
     private static partial Regex RuleNumberOrMarkup();
 }

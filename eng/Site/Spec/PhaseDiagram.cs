@@ -4,8 +4,8 @@ using Reference.Checking;
 namespace Reference.Site.Spec;
 
 /// <summary>Draws a Mermaid state diagram as SVG, so that a browser needs no script to show the diagram.</summary>
-/// <remarks>Each phase has a column, and each cause of a change has a row. In our diagrams almost every phase leads to
-/// every other phase, so the labels overlap in a layout of boxes and arrows.</remarks>
+/// <remarks>The drawing has a column for each phase, and a row for each event that changes the phase. Boxes and arrows
+/// would be unreadable, because almost every phase leads to every other phase.</remarks>
 internal sealed partial class PhaseDiagram
 {
     private const int LabelWidth = 170;

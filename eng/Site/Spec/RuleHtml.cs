@@ -6,11 +6,11 @@ using static Reference.Site.Spec.Markup;
 
 namespace Reference.Site.Spec;
 
-/// <summary>Writes a rule as HTML, together with the run that breaks without the rule, the rule's code, and the known
-/// bugs that break the rule.</summary>
+/// <summary>Writes a rule of the specification as HTML. The HTML also shows the rule's code, its known bugs, and a
+/// simulated run that goes wrong without the rule.</summary>
 /// <param name="runs">The saved runs.</param>
-/// <param name="code">The members that cite each rule.</param>
-/// <param name="gaps">For some rules, the reason why no run breaks without the rule.</param>
+/// <param name="code">The C# members that implement each rule.</param>
+/// <param name="gaps">For some rules, the reason why simulations find no error when the rule is switched off.</param>
 internal sealed partial class RuleHtml(
     BrokenRuns runs, ILookup<string, CodeExcerpt> code, IReadOnlyDictionary<string, string> gaps)
 {
@@ -64,7 +64,8 @@ internal sealed partial class RuleHtml(
         return items is "" ? "" : $"<p class=\"known\">Known bugs that break it</p><ul>{items}</ul>";
     }
 
-    /// <summary>Returns the drawing of a run. The first short run of each page is visible without a click.</summary>
+    /// <summary>Returns a collapsible HTML section with the drawing of a run. On each page, only the first short run is
+    /// expanded by default.</summary>
     private string Drawing(SpecPage page, BrokenRun run) =>
         $"<details{(run.Last.Number <= ShortRunSteps && _pagesWithDrawing.Add(page) ? " open" : "")}>"
         + $"<summary>Picture of the run <span>{Words.Count(run.Last.Number, "step")}</span></summary>"

@@ -14,12 +14,13 @@ internal static class SearchIndex
     private static readonly JsonSerializerOptions Json =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>Returns the index. Also gives each passage an anchor, so call this method before the pages become
-    /// HTML.</summary>
+    /// <summary>Returns the search index as JSON. This method also adds a link anchor to each indexed passage, so call
+    /// it before you render the pages as HTML.</summary>
     public static string Of(Specification spec) => JsonSerializer.Serialize(
         spec.Pages.Select(page => new object[] { page.Link, page.Title, Passages(page) }), Json);
 
-    /// <summary>Generated pages repeat the same words very often, so the index has only their titles.</summary>
+    /// <summary>Returns the searchable passages of a page. For a generated page, returns only the title, because the
+    /// text of such pages is very repetitive.</summary>
     private static IEnumerable<string[]> Passages(SpecPage page) =>
         (page.IsGenerated ? page.Document.Take(1) : page.Document).SelectMany(Parts)
             .Select((block, number) => Passage(page, block, number));

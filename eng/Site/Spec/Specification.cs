@@ -18,7 +18,7 @@ internal sealed class Specification
 
     public string PathOf(string file) => Path.Combine(_folder, file);
 
-    /// <summary>Returns the name that a path has inside the folder <c>spec/</c>.</summary>
+    /// <summary>Converts a path into a path relative to the folder <c>spec/</c>.</summary>
     public string FileOf(string path) => Path.GetRelativePath(_folder, path).Replace('\\', '/');
 
     public IEnumerable<string> Files(string pattern) =>

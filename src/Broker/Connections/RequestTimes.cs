@@ -26,7 +26,8 @@ public sealed class RequestTimes(IClock clock)
         _byType.GetOrAdd(type, _ => new()).Record(receivedUs, NowUs);
     }
 
-    /// <summary>Returns the times of the produce requests, or null if there were no such requests.</summary>
+    /// <summary>Summarizes how long the produce requests took. Returns null if there were no produce
+    /// requests.</summary>
     public DurationSummary? SummarizeProduce() => _byType.GetValueOrDefault(nameof(ApiKey.Produce))?.Summarize(NowUs);
 
     public IEnumerable<(string Type, DurationSummary Times)> Summarize() =>

@@ -26,14 +26,16 @@ internal sealed class Canvas
     public void Circle(int x, int y, int radius, string look = "") =>
         Shape("circle", look, $"r='{radius}' cx='{x}' cy='{y}'");
 
-    /// <summary>Draws a path that begins at the given point. The steps are in the notation of SVG paths.</summary>
+    /// <summary>Draws a path that begins at the given point. <paramref name="steps"/> contains SVG path
+    /// commands.</summary>
     public void Path(int x, int y, FormattableString steps, string look = "") =>
         Shape("path", look, $"d='M{x} {y}{FormattableString.Invariant(steps)}'");
 
     public void Cross(int x, int y, int radius, string look = "") => Path(x - radius, y - radius,
         $"l{2 * radius} {2 * radius}m0 {-2 * radius}l{-2 * radius} {2 * radius}", $"pen {look}");
 
-    /// <summary>Draws the circle with the number of a fact.</summary>
+    /// <summary>Draws a number in a circle. The number refers to one of the two facts that explain a broken
+    /// invariant.</summary>
     public void FactNumber(int x, int y, int number)
     {
         Circle(x, y, 11, "bad halo");

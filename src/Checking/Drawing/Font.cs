@@ -19,8 +19,8 @@ internal sealed record Font(string Class, int Size, bool IsBold)
 
     public int LineHeight => Size + 5;
 
-    /// <summary>Estimates the width of a text in pixels. The estimate is generous, because the fonts of readers
-    /// differ.</summary>
+    /// <summary>Estimates the width of a text in pixels. The estimate is deliberately high, because users have
+    /// different fonts installed.</summary>
     public int WidthOf(string text) => text.Sum(letter => PercentOfSize(letter) + (IsBold ? 2 : 0)) * Size / 100;
 
     /// <summary>Divides a text into lines of at most the given width. A word is divided only if it is wider than a

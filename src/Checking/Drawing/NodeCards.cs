@@ -2,15 +2,16 @@ using Reference.Checking.Playing;
 
 namespace Reference.Checking.Drawing;
 
-/// <summary>Draws one card for each node. A card shows the node's memory above a line, and its disk below this
-/// line.</summary>
+/// <summary>Draws a box for each server or client. The upper part shows the data in memory, and the lower part shows
+/// the data on disk.</summary>
 internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
 {
     private const int BadgeWidth = 38;
 
     private ImmutableArray<NodePicture> Nodes => moment.Picture.Nodes;
 
-    /// <summary>Draws all cards with the same height, and returns the position of their lower edge.</summary>
+    /// <summary>Draws the boxes of all nodes with the same height, and returns the y coordinate of their lower
+    /// edge.</summary>
     public int Draw(int top)
     {
         var cards = Nodes.Select((node, i) => CardOf(node, i + 1)).ToList();
@@ -111,7 +112,8 @@ internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
     private void DrawCaption(int left, int bottom, string place) =>
         canvas.Text(left + columns.CardWidth - 8, bottom - 12, place, Font.Small, "soft end");
 
-    /// <summary>A client has no disk. A stopped client looks like a stopped server, so earlier steps decide.</summary>
+    /// <summary>Returns whether a node is a server, because only servers have disks. This method also checks earlier
+    /// steps, because stopped clients and stopped servers have the same role, <c>Down</c>.</summary>
     private bool HasDisk(int node) => moment.Path().All(step => step.Picture.Nodes[node - 1].Role != NodeRole.Client);
 
     private sealed record Card(NodePicture Node, int Number, Paragraph Name, Paragraph Status,

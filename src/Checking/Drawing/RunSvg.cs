@@ -2,13 +2,13 @@ using Reference.Checking.Playing;
 
 namespace Reference.Checking.Drawing;
 
-/// <summary>Draws a run as an SVG file that needs no other file. The drawing shows the broken invariant, the nodes
-/// after the last step, and the steps.</summary>
+/// <summary>Draws a simulated run as a self-contained SVG file. The drawing shows any broken invariant, the final state
+/// of each node, and a sequence diagram of the steps.</summary>
 public static class RunSvg
 {
-    /// <summary>Draws the run that ends in the given state. The same run always gives the same text.</summary>
+    /// <summary>Draws the run that ends in the given state. The same run always produces the same SVG text.</summary>
     /// <param name="last">The last state of the run.</param>
-    /// <param name="folds">Whether consecutive routine steps share one row.</param>
+    /// <param name="folds">Whether the drawing collapses consecutive unimportant steps into one row.</param>
     public static string Of(Moment last, bool folds = true)
     {
         var (canvas, columns) = (new Canvas(), new Columns(last.Picture.Nodes.Length));

@@ -1,9 +1,10 @@
 namespace Reference.Checking.Drawing;
 
-/// <summary>A block of a node's data, with the numbers of the facts that mention this block.</summary>
+/// <summary>A piece of a node's data in a drawing. Numbered facts explain a broken invariant, and <c>Facts</c> has the
+/// numbers of those that mention this data.</summary>
 internal sealed record MarkedBlock(Block Block, ImmutableArray<int> Facts, bool IsMissing = false);
 
-/// <summary>Arranges the blocks of a node's memory or disk in lines, and draws the blocks.</summary>
+/// <summary>Draws the contents of a node's memory or disk as rows of small boxes.</summary>
 internal sealed class Shelf
 {
     private const int Padding = 10;
@@ -23,7 +24,7 @@ internal sealed class Shelf
         }
     }
 
-    /// <summary>The height of all blocks, and of one line of text below the blocks.</summary>
+    /// <summary>The height in pixels that the rows of boxes and their caption need together.</summary>
     public int Height => Bottom + 5 + CaptionHeight;
 
     private int Bottom => _chips.Select(chip => chip.Y + chip.Height).DefaultIfEmpty().Max();

@@ -2,20 +2,20 @@ using System.Globalization;
 
 namespace Reference.Checking.Playing;
 
-/// <summary>Everything that is needed to show one step of a run again. The page keeps this data in its web
-/// address.</summary>
+/// <summary>The data that is needed to replay a simulated run and to show one of its steps. The web page stores this
+/// data in its URL.</summary>
 /// <param name="World">The name of the simulation.</param>
-/// <param name="Off">The wrong rules in the simulation, separated by commas.</param>
+/// <param name="Off">The ids of the bugs that are injected into the simulation, separated by commas.</param>
 /// <param name="Moves">The events of the run, in the notation of <see cref="MoveText"/>.</param>
-/// <param name="Step">The step that the reader looks at, or null for the last step.</param>
-/// <param name="Check">Two characters for each step, which tell whether a later version of the code still runs in the
-/// same way. The text may be empty.</param>
+/// <param name="Step">The step that the user has selected, or null for the last step.</param>
+/// <param name="Check">A checksum of two characters for each step, or an empty string. The checksums reveal whether a
+/// later version of the code behaves differently.</param>
 public sealed record Address(string World, string Off, string Moves, int? Step = null, string Check = "")
 {
     private const string Version = "1";
     private const string Digits = "0123456789abcdefghijklmnopqrstuv";
 
-    /// <summary>Returns the address of the run that ends in the given state.</summary>
+    /// <summary>Returns the web address that replays a run up to the given state.</summary>
     public static Address Of(string world, string off, Moment last)
     {
         var steps = last.Path()[1..];
@@ -44,8 +44,8 @@ public sealed record Address(string World, string Off, string Moves, int? Step =
         string Value(string name) => values.GetValueOrDefault(name, "");
     }
 
-    /// <summary>Repeats the run as far as its events can happen. Also returns the number of the first step that is
-    /// now impossible or has another result, or null if the run is unchanged.</summary>
+    /// <summary>Replays the run, and stops early if an event is impossible. Returns the last state, and the number of
+    /// the first step that differs from the recorded run. The number is null if no step differs.</summary>
     public (Moment Last, int? DiffersAt) Replay(Moment first)
     {
         var (at, differsAt) = (first, (int?)null);
@@ -63,8 +63,8 @@ public sealed record Address(string World, string Off, string Moves, int? Step =
     public override string ToString() => $"#play?v={Version}&world={World}&off={Off}&moves={Moves}"
         + (Check is "" ? "" : $"&check={Check}") + (Step is null ? "" : $"&step={Step}");
 
-    /// <summary>Returns a hash of the roles, the logs and the messages in a picture. Other texts don't count, so
-    /// better wording doesn't make an old address invalid.</summary>
+    /// <summary>Returns a checksum of the nodes' roles, their logs and the messages in flight after a step. The
+    /// checksum ignores descriptive texts, so saved links stay valid when these texts are reworded.</summary>
     private static string CheckOf(Moment step)
     {
         var hash = new Fingerprint(0);

@@ -1,7 +1,7 @@
 namespace Reference.Checking.Playing;
 
-/// <summary>One state of a run that a reader plays. Each state remembers the states before and after it, so the reader
-/// can go back, and a new choice never deletes an old branch.</summary>
+/// <summary>One state of a simulation that a user steps through. The states form a tree, so the user can go back and
+/// choose a different event without losing the states already visited.</summary>
 public abstract class Moment
 {
     private readonly List<Moment> _branches = [];
@@ -17,8 +17,8 @@ public abstract class Moment
     /// <summary>The number of steps from the start of the run to this state.</summary>
     public int Number { get; }
 
-    /// <summary>The states that have followed this state so far, in the order in which they were first
-    /// played.</summary>
+    /// <summary>The direct successors of this state that have been visited, in the order of their first
+    /// visit.</summary>
     public IReadOnlyList<Moment> Branches => _branches;
 
     public abstract Picture Picture { get; }

@@ -2,16 +2,18 @@ using System.Globalization;
 
 namespace Reference.Checking.Playing;
 
-/// <summary>Counts for the steps of a run how many random continuations break an invariant.</summary>
+/// <summary>Estimates how likely an invariant is to break after each step of a run. The estimate comes from continuing
+/// the run many times with random events.</summary>
 /// <param name="Runs">The number of random continuations from each step.</param>
-/// <param name="Points">The counts. A long run has counts for only some of its steps.</param>
+/// <param name="Points">For each sampled step, the number of random continuations that broke an invariant.</param>
 public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Points)
 {
     private const int MostPoints = 24, StepsPerRun = 30;
 
     public static readonly Odds Unknown = new(0, []);
 
-    /// <summary>Returns ever more exact counts. Each result includes one more random run from each step.</summary>
+    /// <summary>Returns an endless sequence of improving estimates. Each estimate adds one random continuation from
+    /// each sampled step of the run.</summary>
     public static IEnumerable<Odds> Estimate(PlayedRun run)
     {
         var points = Enumerable.Range(0, MostPoints + 1).Select(i => i * run.Climax / MostPoints).Distinct()
@@ -31,7 +33,8 @@ public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Point
         return new(numbers[0], [.. numbers[1..].Chunk(2).Select(pair => (pair[0], pair[1]))]);
     }
 
-    /// <summary>Returns how many random runs from a step broke an invariant, or null if none started there.</summary>
+    /// <summary>Returns how many random continuations from the given step broke an invariant, or null if this step
+    /// wasn't sampled.</summary>
     public int? At(int step)
     {
         foreach (var point in Points)

@@ -1,6 +1,7 @@
 namespace Reference.Checking.Playing;
 
-/// <summary>One branch of the states that a reader has played, from the start to the branch's last state.</summary>
+/// <summary>A simulated run that a user steps through: the sequence of states from the start to the given last
+/// state.</summary>
 public sealed class PlayedRun(Moment last)
 {
     public Moment Last => last;
@@ -18,15 +19,15 @@ public sealed class PlayedRun(Moment last)
     /// <summary>The first step that breaks an invariant, or the last step if the run breaks none.</summary>
     public int Climax => (Findings is [var first, ..] ? first : last).Number;
 
-    /// <summary>Returns the latest finding up to the given step. Before the first finding, returns the first
-    /// finding.</summary>
+    /// <summary>Returns the last state of <see cref="Findings"/> at or before the given step. If all of these states
+    /// come later, returns the first one. Returns null if the run breaks no invariant.</summary>
     public Moment? FindingAt(int step) =>
         Findings.LastOrDefault(finding => finding.Number <= step) ?? (Findings is [var first, ..] ? first : null);
 
     public IEnumerable<Move> MovesAfter(int step) => Path.Skip(step + 1).Select(later => later.Move);
 
-    /// <summary>Returns the run in which the given event follows the given step. If the reader has played this branch
-    /// before, the run also has the branch's later steps.</summary>
+    /// <summary>Returns a run in which the given event happens after the given step. If the user has made the same
+    /// choice before, the result includes the steps that followed that choice.</summary>
     public PlayedRun Choose(int step, Move move)
     {
         if (step < last.Number && Path[step + 1].Move == move) return this;
@@ -35,8 +36,8 @@ public sealed class PlayedRun(Moment last)
         return new(end);
     }
 
-    /// <summary>Returns the run in which the messages from one node to another wait until the run's other events have
-    /// happened. Returns null if nothing else can happen first.</summary>
+    /// <summary>Returns a copy of this run that delays the messages from one node to another until the other events
+    /// have happened. Returns null if only a fault could happen before these messages arrive.</summary>
     public PlayedRun? Delay(int step, int from, int to)
     {
         var (start, end) = (Path[step], Path[step]);

@@ -2,16 +2,16 @@ namespace Reference.Checking.Playing;
 
 public enum RowKind
 {
-    /// <summary>A dot on the line of one node.</summary>
+    /// <summary>An event at a single node, drawn as a dot on the node's vertical line.</summary>
     Note,
 
-    /// <summary>An arrow between two nodes.</summary>
+    /// <summary>A delivered message, drawn as an arrow between two nodes.</summary>
     Message,
 
-    /// <summary>An arrow that ends in a cross.</summary>
+    /// <summary>A lost message, drawn as an arrow that ends in a cross.</summary>
     LostMessage,
 
-    /// <summary>A gap in the line of one node.</summary>
+    /// <summary>A fault at a node, drawn as a gap in the node's vertical line.</summary>
     Fault,
 
     /// <summary>Marks the place where a node ignored a rule of its protocol.</summary>
@@ -34,8 +34,8 @@ public sealed record RunRow(RowKind Kind, int Node, int From, string Text)
         return rows;
     }
 
-    /// <summary>Divides the steps of a run into groups. A group of several steps contains only routine steps, which a
-    /// drawing can fold into one row.</summary>
+    /// <summary>Divides the steps of a run into groups for drawing. Consecutive unimportant steps form one group, and
+    /// every other step is a group of its own.</summary>
     public static IEnumerable<Moment[]> Fold(Moment last)
     {
         var path = last.Path();
@@ -47,7 +47,7 @@ public sealed record RunRow(RowKind Kind, int Node, int From, string Text)
         }
     }
 
-    /// <summary>Says in a few words what a group of folded steps has changed.</summary>
+    /// <summary>Returns a short label that says what has changed during a group of steps.</summary>
     public static string Summary(Moment[] group)
     {
         var (before, after) = (group[0].Before!.Picture.Nodes, group[^1].Picture.Nodes);

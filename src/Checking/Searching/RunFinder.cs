@@ -2,16 +2,16 @@ using System.Diagnostics;
 
 namespace Reference.Checking.Searching;
 
-/// <summary>What a search for a run has done and found so far.</summary>
+/// <summary>The progress and the result of a search for a simulated run that meets given conditions.</summary>
 public sealed class Outcome
 {
-    /// <summary>The events of a run that meets the conditions, or null.</summary>
+    /// <summary>The events of the run that the search has found, or null if it has found none.</summary>
     public ImmutableArray<Move>? Moves { get; internal set; }
 
-    /// <summary>Whether a random run met the conditions before the explorer found a run.</summary>
+    /// <summary>Whether the result was found by random simulation, and not by exhaustive search.</summary>
     public bool IsRandom { get; internal set; }
 
-    /// <summary>Whether the explorer stopped because it found no new state.</summary>
+    /// <summary>Whether the exhaustive search has visited every reachable state.</summary>
     public bool IsFixpoint { get; internal set; }
 
     /// <summary>Whether some runs ended early, because they broke an invariant.</summary>
@@ -24,35 +24,36 @@ public sealed class Outcome
     /// <summary>The number of random runs.</summary>
     public long Runs { get; internal set; }
 
-    /// <summary>Tells a reader how far the search has looked.</summary>
+    /// <summary>A sentence that describes the progress of the search to the user.</summary>
     public string HowFar => Moves is { } moves ? $"Shortening a run of {Words.Count(moves.Length, "step")}."
         : $"The search has visited {Words.Count(States, "state")}, to a depth of {Words.Count(Depth, "step")}"
             + (Runs == 0 ? "." : $", and has tried {Words.Count(Runs, "random run")}.");
 }
 
-/// <summary>Looks for a run that meets some conditions. The explorer finds the shortest runs, but random runs get
-/// deeper into a large simulation. So the two take turns on the caller's thread.</summary>
-/// <param name="Wanted">The conditions.</param>
+/// <summary>Searches for a simulated run that meets given conditions. This class alternates on the caller's thread
+/// between exhaustive search, which finds the shortest runs, and random simulation, which reaches deeper
+/// states.</summary>
+/// <param name="Wanted">The conditions that the run must meet.</param>
 /// <param name="Limit">The time after which the search gives up.</param>
 /// <param name="Progress">Receives a sentence about the progress, about five times a second.</param>
 public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Progress) : IStageVisitor<Outcome>
 {
     private const int ReportEveryMs = 200, StatesBeforeRandomRuns = 300, LongestForPairs = 20;
 
-    /// <summary>The explorer stops when the process uses <c>MostBytes</c> of memory, and random runs continue. With
-    /// fewer than <c>FewStates</c>, the explorer goes on, because other code must be using the memory.</summary>
+    /// <summary>The exhaustive search stops when the process uses more than <c>MostBytes</c> of memory. This limit
+    /// applies only above <c>FewStates</c> states, because a smaller search can't be what fills the memory.</summary>
     private const int MostBytes = 700 << 20, FewStates = 20_000;
 
     /// <summary>Whether an exception in a state machine counts as a broken invariant.</summary>
     public bool JudgesExceptions { get; init; } = true;
 
-    /// <summary>Explores a faster model of the same simulation, if there is such a model for the conditions.</summary>
+    /// <summary>An optional function that replaces the default exhaustive search with a faster one.</summary>
     public Func<Bounds, Exploration>? FasterExplorer { get; init; }
 
-    /// <summary>The part of the time that goes to random runs, from 0 to less than 1.</summary>
+    /// <summary>The fraction of the search time that is spent on random runs. It must be less than 1.</summary>
     public double RandomShare { get; init; } = 0.5;
 
-    /// <summary>How long the explorer searches alone, before random runs begin.</summary>
+    /// <summary>How long the exhaustive search runs before the first random run is tried.</summary>
     public TimeSpan ExplorerAlone { get; init; }
 
     /// <summary>Events that happen before the search begins. They aren't part of the result.</summary>
@@ -96,7 +97,8 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
             if (_isMemoryFull) _isMemoryFull = GC.GetTotalMemory(forceFullCollection: true) > MostBytes;
         }
 
-        /// <summary>Gives random runs their share of the time. Returns whether the explorer should continue.</summary>
+        /// <summary>Tries random runs until they have used the fraction <c>RandomShare</c> of the elapsed time. Returns
+        /// whether the exhaustive search should continue.</summary>
         private bool TakeTurns(int depth, long states)
         {
             (_outcome.Depth, _outcome.States) = (depth, states);

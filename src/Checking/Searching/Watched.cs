@@ -1,7 +1,7 @@
 namespace Reference.Checking.Searching;
 
-/// <summary>A simulation that reports a broken invariant exactly when its run meets the conditions of a search. So the
-/// tools that look for bugs can look for any run.</summary>
+/// <summary>Wraps a simulation, and reports an artificial broken invariant when the run meets given conditions. Tools
+/// that search for broken invariants can then search for these conditions instead.</summary>
 internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : class, IWorld<TWorld>
 {
     private static readonly Broken Met = new("WANTED", "no run meets the conditions", "this run meets them");
@@ -9,7 +9,8 @@ internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : c
     private readonly Wanted _wanted;
     private readonly Action<Broken?> _onStep;
 
-    /// <summary>Wraps a state. After each step, <c>onStep</c> receives the real broken invariant or null.</summary>
+    /// <summary>Wraps a state of a simulation. After each step, <c>onStep</c> receives the invariant that the wrapped
+    /// simulation has broken, or null.</summary>
     public Watched(Guarded<TWorld> world, Wanted wanted, Action<Broken?> onStep, ulong reachedBefore = 0)
     {
         (_world, _wanted, _onStep) = (world, wanted, onStep);
@@ -42,8 +43,8 @@ internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : c
         return new(next, _wanted, _onStep, Reached);
     }
 
-    /// <summary>Returns a hash that includes the wanted situations of the past. Two runs may lead to the same state,
-    /// although only one of them has reached such a situation.</summary>
+    /// <summary>Returns a hash of the state and of the search goals that the run has reached so far. The search must
+    /// distinguish two runs that end in the same state but have reached different goals.</summary>
     public ulong Fingerprint(ulong seed)
     {
         var hash = new Fingerprint(_world.Fingerprint(seed));

@@ -7,7 +7,8 @@ public static partial class Browser
 {
     private const string Script = "globalThis.page.";
 
-    /// <summary>Whether this code runs in a browser. The build also runs it, to draw the first picture.</summary>
+    /// <summary>Whether this code runs in a browser. False while the build renders the start page as static
+    /// HTML.</summary>
     public static bool IsPresent => OperatingSystem.IsBrowser();
 
     /// <summary>Returns the part of the web address that begins with <c>#</c>.</summary>
@@ -18,25 +19,25 @@ public static partial class Browser
     [JSImport(Script + "open")]
     public static partial void Open(string address);
 
-    /// <summary>Changes only the web address. If the change can be undone, it adds an entry to the browser's
-    /// history.</summary>
+    /// <summary>Changes the browser's URL without changing the view. If <paramref name="canUndo"/> is true, the browser
+    /// also gets a new history entry.</summary>
     [JSImport(Script + "remember")]
     public static partial void Remember(string address, bool canUndo);
 
     [JSImport(Script + "onAddress")]
     public static partial void OnAddress([JSMarshalAs<JSType.Function>] Action changed);
 
-    /// <summary>Sets the function that receives each key, together with the name of the server or message that has the
-    /// focus. The function returns whether it has used the key.</summary>
+    /// <summary>Sets the handler for key presses. The handler receives the key and the id of the server or message that
+    /// has the keyboard focus. It returns whether it has handled the key.</summary>
     [JSImport(Script + "onKey")]
     public static partial void OnKey(
         [JSMarshalAs<JSType.Function<JSType.String, JSType.String, JSType.Boolean>>] Func<string, string, bool> handle);
 
-    /// <summary>Moves the line "now" in the drawing of the run.</summary>
+    /// <summary>Highlights the given step as the current step in the sequence diagram.</summary>
     [JSImport(Script + "markStep")]
     public static partial void MarkStep(int step);
 
-    /// <summary>Returns the text of a data file that was loaded together with the page.</summary>
+    /// <summary>Returns the text of a data file that was loaded together with the web page.</summary>
     [JSImport(Script + "loaded")]
     public static partial string Loaded(string file);
 
@@ -44,8 +45,8 @@ public static partial class Browser
     [JSImport(Script + "fetch")]
     public static partial Task<string> Fetch(string url, string method);
 
-    /// <summary>Starts a job in the web worker, and ends the previous job. The function receives each report of the
-    /// job as a kind (<c>progress</c>, <c>done</c> or <c>failed</c>) and a text.</summary>
+    /// <summary>Cancels the web worker's current job, and starts a new job. The callback <paramref name="report"/>
+    /// receives each status update as a kind (<c>progress</c>, <c>done</c> or <c>failed</c>) and a text.</summary>
     [JSImport(Script + "work")]
     public static partial void Work(string job, string address,
         [JSMarshalAs<JSType.Function<JSType.String, JSType.String>>] Action<string, string> report);

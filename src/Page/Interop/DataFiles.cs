@@ -1,12 +1,14 @@
 namespace Reference.Page.Interop;
 
-/// <summary>The data that the build has prepared for the page.</summary>
+/// <summary>The data that the build has prepared for the web page.</summary>
 public static class DataFiles
 {
-    /// <summary>One line for each rule of the specification. Tabs separate its number, link and text.</summary>
+    /// <summary>A text with one line for each rule of the specification. A line has the rule's number, link and
+    /// wording, separated by tabs.</summary>
     public static string Rules { get => field ??= Browser.Loaded("rules.txt"); set; }
 
-    /// <summary>The curve on the timeline of the start page.</summary>
+    /// <summary>Precomputed data for the start page: how likely an invariant is to break after each step of the example
+    /// run.</summary>
     public static string Odds { get => field ??= Browser.Loaded("odds.txt"); set; }
 
     /// <summary>Returns where the specification defines a rule, and what the rule says.</summary>

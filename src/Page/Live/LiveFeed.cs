@@ -5,7 +5,7 @@ using Reference.Worlds.Live;
 
 namespace Reference.Page.Live;
 
-/// <summary>Asks the page's own server for the state of the cluster, five times a second.</summary>
+/// <summary>Polls the web server for the state of the cluster, five times a second.</summary>
 public sealed class LiveFeed : IDisposable
 {
     public const int PauseMs = 200;
@@ -13,17 +13,18 @@ public sealed class LiveFeed : IDisposable
     private TaskCompletionSource _choiceChanged = new();
     private string _partition = "";
 
-    /// <summary>The last report, or null if no cluster has responded.</summary>
+    /// <summary>The latest report about the cluster, or null if none has arrived.</summary>
     public LiveReport? Report { get; private set; }
 
     public List<LoadPoint> Load { get; } = [];
 
     public List<ClusterEvent> Events { get; } = [];
 
-    /// <summary>The time that the reader has gone back to, or null if the view follows the present.</summary>
+    /// <summary>The past time that the user has selected, or null if the web page shows the cluster's current
+    /// state.</summary>
     public long? AtMs { get; private set; }
 
-    /// <summary>Whether this feed has stopped asking, for example because no cluster runs.</summary>
+    /// <summary>Whether polling has stopped, for example because no cluster is running.</summary>
     public bool HasEnded { get; private set; }
 
     public async Task RunAsync(Action changed)
@@ -51,10 +52,10 @@ public sealed class LiveFeed : IDisposable
         _choiceChanged.TrySetResult();
     }
 
-    /// <summary>Says how long ago a time is, such as "12 s ago".</summary>
+    /// <summary>Formats a timestamp as its age, such as "12 s ago".</summary>
     public string Ago(long atMs) => $"{(Report!.NewestMs - atMs) / 1000} s ago";
 
-    /// <summary>Returns the place of a time on the timeline, from 0 to 100.</summary>
+    /// <summary>Converts a timestamp into a position on the timeline, from 0 (oldest) to 100 (newest).</summary>
     public double PercentOf(long atMs) =>
         Math.Round(100 - 100.0 * (Report!.NewestMs - atMs) / Math.Max(1, Report.NewestMs - Report.OldestMs), 2);
 

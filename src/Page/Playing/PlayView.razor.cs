@@ -5,7 +5,8 @@ using Reference.Page.Interop;
 
 namespace Reference.Page.Playing;
 
-/// <summary>The main view. It draws a run, and turns the reader's keys and taps into steps.</summary>
+/// <summary>The main view of the web page. It draws a simulated run, and lets the user step through the run with keys
+/// and taps.</summary>
 public sealed partial class PlayView : IDisposable
 {
     private const int FewChoices = 3, FewAnswers = 5, MostIgnored = 4, StepMs = 1100, StoryStepMs = 5000;
@@ -26,12 +27,14 @@ public sealed partial class PlayView : IDisposable
 
     private Moment Now => Player.Now;
 
-    /// <summary>The next state of the run. Null at the end of the run, and while a story waits for an answer.</summary>
+    /// <summary>The next state of the run. Null at the end of the run, and while a tutorial waits for the user to
+    /// answer its question.</summary>
     private Moment? Next => At < Run.Last.Number && !Player.IsAsked ? Run.Path[At + 1] : null;
 
     private Moment? Finding => Run.FindingAt(At);
 
-    /// <summary>The story's text for this step. A phone repeats this text beside the controls.</summary>
+    /// <summary>The tutorial's explanation of the current step, or null. On phones, this text also appears beside the
+    /// playback buttons.</summary>
     private string? StorySentence => At > 0 && Player.Story is { } story && story.Moves.ElementAt(At - 1) == Now.Move
         ? story.TextAt(At) : null;
 
@@ -77,8 +80,9 @@ public sealed partial class PlayView : IDisposable
         return true;
     }
 
-    /// <summary>Returns the choices that the view shows. The event of this run comes first, and then the events of
-    /// other branches. The answers to a story's question are in alphabetical order, which gives no hint.</summary>
+    /// <summary>Returns the events that the user can choose next. The current run's next event comes first, followed by
+    /// events that the user has tried before. When a tutorial asks a question, the order is alphabetical, so that it
+    /// doesn't reveal the answer.</summary>
     private List<(Move Move, Choice Choice)> Choices()
     {
         if (Player.IsAsked)
@@ -96,7 +100,8 @@ public sealed partial class PlayView : IDisposable
         return choices;
     }
 
-    /// <summary>Says where a choice leads, if the reader has played that branch before.</summary>
+    /// <summary>Returns a hint to show beside an event that the user can choose, or null. The hint names the error that
+    /// will follow, or says that the user has tried the event before.</summary>
     private string? Outlook(Move move)
     {
         if (Player.IsAsked) return null;
@@ -140,8 +145,8 @@ public sealed partial class PlayView : IDisposable
         _chosen = thing == _chosen ? null : thing;
     }
 
-    /// <summary>Does to a node or a message what a key stands for. If the key stands for nothing, the view shows what
-    /// is possible.</summary>
+    /// <summary>Applies a keyboard shortcut to a node or a message. If the shortcut doesn't apply, the view lists the
+    /// available actions instead.</summary>
     private void Act(string key, Thing? thing)
     {
         if (key is Thing.DelayKey && thing?.MessageIn(Now.Picture) is { } message)

@@ -6,48 +6,51 @@ using Reference.Worlds.Stories;
 
 namespace Reference.Page.Playing;
 
-/// <summary>Knows which run the reader plays, and which step the reader looks at.</summary>
+/// <summary>Holds the simulated run that the web page shows, and the user's current step in this run.</summary>
 public sealed class Player
 {
-    /// <summary>The first state of each simulation so far. Through these states, old branches stay alive.</summary>
+    /// <summary>The first state of each simulation that the user has opened. Each state references its successors, so
+    /// the user's earlier runs aren't lost.</summary>
     private readonly Dictionary<Scenario, Moment> _starts = [];
 
-    /// <summary>The events of the run before the reader switched rules. Other rules can make some of these events
-    /// impossible, but the events return when the reader switches back.</summary>
+    /// <summary>The events that the run had before the user switched a protocol rule on or off. Switching can make some
+    /// events impossible, so this list is kept to restore them when the user switches back.</summary>
     private ImmutableArray<Move> _intended = [];
 
     public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.Start.Bug);
 
     public PlayedRun Run { get; private set; } = null!;
 
-    /// <summary>The address of the whole run, without a step.</summary>
+    /// <summary>The web address of the current run, without the parameter <c>step</c>.</summary>
     public string RunAddress { get; private set; } = "";
 
-    /// <summary>The number of the step that the reader looks at.</summary>
+    /// <summary>The number of the step that the user has selected.</summary>
     public int At { get; set => field = Math.Clamp(value, 0, Run.Last.Number); }
 
-    /// <summary>The rules that are switched off, and those that the reader has switched on again.</summary>
+    /// <summary>The protocol rules that the web page lists first, because they are switched off now or were switched
+    /// off earlier.</summary>
     public IReadOnlyList<string> ShownRules { get; private set; } = [];
 
-    /// <summary>The story that the reader follows, or null.</summary>
+    /// <summary>The tutorial that is open, or null.</summary>
     public Lesson? Story { get; private set; }
 
-    /// <summary>A remark for the reader, for example about where this run comes from.</summary>
+    /// <summary>A remark for the user, for example about where this run comes from.</summary>
     public string? Note { get; private set; }
 
-    /// <summary>Whether this is the run of the start page.</summary>
+    /// <summary>Whether the current run is the example that the start page shows.</summary>
     public bool IsStartRun { get; private set; }
 
     public Moment Now => Run.Path[At];
 
-    /// <summary>Whether the reader is at the step in which the story asks its question.</summary>
+    /// <summary>Whether the user is at the step in which the open tutorial asks its question.</summary>
     public bool IsAsked => At == Story?.Steps.Length - 1;
 
     public string Link => Story is null || (At == Story.Steps.Length && Now.Move != Story.Moves.Last())
         ? $"{RunAddress}&step={At}" : $"#story?name={Story.Name}&step={At}";
 
-    /// <summary>Opens the run that an address names. An address without parameters opens the start page.</summary>
-    /// <exception cref="InvalidDataException">The address is wrong.</exception>
+    /// <summary>Opens the simulated run that a URL describes. A URL without parameters opens the default
+    /// example.</summary>
+    /// <exception cref="InvalidDataException">The URL doesn't describe a valid run.</exception>
     public void OpenRun(string text)
     {
         var start = new Address(Scenario.OfBug(Lessons.Start.Bug).World, Lessons.Start.Bug,
@@ -62,7 +65,7 @@ public sealed class Player
             : $"This run differs from the shared run at step {differsAt}. The code has changed, or the address has.";
     }
 
-    /// <exception cref="InvalidDataException">The story doesn't exist.</exception>
+    /// <exception cref="InvalidDataException">The URL names no existing tutorial.</exception>
     public void OpenStory(string text)
     {
         var values = Address.Parameters(text);
@@ -74,7 +77,8 @@ public sealed class Player
         (Story, At) = (story, step);
     }
 
-    /// <summary>Lets an event happen next. In a story, this answers the question, or else leaves the story.</summary>
+    /// <summary>Makes the given event the next step of the run. If a tutorial is asking a question, the event is the
+    /// user's answer. At any other step, an event that departs from the tutorial closes the tutorial.</summary>
     public void Choose(Move move)
     {
         if (IsAsked) Show(new(Now.After(move)!), Story);
@@ -94,14 +98,15 @@ public sealed class Player
         Note = $"{message.Text} now waits, and the other steps of the run come first.";
     }
 
-    /// <summary>Switches a rule on or off, and repeats the run. If the run does no harm without the rule, returns the
-    /// address of a run that does, or of a search for one. Otherwise returns null.</summary>
+    /// <summary>Switches a protocol rule on or off, and replays the current run. Returns null unless the rule is now
+    /// off and the run still breaks no invariant. In that case, returns a URL that shows a failing run or searches for
+    /// one.</summary>
     public string? Switch(string rule)
     {
         var (intended, shown) = (_intended, ShownRules);
         try
         {
-            // A rule can have several wrong versions. The reader expects the one that was in this run before.
+            // Several bugs can disable the same rule. Prefer a bug that the user has already seen in this simulation.
             var next = Scenario.Switch(rule);
             next = _starts.Keys.LastOrDefault(s => s.World == next.World && s.RulesOff.SequenceEqual(next.RulesOff))
                 ?? next;

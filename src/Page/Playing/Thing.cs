@@ -3,12 +3,13 @@ using Reference.Checking.Playing;
 
 namespace Reference.Page.Playing;
 
-/// <summary>A node or a message that the reader has tapped.</summary>
+/// <summary>A node or a message that the user has tapped.</summary>
 /// <param name="Node">The node, or the receiver of the message, counted from 1.</param>
 /// <param name="From">The sender of the message, or 0 for a node.</param>
 public sealed record Thing(int Node, int From = 0)
 {
-    /// <summary>The key that delays a message. A delay isn't an event: other events simply happen first.</summary>
+    /// <summary>The keyboard shortcut that delays a message, so that other events happen before the message
+    /// arrives.</summary>
     public const string DelayKey = "L";
 
     private static readonly (ChoiceKind Kind, string Key, string Label)[] Buttons =
@@ -32,7 +33,7 @@ public sealed record Thing(int Node, int From = 0)
     public MessageInFlight? MessageIn(Picture picture) =>
         picture.InFlight.FirstOrDefault(message => message.From == From && message.To == Node);
 
-    /// <summary>Returns what the reader can do to this node or message now.</summary>
+    /// <summary>Returns what the user can do to this node or message now.</summary>
     public IEnumerable<(string Key, string Label, Move Move)> Actions(Moment now) => Buttons.SelectMany(button =>
         now.Choices.Where(c => c.Choice.Kind == button.Kind && c.Choice.Node == Node && c.Choice.From == From)
             .Where(c => From > 0 || c.Choice.Kind is not (ChoiceKind.Deliver or ChoiceKind.Drop))

@@ -6,7 +6,7 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Page.Searching;
 
-/// <summary>The long calculations of the page. The script <c>worker.js</c> calls them in a web worker.</summary>
+/// <summary>The web page's long-running calculations. The script <c>worker.js</c> runs them in a web worker.</summary>
 [SupportedOSPlatform("browser")]
 public static partial class Jobs
 {
@@ -14,8 +14,8 @@ public static partial class Jobs
 
     private static IEnumerator<Odds>? _odds;
 
-    /// <summary>Returns the address of a run that answers a query. If the search finds no run, the result is a text
-    /// that says how far the search has looked.</summary>
+    /// <summary>Searches for a simulated run that matches a query, and returns the run's web address. If no run is
+    /// found, returns a message that says how much was searched.</summary>
     [JSExport]
     public static string Search(string query, [JSMarshalAs<JSType.Function<JSType.String>>] Action<string> progress)
     {
@@ -26,11 +26,12 @@ public static partial class Jobs
         return $"{run}&note={Uri.EscapeDataString(result.Says)}";
     }
 
-    /// <summary>Begins to estimate the curve on the timeline of a run.</summary>
+    /// <summary>Starts to estimate how likely an invariant is to break after each step of the given run.</summary>
     [JSExport]
     public static void BeginOdds(string address) => _odds = Reports(Address.Parse(address)).GetEnumerator();
 
-    /// <summary>Works for a short time, and returns a more exact curve. Returns null when the work is done.</summary>
+    /// <summary>Briefly continues the calculation that <see cref="BeginOdds"/> has started, and returns the improved
+    /// estimate. Returns null when the calculation has finished.</summary>
     [JSExport]
     public static string? NextOdds() => _odds!.MoveNext() ? $"{_odds.Current}" : null;
 

@@ -1,12 +1,12 @@
-// Connects the C# code with the browser: the address, the keys, the clipboard and the web worker.
-// Interop/Browser.cs describes each function of the object "page". No protocol is implemented here.
+// Gives the C# code access to the browser's URL, the keyboard, the clipboard and the web worker.
+// Interop/Browser.cs describes the functions of the global object "page".
 import { loadBootResource } from './runtime.js';
 
 const root = document.documentElement;
 const files = {};
 let handleKey, pendingAddress, addressTimer, markedStep, worker, job, jobs = 0;
 
-// Browsers limit how often a page may change its address, so quick steps change it only once.
+// Writes the pending URL. URL changes are batched, because browsers limit how often a page may change its URL.
 function flushAddress() {
   if (pendingAddress) history.replaceState(history.state, '', pendingAddress);
   pendingAddress = null;
@@ -36,9 +36,9 @@ function receive({ id, kind, text }) {
 function scrollToStep(step) {
   const cards = document.querySelector('.stage .cards'), bar = document.querySelector('.bar');
   const isPhone = getComputedStyle(bar).position === 'sticky';
-  // The cards never shrink during a run, because the run below them would jump up and down.
+  // Don't let the servers' boxes shrink, because the diagram below them would jump up and down.
   cards.style.minHeight = `${cards.offsetHeight}px`;
-  // On a phone, the reader may be looking at the text above the run, or at the choices below it.
+  // On a phone, don't scroll while the user is reading the text above or below the diagram.
   if (isPhone && Math.abs(cards.getBoundingClientRect().top) > 1) return;
   step.style.scrollMargin = `${cards.offsetHeight + 70}px 0 ${(isPhone ? bar.offsetHeight : 0) + 20}px`;
   step.scrollIntoView({ block: 'nearest' });
@@ -98,7 +98,7 @@ globalThis.page = {
   },
 
   rest() {
-    // A search never pauses to read a message, so only the end of its worker stops it.
+    // A searching worker can't receive messages, so the only way to cancel a search is to terminate the worker.
     if (job?.name === 'search') stopWorker();
     job = null;
     if (worker) worker.postMessage({});
@@ -142,7 +142,7 @@ try {
   script.setAttribute('autostart', 'false');
   await Promise.all([...data, new Promise((onload, onerror) =>
     document.head.append(Object.assign(script, { onload, onerror })))]);
-  // Compiling hot loops would delay the start. Only the worker runs long enough to gain from it.
+  // JIT compilation is off here, because it delays the start. Only the web worker runs long enough to benefit.
   const options = ['--no-jiterpreter-traces-enabled', '--jiterpreter-table-size=16'];
   await Blazor.start({ loadBootResource, configureRuntime: runtime => runtime.withRuntimeOptions(options) });
 } catch (error) {

@@ -1,4 +1,4 @@
-// Runs the jobs of Searching/Jobs.cs in a second .NET runtime, so that the page stays responsive.
+// Runs the jobs of Searching/Jobs.cs in a second .NET runtime, so that the web page stays responsive.
 import { dotnet } from './_framework/dotnet.js';
 import { loadBootResource } from './runtime.js';
 

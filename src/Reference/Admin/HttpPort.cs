@@ -10,7 +10,7 @@ using Microsoft.Extensions.Options;
 
 namespace Reference.Admin;
 
-/// <summary>A small HTTP server. It accepts few connections, and only requests without a body.</summary>
+/// <summary>A small HTTP server that limits the number of connections, and rejects requests that have a body.</summary>
 public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
 {
     protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -28,7 +28,7 @@ public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
         _kestrel = new(Options.Create(options), new AdminConnections(sockets), NullLoggerFactory.Instance);
     }
 
-    /// <summary>The address of the pages, such as <c>http://127.0.0.1:8080</c>.</summary>
+    /// <summary>The base URL of this HTTP server, such as <c>http://127.0.0.1:8080</c>.</summary>
     public string Url => _kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single();
 
     /// <summary>Sends a response that consists of a status code and a plain text.</summary>

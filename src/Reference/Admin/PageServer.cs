@@ -5,10 +5,11 @@ using Reference.Hosting;
 
 namespace Reference.Admin;
 
-/// <summary>Serves the page to browsers on this machine.</summary>
+/// <summary>Serves the web page to browsers on this machine.</summary>
 public sealed class PageServer : HttpPort
 {
-    /// <summary>Identifies this build, so that a browser downloads each file only once.</summary>
+    /// <summary>The HTTP ETag of all files. It changes only with a new build, so browsers can cache the
+    /// files.</summary>
     private static readonly string Tag = $"W/\"{typeof(PageServer).Module.ModuleVersionId:N}\"";
 
     private readonly Func<HttpContext, Task>? _live;
@@ -36,7 +37,7 @@ public sealed class PageServer : HttpPort
     public override Task ProcessRequestAsync(HttpContext context)
     {
         var (request, path) = (context.Request, context.Request.Path.Value ?? "");
-        // A foreign web site could otherwise point its own name to this machine, and then read the responses.
+        // Checking the Host header stops other web sites from reading our responses through DNS rebinding.
         if (request.Host.Host is not ("127.0.0.1" or "localhost")) return Text(context, 403, $"use the address {Url}");
         if (_live is not null && path.StartsWith("/live/", StringComparison.Ordinal)) return _live(context);
         if (request.Method is not ("GET" or "HEAD")) return Text(context, 405, "these files can only be read: use GET");

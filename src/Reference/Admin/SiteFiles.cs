@@ -4,7 +4,7 @@ using Reference.Hosting;
 
 namespace Reference.Admin;
 
-/// <summary>The static files of the page. The build embeds them in this program (see <c>eng/Site</c>).</summary>
+/// <summary>The static files of the web page. The build embeds them in this program (see <c>eng/Site</c>).</summary>
 public static class SiteFiles
 {
     private const string Brotli = ".br";
@@ -12,15 +12,15 @@ public static class SiteFiles
     private static readonly Lazy<Dictionary<string, byte[]>> All = new(Unpack);
 
     /// <summary>Returns the content of a file, or null if the site has no such file.</summary>
-    /// <exception cref="UserError">This program was built without the page.</exception>
+    /// <exception cref="UserError">This program was built without the web page.</exception>
     public static byte[]? Plain(string name) =>
         Compressed(name) is { } packed ? Decompress(packed) : All.Value.GetValueOrDefault(name);
 
     /// <summary>Returns a file compressed with Brotli, or null if the site has no compressed form of it.</summary>
     public static byte[]? Compressed(string name) => All.Value.GetValueOrDefault(name + Brotli);
 
-    /// <summary>Writes all files into a folder. Large files also get a compressed copy, which some web servers
-    /// use.</summary>
+    /// <summary>Writes all files of the web site into a folder. Large files also get a Brotli-compressed copy, which a
+    /// web server can send instead.</summary>
     public static void Export(string folder)
     {
         foreach (var (name, bytes) in All.Value)
@@ -45,7 +45,7 @@ public static class SiteFiles
         return files;
     }
 
-    // BrotliStream would add the large encoder to the native executable.
+    // This method avoids BrotliStream, which would link the large Brotli encoder into the native executable.
     private static byte[] Decompress(ReadOnlySpan<byte> packed)
     {
         using var decoder = new BrotliDecoder();

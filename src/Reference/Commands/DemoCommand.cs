@@ -63,7 +63,8 @@ public static class DemoCommand
         }
     }
 
-    /// <summary>Gives a reader time to go back through the demo in the live view.</summary>
+    /// <summary>Waits for Ctrl-C, so that the user can still inspect the cluster's history in the browser after the
+    /// demo has ended.</summary>
     private static async Task KeepLiveViewOpen(CancellationToken ending)
     {
         Screen.Line("a browser has opened the live view, so it stays open until Ctrl-C", "grey");

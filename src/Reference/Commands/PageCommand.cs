@@ -7,7 +7,8 @@ namespace Reference.Commands;
 /// <summary>The command <c>page</c> serves the web page on which people play with the protocols.</summary>
 public static class PageCommand
 {
-    /// <summary>The page prefers one port, so that saved addresses of runs still work on the next day.</summary>
+    /// <summary>The default port of the web page. The port is fixed, so that bookmarks still work after a
+    /// restart.</summary>
     private const int UsualPort = 18080;
 
     public static Command Make()
@@ -44,7 +45,7 @@ public static class PageCommand
     private static async Task ServeAsync(int? port)
     {
         using var ending = new Ending(untilStdinEnds: false);
-        SiteFiles.Plain("index.html"); // unpacks the files before a browser waits for them
+        SiteFiles.Plain("index.html"); // unpacks the web site now, so that the first request is fast
         using var server = await OpenAsync(port);
         Screen.Line($"Open {server.Url}/ in a browser. Ctrl-C stops the page.");
         await Task.Delay(Timeout.Infinite, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

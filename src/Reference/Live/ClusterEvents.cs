@@ -3,7 +3,7 @@ using Reference.Worlds.Live;
 
 namespace Reference.Live;
 
-/// <summary>Says in sentences what has changed between two moments of a cluster.</summary>
+/// <summary>Compares two snapshots of a cluster, and describes each change in a sentence.</summary>
 internal sealed class ClusterEvents(ClusterMoment before, ClusterMoment now)
 {
     public IEnumerable<ClusterEvent> All =>

@@ -2,13 +2,14 @@ using Reference.Worlds.Live;
 
 namespace Reference.Live;
 
-/// <summary>Remembers the last minutes of a cluster, so that a reader can go back to the time before an
+/// <summary>Stores the states of a cluster from the last five minutes, so that a user can see what happened before an
 /// incident.</summary>
 internal sealed class ClusterHistory
 {
     private const int KeptMs = 5 * 60_000, MeasurementMs = 1000;
 
-    /// <summary>Limits the memory of the history. A cluster with many partitions has a shorter history.</summary>
+    /// <summary>Limits the total number of partitions and sessions in all stored snapshots, to save memory. For a large
+    /// cluster, fewer snapshots are kept.</summary>
     private const int MostPartitionsAndSessions = 50_000;
 
     private readonly List<Entry> _entries = [];
@@ -29,12 +30,13 @@ internal sealed class ClusterHistory
         _entries.Add(new(moment, load, events, reading.All.ToDictionary(p => p.View.Name, p => p.Trace)));
     }
 
-    /// <summary>Returns the last entry up to a time, or the oldest entry if the time is too long ago.</summary>
+    /// <summary>Returns the newest entry at or before the given time. If all entries are newer, returns the oldest
+    /// entry.</summary>
     public Entry At(long ms) => _entries.FindLast(entry => entry.Moment.AtMs <= ms) ?? _entries[0];
 
-    /// <param name="atMs">The time that the reader looks at.</param>
+    /// <param name="atMs">The time that the user has selected.</param>
     /// <param name="partition">The chosen partition. If it doesn't exist, the report has the first partition.</param>
-    /// <param name="knownMs">The time up to which the page already has all measurements and events.</param>
+    /// <param name="knownMs">The time up to which the web page already has all measurements and events.</param>
     public LiveReport Report(long atMs, string? partition, long knownMs)
     {
         var moment = At(atMs).Moment;
@@ -44,7 +46,8 @@ internal sealed class ClusterHistory
             [.. news.Select(entry => entry.Load).OfType<LoadPoint>()], [.. news.SelectMany(entry => entry.Events)]);
     }
 
-    /// <summary>One moment of the history. <c>Traces</c> says how long each process's trace was then.</summary>
+    /// <summary>One snapshot of the cluster. <c>Traces</c> has the length of each process's trace file at the time of
+    /// the snapshot.</summary>
     public sealed record Entry(ClusterMoment Moment, LoadPoint? Load, ClusterEvent[] Events,
         Dictionary<string, TracePrefix?> Traces);
 }

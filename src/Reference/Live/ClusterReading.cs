@@ -4,7 +4,8 @@ using Reference.Worlds.Live;
 
 namespace Reference.Live;
 
-/// <summary>Combines what all processes have reported at one time.</summary>
+/// <summary>A snapshot of a cluster, made from the states that its ensemble servers and brokers have
+/// reported.</summary>
 internal sealed record ClusterReading(long AtMs, Reading[] Servers, Reading[] Brokers)
 {
     public IEnumerable<Reading> All => Servers.Concat(Brokers);
@@ -18,7 +19,7 @@ internal sealed record ClusterReading(long AtMs, Reading[] Servers, Reading[] Br
             partitions, Controller(), [.. Sessions()], [.. Groups(partitions.ToDictionary(p => p.Name))]);
     }
 
-    /// <summary>Measures the work of the brokers since an earlier reading.</summary>
+    /// <summary>Calculates the brokers' throughput and mean write latency since an earlier snapshot.</summary>
     public LoadPoint LoadSince(ClusterReading earlier)
     {
         var seconds = (AtMs - earlier.AtMs) / 1000.0;

@@ -6,12 +6,12 @@ using Reference.Hosting;
 
 namespace Reference.Live;
 
-/// <summary>Responds to the requests of the live view, which shows a local cluster in a browser.</summary>
-/// <remarks>The processes are asked for their state only when a browser asks, so an unwatched view costs
-/// nothing.</remarks>
+/// <summary>Handles the HTTP requests of the web page that shows a running local cluster.</summary>
+/// <remarks>This class queries the cluster's processes only when a browser sends a request, so it causes no load while
+/// the web page is closed.</remarks>
 /// <param name="ensemble">The ensemble servers, ordered by id.</param>
 /// <param name="brokers">The brokers, ordered by id.</param>
-/// <param name="mayKill">Whether a reader who knows the token may kill a process.</param>
+/// <param name="mayKill">Whether a user who knows the secret token may kill a process.</param>
 public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<ILocalServer> brokers, bool mayKill)
 {
     private const int ShortestPauseMs = 100;
@@ -24,7 +24,8 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
     private readonly long _startMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
-    /// <summary>The end of the view's web address. It contains the token if the reader may kill processes.</summary>
+    /// <summary>The URL fragment that opens the view of the cluster. If users may kill processes, the fragment contains
+    /// the secret token that authorizes them.</summary>
     public string Fragment => _token is null ? "#live" : $"#live?token={_token}";
 
     /// <summary>Whether a browser has ever asked for the state of the cluster.</summary>
@@ -70,7 +71,8 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
     private bool IsToken(string given) => _token is not null
         && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(given), Encoding.UTF8.GetBytes(_token));
 
-    /// <summary>Adds the present moment to the history, and then reads from the history.</summary>
+    /// <summary>Adds the cluster's current state to the history, unless the newest entry is very recent. Then calls
+    /// <paramref name="read"/> while the history is locked.</summary>
     private async Task<T> FromHistory<T>(Func<T> read)
     {
         WasWatched = true;

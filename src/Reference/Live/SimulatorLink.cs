@@ -3,11 +3,11 @@ using Reference.Worlds.Live;
 
 namespace Reference.Live;
 
-/// <summary>Creates the web address of a simulation that continues a moment of the cluster.</summary>
+/// <summary>Creates the URL of a simulation that starts from a snapshot of a real cluster.</summary>
 internal static class SimulatorLink
 {
-    /// <summary>Replays the servers' traces up to the moment. For a server without a trace, this method uses the
-    /// state that the server's admin port has reported.</summary>
+    /// <summary>Returns the URL of a simulation that starts from the state of real servers. Each server's state comes
+    /// from replaying its trace file, or from its admin port if it has no trace.</summary>
     public static string To(ReplicatedLog log, Dictionary<string, TracePrefix?> traces)
     {
         List<LogCopy> copies = [];

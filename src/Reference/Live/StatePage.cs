@@ -12,7 +12,8 @@ internal static class StatePage
 
     public static string PartitionName(JsonNode item) => $"{item["topic"]}-{item["partition"]}";
 
-    /// <summary>Reads an ensemble server's copy of the history from the object <c>broadcast</c>.</summary>
+    /// <summary>Reads the state of an ensemble server's transaction log from the JSON object
+    /// <c>broadcast</c>.</summary>
     public static LogCopy History(int id, JsonNode broadcast)
     {
         var role = (string?)broadcast["phase"] != nameof(Phase.Broadcast) ? CopyRole.Waits
@@ -23,7 +24,7 @@ internal static class StatePage
             (int)broadcast["syncedEpoch"]! == epoch);
     }
 
-    /// <summary>Reads a broker's copy of a partition from an item of the list <c>replicas</c>.</summary>
+    /// <summary>Reads the state of a partition's replica from one item of the JSON array <c>replicas</c>.</summary>
     public static LogCopy Replica(int id, JsonNode replica)
     {
         var role = (string?)replica["phase"] switch

@@ -7,7 +7,7 @@ using Reference.Worlds.Live;
 
 namespace Reference.Live;
 
-/// <summary>A server on this machine that the live view can show.</summary>
+/// <summary>A server process on this machine that the web page can monitor.</summary>
 public interface ILocalServer
 {
     int Id { get; }
@@ -27,9 +27,10 @@ public interface ILocalServer
 
 /// <summary>What is known about a process at one moment.</summary>
 /// <param name="Id">The id of the ensemble server or broker.</param>
-/// <param name="View">What the page shows about the process.</param>
-/// <param name="Absence">Says whether the process is silent or down. Null if the process responds.</param>
-/// <param name="State">The last page <c>/state</c> that the process has sent, or null.</param>
+/// <param name="View">What the web page shows about the process.</param>
+/// <param name="Absence"><c>Silent</c> if the process hangs, <c>Down</c> if it has stopped, or null if it
+/// responds.</param>
+/// <param name="State">The last response of the process to <c>GET /state</c>, or null.</param>
 /// <param name="Trace">The part of the trace that the process has written so far, or null.</param>
 internal sealed record Reading(int Id, ProcessView View, CopyRole? Absence, JsonNode? State, TracePrefix? Trace);
 
@@ -49,7 +50,7 @@ internal sealed class WatchedProcess(string kind, ILocalServer server)
     public ILocalServer Server => server;
 
     /// <summary>Asks the process for its state. If the response is late, this method returns the previous state, so a
-    /// paused process can't stall the view.</summary>
+    /// paused process can't freeze the web page.</summary>
     public async Task<Reading> ReadAsync()
     {
         var patience = _asked.IsRunning ? Patience : Silence;
@@ -77,9 +78,10 @@ internal sealed class WatchedProcess(string kind, ILocalServer server)
         _wasRestartedByHand |= state is not null && _hadEnded;
     }
 
-    /// <summary>Returns the page <c>/state</c>, or null if the process doesn't serve this page.</summary>
-    /// <remarks>With HTTP/1.0, the response simply ends when the connection closes. The class <c>HttpClient</c> would
-    /// make the native executable much larger.</remarks>
+    /// <summary>Requests <c>/state</c> from the process's admin port. Returns the JSON response, or null if the request
+    /// fails.</summary>
+    /// <remarks>This method uses a plain socket, because <c>HttpClient</c> would make the native executable much
+    /// larger. It uses HTTP/1.0, so the response ends when the connection closes.</remarks>
     private async Task<JsonNode?> RequestAsync()
     {
         try

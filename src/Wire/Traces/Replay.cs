@@ -43,7 +43,8 @@ public static class Replay
 
     /// <summary>Replays the steps of one state machine in the first <c>length</c> bytes of a trace. Returns the last
     /// state, or null if these bytes don't contain the state machine.</summary>
-    /// <exception cref="InvalidDataException">The stream doesn't contain a trace, or a result differs.</exception>
+    /// <exception cref="InvalidDataException">The stream doesn't contain a trace, or a replayed step differs from the
+    /// recorded step.</exception>
     public static TState? StateAt<TState, TInput, TEffect>(Stream trace, long length,
         TracedCore<TState, TInput, TEffect> kind, string name)
         where TState : class, IFingerprinted
@@ -76,7 +77,7 @@ public static class Replay
         if (kind == TraceWriter.StepFrame)
         {
             if (isWanted(cores[number])) return cores[number].Step(codec, ref reader);
-            codec.ReadAny(ref reader); // the input may introduce the name of a type that later frames use
+            codec.ReadAny(ref reader); // even a skipped step may define a type name that later frames use
             return null;
         }
 

@@ -5,7 +5,8 @@ using CliWrap;
 namespace Reference.Integration.Operating;
 
 /// <summary>Runs a program while a test goes on. Disposing this object kills the program and its children.</summary>
-/// <remarks>This class also reads the error output. Prometheus ends at its start if that output isn't read.</remarks>
+/// <remarks>This class also reads the program's standard error, because Prometheus exits during startup if nothing
+/// reads that stream.</remarks>
 internal sealed class Background : IAsyncDisposable
 {
     private readonly CancellationTokenSource _kill = new();

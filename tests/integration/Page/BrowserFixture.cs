@@ -4,7 +4,7 @@ using Reference.Bench;
 
 namespace Reference.Integration.Page;
 
-/// <summary>Serves the page, and starts one browser for the tests of a class.</summary>
+/// <summary>Serves the web page, and starts one browser for the tests of a class.</summary>
 public sealed class BrowserFixture : IAsyncLifetime
 {
     private PageServer _server = null!;
@@ -18,7 +18,7 @@ public sealed class BrowserFixture : IAsyncLifetime
         _server = await PageServer.OpenAsync(0);
     }
 
-    /// <summary>Opens an address in a new tab. The address is relative to the page, or complete.</summary>
+    /// <summary>Opens a URL in a new browser tab. The URL may be absolute, or relative to <see cref="Url"/>.</summary>
     public async Task<Tab> OpenAsync(string address = "", bool isPhone = false, bool runsScripts = true)
     {
         _browser ??= await Chromium.StartAsync();

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 namespace Reference.Integration.Page;
 
 /// <summary>A tab of the browser. When the tab is closed, the test fails if the console has shown an error, or if the
-/// page has sent a request to another server.</summary>
+/// web page has sent a request to another server.</summary>
 public sealed class Tab : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _problems = [];

@@ -74,8 +74,8 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
         Assert.Equal(status, (int)(await Operator.Http.SendAsync(request)).StatusCode);
     }
 
-    /// <summary>Compares two screenshots. Versions of Chromium smooth edges differently, so few pixels may
-    /// differ.</summary>
+    /// <summary>Returns whether two screenshots are nearly equal. A few pixels may differ, because versions of Chromium
+    /// smooth edges differently.</summary>
     private static bool LookAlike(byte[] saved, byte[] now)
     {
         var (a, b) = (Pixels(saved), Pixels(now));

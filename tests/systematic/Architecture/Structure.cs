@@ -69,7 +69,7 @@ public partial class Structure
         Directory.EnumerateFiles(Path.Combine(root, folder), "*.cs", SearchOption.AllDirectories)
             .Where(file => !IsBuilt().IsMatch(file)).Order(StringComparer.Ordinal);
 
-    /// <summary>Reads the assembly of a project from this project's own output folder.</summary>
+    /// <summary>Reads the compiled assembly of the given project from that project's output folder.</summary>
     private static AssemblyDefinition Read(string project)
     {
         var output = Path.GetRelativePath(Path.Combine(RuleIndex.Root(), "tests/systematic"), AppContext.BaseDirectory);

@@ -6,7 +6,7 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Tests that every simulation gives the page what the page needs.</summary>
+/// <summary>Tests that the web page can draw every simulation, and that a user can step through it.</summary>
 public class PlayingTests
 {
     public static TheoryData<string> Worlds => [.. Scenario.Worlds.Select(world => world.Name)];

@@ -8,7 +8,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Finds a run that breaks an invariant for each known bug, and for as many other rules as possible.</summary>
+/// <summary>For each known bug, finds a simulated run that breaks an invariant. Also switches off each rule that has no
+/// known bug, and searches for such a run.</summary>
 public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
 {
     public const string File = "src/Worlds/Playground/SavedRuns.txt";
@@ -18,7 +19,8 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
     private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
         .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
 
-    /// <summary>Writes the file. Only rules whose numbers begin with one of the prefixes get a new run.</summary>
+    /// <summary>Updates <c>SavedRuns.txt</c>. This method searches for a rule's missing run only if the rule's number
+    /// begins with one of the given prefixes.</summary>
     public void Write(string[] prefixes)
     {
         foreach (var bug in ZooBugs.All) Add(bug.Id, IfBreaks(SavedRuns.OfBug(bug.Id)) ?? Traced(bug.Id) ?? Hunt(bug));
@@ -45,20 +47,22 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
     private static Address? Hunt(ZooBug bug) =>
         bug.Hunt(3, Effort.Usual with { Workers = 1 }).Found is { } found ? Shortened(bug.Stage, found) : null;
 
-    /// <summary>Looks for a run that needs a rule. A run in which a state machine only throws an exception doesn't
-    /// count, because it says nothing about the protocol.</summary>
+    /// <summary>Searches for a run that breaks an invariant when the given rule is switched off. Runs that merely throw
+    /// an exception are ignored, because they don't show why the protocol needs the rule.</summary>
     private Address? Hunt(string rule) => KnownRuns(rule).Concat(RandomRuns(rule))
         .Where(run => run.Found is { Broken.Invariant: not Thrown.Claim })
         .Select(run => Shortened(run.Stage, run.Found!)).FirstOrDefault();
 
-    /// <summary>Repeats the runs of other rules without this rule. These runs reach rare situations quickly.</summary>
+    /// <summary>Switches off the given rule, and replays the runs that were found for other rules. Those runs reach
+    /// rare situations faster than random runs do.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> KnownRuns(string rule) =>
         from run in _runs.DistinctBy(run => (run.World, run.Moves)).OrderBy(run => run.Moves.Length)
         from stage in Stages(rule, WorldCatalog.Find(run.World) ?? ZooBugs.All.First(b => b.World == run.World).Home)
         let result = stage.Do(MoveText.Read(run.Moves))
         select (stage, result.Broken is null ? null : new Finding(run.World, 0, result.Done, result.Broken));
 
-    /// <summary>Tries random runs. Each wrong version gets the same time in each simulation.</summary>
+    /// <summary>Tries random runs with faulty versions of the given rule. Each combination of a faulty version and a
+    /// simulation gets an equal share of the time.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> RandomRuns(string rule)
     {
         var stages = WorldCatalog.All.SelectMany(world => Stages(rule, world));

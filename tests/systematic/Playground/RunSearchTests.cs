@@ -4,7 +4,7 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Tests the search for a run that meets a reader's conditions.</summary>
+/// <summary>Tests the search for a run that meets a user's conditions.</summary>
 public class RunSearchTests
 {
     private const string Impossible = "There is no such run";

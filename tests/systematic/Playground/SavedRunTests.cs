@@ -3,7 +3,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Tests the runs that the page shows for bugs and rules. The command <c>runs</c> repairs them.</summary>
+/// <summary>Tests the saved runs that the web page shows for bugs and rules. If a run is out of date, update it with
+/// the command <c>runs</c>.</summary>
 public class SavedRunTests
 {
     [Fact]

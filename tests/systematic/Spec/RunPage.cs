@@ -10,7 +10,8 @@ namespace Reference.Systematic.Spec;
 /// <param name="Last">The last state of the run.</param>
 public sealed record RunPage(string Name, string Title, string Introduction, Moment Last)
 {
-    /// <summary>The drawing as an SVG file. Routine steps are folded only if the run breaks an invariant.</summary>
+    /// <summary>The drawing of the run as SVG text. If the run breaks an invariant, the drawing collapses unimportant
+    /// steps.</summary>
     public string Drawing => RunSvg.Of(Last, folds: Last.Broken is not null);
 
     public string Markdown => $"""

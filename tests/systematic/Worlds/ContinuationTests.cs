@@ -7,8 +7,9 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>In these tests, a real server is written as its role, its epoch, and the last entry of each epoch in its
-/// log. A simulated server is written as its role and all its entries.</summary>
+/// <summary>Tests simulations that start from the state of a real cluster. The test data describes a real server by its
+/// role, its epoch, and its last log entry of each epoch. It describes a simulated server by its role and all its log
+/// entries.</summary>
 public sealed class ContinuationTests
 {
     [Theory]
@@ -104,7 +105,8 @@ public sealed class ContinuationTests
     public void A_mistyped_name_is_rejected(string name) =>
         Assert.Throws<InvalidDataException>(() => new Scenario(name).Stage());
 
-    /// <summary>Follows the link to the simulation, and checks that random runs from there break nothing.</summary>
+    /// <summary>Creates a simulation from the state of a real log, checks that random runs break no invariant, and
+    /// returns the simulation's first state.</summary>
     private static TWorld Start<TWorld>(ReplicatedLog log) where TWorld : class, IWorld<TWorld>
     {
         var stage = new Scenario(Address.Parse(new Continuation(log).Link("")).World).Stage();

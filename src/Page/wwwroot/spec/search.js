@@ -1,5 +1,5 @@
-// Searches the specification. The index loads when the reader first enters the search field.
-// The key / enters the field, the arrow keys choose a result, Enter opens it, and Escape closes the list.
+// Searches the specification. The search index is loaded when the search field first gets the focus.
+// The key / focuses the search field. Arrow keys select a result, Enter opens it, and Escape closes the results.
 'use strict';
 
 const folder = new URL('.', document.currentScript.src);
@@ -9,7 +9,7 @@ const [message, list] = panel.children;
 const maxResults = 30;
 let loading;
 
-// Returns all passages of the specification, or null if the index can't be loaded. The next call then tries again.
+// Returns all passages of the specification. If the download fails, returns null, and the next call tries again.
 function loadPassages() {
   return loading ??= fetch(new URL('search.json', folder))
     .then(response => response.json())
