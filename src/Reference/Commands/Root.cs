@@ -29,6 +29,7 @@ public static class Root
         ("break", () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),
         ("replay", ReplayCommand.Make),
         ("compare", () => RuntimeFeature.IsDynamicCodeSupported ? CompareCommand.Make() : NeedsCompiler("compare")),
+        ("mutate", () => RuntimeFeature.IsDynamicCodeSupported ? MutateCommand.Make() : NeedsCompiler("mutate")),
         ("calibrate", CalibrateCommand.Make),
     ];
 

@@ -12,19 +12,22 @@ namespace Reference.Worlds.Catalog;
 public sealed record Request(ulong Seed, bool Reduced, Bounds Bounds);
 
 /// <summary>A simulation whose states the command <c>explore</c> can visit.</summary>
+/// <remarks><c>Make</c> creates the simulation, and receives true if events must be described in words.</remarks>
 public sealed record ExploredWorld(string Name, string Says, Func<Request, Exploration> Explore,
-    Action<Violation, TextWriter> Tell)
+    Func<bool, Stage> Make)
 {
     /// <summary>Whether the exploration takes several minutes or longer.</summary>
     public bool IsLong { get; init; }
+
+    /// <summary>Prints the run that breaks an invariant.</summary>
+    public void Tell(Violation violation, TextWriter to) =>
+        Story.Tell(Make(true), new Finding(Name, 0, violation.Moves, violation.Broken), to);
 
     /// <summary>Describes the simulation of an ensemble, so that the command <c>explore</c> can visit its
     /// states.</summary>
     public static ExploredWorld Of(string name, string says, ZabSetup setup) => new(name, says,
         request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
-        (violation, to) =>
-            Story.Tell(new Stage<ZabWorld>(() => ZabWorld.Start(setup)) { World = name, Nodes = setup.Servers },
-                new Finding(name, 0, violation.Moves, violation.Broken), to));
+        _ => new Stage<ZabWorld>(() => ZabWorld.Start(setup)) { World = name, Nodes = setup.Servers });
 
     /// <summary>Describes the simulation of a partition. The simulation has no controller, and chooses the leaders
     /// itself.</summary>
@@ -34,27 +37,22 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
                 new WorldModel<IsrWorld>(() =>
                     IsrWorld.Start(setup with { Reduced = request.Reduced, Seed = request.Seed, Tells = false }),
                         request.Seed), request.Bounds),
-        (violation, to) =>
-            Story.Tell(new Stage<IsrWorld>(() => IsrWorld.Start(setup)) { World = name, Nodes = setup.Brokers },
-                new Finding(name, 0, violation.Moves, violation.Broken), to));
+        tells => new Stage<IsrWorld>(() => IsrWorld.Start(tells ? setup : setup with { Tells = false }))
+            { World = name, Nodes = setup.Brokers });
 
     /// <summary>Creates the catalog entry for a simulation that the explorer can run. The function <c>make</c> creates
     /// the simulation, and receives true if the simulation must describe its events in words.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
         where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
-        (violation, to) =>
-            Story.Tell(new Stage<TWorld>(() => make(true)) { World = name, Nodes = 1 },
-                new Finding(name, 0, violation.Moves, violation.Broken), to));
+        tells => new Stage<TWorld>(() => make(tells)) { World = name, Nodes = 1 });
 
     /// <summary>Creates the catalog entry for a simulation that the explorer can run. In every state, the explorer also
     /// calls <c>judge</c>, which returns a broken invariant or null.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<TWorld> make,
         Func<TWorld, Broken?>? judge = null) where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),
-        (violation, to) =>
-            Story.Tell(new Stage<TWorld>(make) { World = name, Nodes = 1 },
-                new Finding(name, 0, violation.Moves, violation.Broken), to));
+        _ => new Stage<TWorld>(make) { World = name, Nodes = 1 });
 }
 
 /// <summary>The simulations whose states the command <c>explore</c> can visit.</summary>

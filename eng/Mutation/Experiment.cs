@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using Microsoft.CodeAnalysis;
+using Reference.Mutation.Making;
+using Reference.Mutation.Reporting;
+using Reference.Mutation.Running;
+
+namespace Reference.Mutation;
+
+/// <summary>The folder of the repository, and the options of the command <c>mutate</c>.</summary>
+internal sealed record Options(string Root, string Core, ulong Seed, int Count, double Seconds, string[] Only);
+
+/// <summary>Chooses mutants, compiles all of them at once, and tries to find each of them.</summary>
+internal sealed class Experiment(Options options) : IDisposable
+{
+    /// <summary>The control run gets as much time as this many mutants, so that it reaches rare code.</summary>
+    private const int ControlFactor = 10;
+
+    private readonly Dictionary<string, string> _equivalents =
+        Equivalents.Parse(File.ReadLines(Path.Combine(options.Root, Equivalents.File)));
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("mutate-").FullName;
+    private readonly Sources _sources = new(options.Root);
+
+    public Report Run()
+    {
+        var cores = Core.Named(options.Core);
+        var projects = cores.Select(core => core.Project).Distinct().ToDictionary(name => name, _sources.Project);
+        Mutant[] mutants = [.. cores.SelectMany(core => Choose(core, projects[core.Project]))];
+        if (options.Only.Except(mutants.Select(m => m.Id)).FirstOrDefault() is { } unknown)
+            throw new InvalidDataException($"There is no mutant {unknown}. Its method may have been edited.");
+
+        Build(projects, mutants);
+        var mutated = cores.Where(core => mutants.Any(m => core.Owns(m.File)));
+        var results = Partitioner.Create(mutated, EnumerablePartitionerOptions.NoBuffering).AsParallel().AsOrdered()
+            .SelectMany(core => Try(core, mutants, new(projects[core.Project])));
+        return new(options.Seed, options.Seconds, [.. results]);
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private Mutant[] Choose(Core core, Compilation project)
+    {
+        var all = project.SyntaxTrees.Where(file => core.Owns(file.FilePath))
+            .SelectMany(file => new Changes(project.GetSemanticModel(file)).All()).DistinctBy(m => m.Id).ToArray();
+        Mutant[] chosen = options.Only.Length > 0 ? [.. all.Where(m => options.Only.Contains(m.Id))]
+            : [.. Sample.Draw(all, options.Seed, m => Schemata.Compiles(project, m)).Take(options.Count)];
+        Console.Error.WriteLine($"{core.Name}: chose {chosen.Length} of {all.Length} changes, "
+            + $"in {chosen.DistinctBy(m => m.File).Count()} of {all.DistinctBy(m => m.File).Count()} files");
+        return chosen;
+    }
+
+    /// <summary>Makes a copy of this program in which the protocols contain the mutants.</summary>
+    private void Build(Dictionary<string, Compilation> projects, Mutant[] mutants)
+    {
+        foreach (var file in Directory.EnumerateFiles(AppContext.BaseDirectory))
+            File.Copy(file, Path.Combine(_folder, Path.GetFileName(file)));
+        foreach (var project in projects.Values) Sources.Compile(Schemata.Insert(project, mutants), _folder);
+        Sources.Compile(_sources.UnitTests(projects.Keys), _folder);
+    }
+
+    private IEnumerable<Result> Try(Core core, Mutant[] mutants, RuleFinder rules)
+    {
+        using var worker = new WorkerProcess("dotnet", Path.Combine(_folder, "Reference.Mutation.dll"), Worker.Argument,
+            $"{mutants.Length}");
+        var control = ControlRun.Make(worker, Simulations.Of(core), new UnitTests(_folder).Of(core),
+            ControlFactor * options.Seconds);
+        Console.Error.WriteLine($"{core.Name}: without a mutant, {control.Tests.Length} unit tests and "
+            + $"{control.Simulations.DistinctBy(s => s.Check.Name).Count()} simulations pass");
+        foreach (var (number, m) in mutants.Index().Where(m => core.Owns(m.Item.File)))
+        {
+            var verdict = new Trial(worker, control, number, options.Seconds).Run();
+            Console.Error.WriteLine($"{m.Id} {m.File}:{m.Line}: {m.Change}: "
+                + (verdict.Fate == Fate.Survived ? "survived" : $"found by {verdict.Details}"));
+            yield return new(m.Id, core.Name, m.File, m.Line, ProtocolCode.NameOf(m.Member), rules.Of(m), m.Kind,
+                m.Change, verdict, _equivalents.GetValueOrDefault(m.Id));
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Reference.Mutation.Making;
+
+internal enum ChangeKind
+{
+    ShiftedComparison, NegatedCondition, DroppedEffect, DroppedAssignment, SwappedArguments, PlusOrMinusOne,
+}
+
+/// <summary>One small change to the code of a protocol.</summary>
+/// <param name="Kind">The kind of change.</param>
+/// <param name="Original">The expression or statement that changes.</param>
+/// <param name="Replacement">The code that runs instead.</param>
+/// <param name="Change">The change in words.</param>
+internal sealed record Mutant(ChangeKind Kind, SyntaxNode Original, SyntaxNode Replacement, string Change)
+{
+    /// <summary>A name that stays the same until somebody edits the method that contains the mutant.</summary>
+    public string Id => field ??= Hash($"{File} {Member} {Original.SpanStart - Member.SpanStart} {Replacement}");
+
+    public string File => Original.SyntaxTree.FilePath;
+
+    public int Line => Original.GetLocation().GetLineSpan().StartLinePosition.Line + 1;
+
+    public MemberDeclarationSyntax Member => Original.FirstAncestorOrSelf<MemberDeclarationSyntax>()!;
+
+    /// <summary>Returns a hash of ten hexadecimal digits that is the same on every machine.</summary>
+    public static string Hash(string text) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n"))), 0, 5);
+}

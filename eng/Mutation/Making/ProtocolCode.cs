@@ -1,0 +1,40 @@
+using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Reference.Mutation.Making;
+
+/// <summary>Tells the code of a protocol from the code that checks, hashes or prints the protocol's states.</summary>
+internal static partial class ProtocolCode
+{
+    /// <summary>Returns all pieces of a file that a mutant may change.</summary>
+    public static IEnumerable<SyntaxNode> In(SyntaxTree file) =>
+        Checker().IsMatch(Path.GetFileName(file.FilePath).Split('.')[0]) ? []
+            : file.GetRoot().DescendantNodes(IsProtocol).Where(IsProtocol);
+
+    /// <summary>Returns the name of a method, property, field or type.</summary>
+    public static string NameOf(MemberDeclarationSyntax member) => member switch
+    {
+        MethodDeclarationSyntax method => method.Identifier.Text,
+        PropertyDeclarationSyntax property => property.Identifier.Text,
+        FieldDeclarationSyntax field => field.Declaration.Variables[0].Identifier.Text,
+        BaseTypeDeclarationSyntax type => type.Identifier.Text,
+        _ => member.Parent is BaseTypeDeclarationSyntax type ? type.Identifier.Text : "",
+    };
+
+    private static bool IsProtocol(SyntaxNode node) => node switch
+    {
+        AttributeListSyntax or ParameterSyntax or EnumDeclarationSyntax => false,
+        ThrowExpressionSyntax or ThrowStatementSyntax or InterpolatedStringExpressionSyntax => false,
+        TypeDeclarationSyntax type => !Checker().IsMatch(type.Identifier.Text),
+        FieldDeclarationSyntax { Declaration.Type: GenericNameSyntax { Identifier.Text: "Invariant" } } => false,
+        MemberDeclarationSyntax member =>
+            NameOf(member) is not ("ToString" or "AddTo" or "GetHashCode" or "Fingerprint" or "Hash"),
+        _ => true,
+    };
+
+    /// <summary>Matches the names of the files and types that exist only to check a protocol.</summary>
+    [GeneratedRegex(@"^(\w*Invariants|\w+History|Liveness|\w+Progress|Specification|Taken|SessionTime|FollowerUnderLoad"
+        + "|MetadataStore)$")]
+    private static partial Regex Checker();
+}

@@ -1,0 +1,37 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Reference.Mutation.Making;
+
+/// <summary>Finds the rules of the specification that a mutant changes.</summary>
+internal sealed class RuleFinder(Compilation project)
+{
+    private readonly Dictionary<SyntaxTree, SemanticModel> _models =
+        project.SyntaxTrees.ToDictionary(file => file, file => project.GetSemanticModel(file));
+
+    private readonly ILookup<string, IdentifierNameSyntax> _uses =
+        project.SyntaxTrees.SelectMany(ProtocolCode.In).OfType<IdentifierNameSyntax>().ToLookup(n => n.Identifier.Text);
+
+    /// <summary>Returns the rules that the changed method cites. If the method cites no rule, returns the rules of its
+    /// nearest callers that do.</summary>
+    public ImmutableArray<string> Of(Mutant mutant)
+    {
+        HashSet<MemberDeclarationSyntax> seen = [mutant.Member];
+        MemberDeclarationSyntax[] members = [mutant.Member];
+        while (members.Length > 0 && !members.SelectMany(Cited).Any())
+            members = [.. members.SelectMany(Callers).Where(seen.Add)];
+        return [.. members.SelectMany(Cited).Distinct()];
+    }
+
+    private static IEnumerable<string> Cited(MemberDeclarationSyntax member) =>
+        member.AncestorsAndSelf().OfType<MemberDeclarationSyntax>().SelectMany(m => m.AttributeLists)
+            .SelectMany(list => list.Attributes).Where(attribute => $"{attribute.Name}" == "Rule")
+            .Select(rule => $"{rule.ArgumentList!.Arguments[0]}".Trim('"'));
+
+    private IEnumerable<MemberDeclarationSyntax> Callers(MemberDeclarationSyntax member) =>
+        from use in _uses[ProtocolCode.NameOf(member)]
+        let declarations = _models[use.SyntaxTree].GetSymbolInfo(use).Symbol?.DeclaringSyntaxReferences ?? []
+        where declarations.Any(declaration => member.Contains(declaration.GetSyntax()))
+        from caller in use.Ancestors().OfType<MemberDeclarationSyntax>().Take(1)
+        select caller;
+}

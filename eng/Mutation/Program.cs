@@ -1,0 +1,36 @@
+using Reference.Mutation.Running;
+
+namespace Reference.Mutation;
+
+/// <summary>Does the work of the command <c>mutate</c>, which has already checked the user's options.</summary>
+internal static class Program
+{
+    private static int Main(string[] arguments)
+    {
+        if (arguments is [Worker.Argument, var mutants]) return Worker.Serve(int.Parse(mutants));
+        if (arguments is not [var root, var core, var seed, var count, var seconds, var json, .. var only])
+            return Fail(2, "Use: dotnet run -c Release --project src/Reference -- mutate");
+        try
+        {
+            // A wrong path must be reported before the long run, not after it.
+            using var file = json == "-" ? TextWriter.Null : File.CreateText(json);
+            using var experiment =
+                new Experiment(new(root, core, ulong.Parse(seed), int.Parse(count), double.Parse(seconds), only));
+            var report = experiment.Run();
+            foreach (var line in report.Lines()) Console.WriteLine(line);
+            file.WriteLine(report.ToJson());
+            return 0;
+        }
+        catch (Exception e) when (e.GetBaseException()
+            is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            return Fail(1, e.GetBaseException().Message);
+        }
+    }
+
+    private static int Fail(int exitCode, string message)
+    {
+        Console.Error.WriteLine(message);
+        return exitCode;
+    }
+}

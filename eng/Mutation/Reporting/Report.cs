@@ -1,0 +1,73 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Reference.Mutation.Making;
+using Reference.Mutation.Running;
+
+namespace Reference.Mutation.Reporting;
+
+/// <summary>A mutant and its fate. <c>Equivalent</c> is the written reason why no check can find it, or null.</summary>
+internal sealed record Result(string Id, string Core, string File, int Line, string Member,
+    ImmutableArray<string> Rules, ChangeKind Kind, string Change, Verdict Verdict, string? Equivalent);
+
+/// <summary>The results of the command <c>mutate</c>.</summary>
+internal sealed record Report(ulong Seed, double Seconds, ImmutableArray<Result> Mutants)
+{
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
+
+    private static readonly (string Title, Func<Result, bool> Counts)[] Columns =
+    [
+        ("mutants", _ => true),
+        ("invariant", r => r.Verdict.Fate == Fate.Invariant),
+        ("exception", r => r.Verdict.Fate == Fate.Exception),
+        ("hang", r => r.Verdict.Fate == Fate.Hang),
+        ("lost goal", r => r.Verdict.Fate == Fate.LostGoal),
+        ("unit test only", r => r.Verdict.Fate == Fate.UnitTestOnly),
+        ("survived", IsSurvivor),
+        ("equivalent", IsEquivalent),
+        ("not reached", r => !r.Verdict.IsReached && !IsEquivalent(r)),
+    ];
+
+    public string ToJson() => JsonSerializer.Serialize(this, Json);
+
+    public IEnumerable<string> Lines() =>
+    [
+        .. Section("Only unit tests found these mutants:", r => r.Verdict.Fate == Fate.UnitTestOnly),
+        .. Section("These mutants survived all checks:", IsSurvivor),
+        .. Section("These mutants are equivalent to the original code:", IsEquivalent),
+        .. Section($"A check found these mutants, so remove them from {Equivalents.File}:",
+            r => r.Equivalent is not null && !IsEquivalent(r)),
+        $"| {"core",-12} | {string.Join(" | ", Columns.Select(c => c.Title))} | found without unit tests |",
+        .. Mutants.GroupBy(r => r.Core).Select(core => Row(core.Key, [.. core])),
+        Row("all", Mutants),
+    ];
+
+    private static bool IsSurvivor(Result r) => r is { Verdict.Fate: Fate.Survived, Equivalent: null };
+
+    private static bool IsEquivalent(Result r) => r is { Verdict.Fate: Fate.Survived, Equivalent: not null };
+
+    private IEnumerable<string> Section(string title, Func<Result, bool> belongs) => !Mutants.Any(belongs) ? []
+        : [title, .. Mutants.Where(belongs).OrderBy(r => (r.File, r.Line)).SelectMany(Describe), ""];
+
+    private static IEnumerable<string> Describe(Result r)
+    {
+        var rules = string.Join(", ", r.Rules.DefaultIfEmpty("no rule"));
+        yield return $"  {r.Id} {r.File}:{r.Line} in {r.Member} ({rules})";
+        yield return $"    {r.Change}";
+        if (r.Equivalent is not null) yield return $"    {r.Equivalent}";
+        else if (!r.Verdict.IsReached) yield return "    No simulation has reached this code.";
+    }
+
+    private static string Row(string name, ImmutableArray<Result> results)
+    {
+        var cells = Columns.Select(column => $"{results.Count(column.Counts)}".PadLeft(column.Title.Length));
+        var found = results.Count(r => r.Verdict.Fate < Fate.UnitTestOnly);
+        var all = results.Count(r => !IsEquivalent(r));
+        var share = $"{found} of {all} ({100 * found / Math.Max(1, all)} %)";
+        return $"| {name,-12} | {string.Join(" | ", cells)} | {share,24} |";
+    }
+}

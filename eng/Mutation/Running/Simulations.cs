@@ -1,0 +1,49 @@
+using Reference.Checking;
+using Reference.Mutation.Making;
+using Reference.Worlds.Catalog;
+
+namespace Reference.Mutation.Running;
+
+/// <summary>Runs the simulations of the commands <c>walk</c> and <c>explore --short</c> in small pieces.</summary>
+internal static class Simulations
+{
+    private const int RunsPerRound = 8, FirstStates = 200;
+
+    /// <summary>Random runs also use the explorer's simulations, because a short exploration doesn't get far.</summary>
+    private static IEnumerable<Stage> Stages => WorldCatalog.All
+        .Select(world => world.Unguarded(new(Rules.True, [], Tells: false)))
+        .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
+
+    /// <summary>Returns the first round of each simulation that may run a core.</summary>
+    public static IEnumerable<Check> Of(Core core) =>
+    [
+        .. Stages.Where(stage => Runs(stage, core)).Select(stage => new Check(Method.Walk, stage.World)),
+        .. ExploredWorlds.Short.Where(w => Runs(w.Make(false), core)).Select(w => new Check(Method.Explore, w.Name)),
+    ];
+
+    public static Outcome Walk(Check check)
+    {
+        var result = Stages.First(stage => stage.World == check.Name).Simulate((ulong)check.Round, RunsPerRound);
+        return new(FailureOf(result.Found?.Broken)) { Goals = result.Reached };
+    }
+
+    public static Outcome Explore(Check check)
+    {
+        var most = FirstStates * Math.Pow(Check.Growth, check.Round);
+        var bounds = new Bounds(Workers: 1) { GoesOn = (_, states) => states < most };
+        var result = ExploredWorlds.All.First(world => world.Name == check.Name).Explore(new(0, true, bounds));
+        return new(FailureOf(result.Violation?.Broken)) { Goals = result.Reached, IsFixpoint = result.Fixpoint };
+    }
+
+    private static bool Runs(Stage stage, Core core) => core.MayRunIn(FolderOf(stage.GetType()));
+
+    private static string FolderOf(Type world) =>
+        world.GenericTypeArguments is [var wrapped, ..] ? FolderOf(wrapped) : world.Namespace!.Split('.')[^1];
+
+    private static Failure? FailureOf(Broken? broken) => broken switch
+    {
+        null => null,
+        { Invariant: Thrown.Claim } => new(Fate.Exception, broken.Facts),
+        _ => new(Fate.Invariant, $"{broken.Invariant}: {broken.Claim}"),
+    };
+}

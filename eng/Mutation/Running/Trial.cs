@@ -1,0 +1,65 @@
+using Reference.Mutation.Making;
+
+namespace Reference.Mutation.Running;
+
+/// <summary>Says how a mutant was found. <c>IsReached</c> is false if no simulation runs the mutant's code.</summary>
+internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
+
+/// <summary>Tries to find one mutant, first with simulations and then with unit tests. The simulations get the given
+/// CPU time, and so do the tests.</summary>
+internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
+{
+    /// <summary>Random runs can miss a rare goal by chance. So a goal counts as lost only if at least this many runs
+    /// reach the goal without the mutant.</summary>
+    private const int FrequentGoal = 20;
+
+    /// <summary>The time that a new process may need to compile its code.</summary>
+    private const double WarmUpSeconds = 5;
+
+    private readonly Dictionary<Check, Outcome> _outcomes = [];
+
+    /// <summary>Whether the mutant can change a static field. Any check may read that field.</summary>
+    private bool IsStatic => control.Start.Reaches(mutant);
+
+    public Verdict Run()
+    {
+        if (IsStatic) worker.Reset();
+        else worker.Run(Check.Start, MutantSwitch.None, double.PositiveInfinity);
+        var failure = FirstFailure([control.Start]) ?? FirstFailure(control.Simulations) ?? LostGoal()
+            ?? (FirstFailure(control.Tests) is { } test ? test with { Fate = Fate.UnitTestOnly } : null);
+        if (IsStatic) worker.Reset();
+        return new(failure?.Fate ?? Fate.Survived, control.Simulations.Any(IsAffected), failure?.Details ?? "");
+    }
+
+    private bool IsAffected(Baseline baseline) => IsStatic || baseline.Reaches(mutant);
+
+    private Failure? FirstFailure(IEnumerable<Baseline> baselines)
+    {
+        var left = seconds;
+        foreach (var (check, usual) in baselines.Where(IsAffected))
+        {
+            var outcome = _outcomes[check] = worker.Run(check, mutant, WarmUpSeconds + 20 * usual.Seconds);
+            if (outcome.Failure is { } failure) return failure with { Details = $"{check}: {failure.Details}" };
+            // A new process is slow at first, and that must not shorten the search.
+            left -= Math.Min(outcome.Seconds, 2 * usual.Seconds);
+            if (left <= 0) break;
+        }
+        return null;
+    }
+
+    private Failure? LostGoal() =>
+        (from rounds in control.Simulations.GroupBy(round => round.Check with { Round = 0 })
+         from goal in rounds.First().Outcome.Goals.Keys
+         where IsLost(goal, [.. rounds])
+         select new Failure(Fate.LostGoal, $"{rounds.Key}: no run reaches the goal \"{goal}\"")).FirstOrDefault();
+
+    private bool IsLost(string goal, Baseline[] rounds)
+    {
+        var tried = rounds.Where(round => _outcomes.ContainsKey(round.Check)).ToArray();
+        var withMutant = tried.Select(round => _outcomes[round.Check])
+            .Concat(rounds.Where(round => !IsAffected(round)).Select(round => round.Outcome)).ToArray();
+        if (withMutant.Any(outcome => outcome.Goals[goal] > 0)) return false;
+        return rounds[0].Check.Method == Method.Walk ? tried.Sum(round => round.Outcome.Goals[goal]) >= FrequentGoal
+            : withMutant.Any(outcome => outcome.IsFixpoint) && rounds.Any(round => round.Outcome.Goals[goal] > 0);
+    }
+}

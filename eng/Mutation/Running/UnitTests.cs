@@ -1,0 +1,35 @@
+using System.Reflection;
+using Reference.Mutation.Making;
+using Xunit;
+using Xunit.Sdk;
+
+namespace Reference.Mutation.Running;
+
+/// <summary>Runs single unit tests of the protocols, from the compiled tests in the given folder.</summary>
+internal sealed class UnitTests(string folder)
+{
+    private readonly Assembly _tests =
+        Assembly.Load(File.ReadAllBytes(Path.Combine(folder, $"{Sources.TestAssembly}.dll")));
+
+    /// <summary>Returns the tests of a core, without the tests that make wrong rules of their own.</summary>
+    public IEnumerable<Check> Of(Core core) =>
+        from type in _tests.ExportedTypes
+        where core.Owns($"src{type.FullName![Sources.TestAssembly.Length..].Replace('.', '/')}")
+        where !type.Name.EndsWith("MutantTests", StringComparison.Ordinal) && type.Name != "MutationTests"
+        from method in type.GetMethods()
+        where method.GetCustomAttribute<FactAttribute>() is { Skip: null }
+        select new Check(Method.UnitTest, $"{type.FullName}.{method.Name}");
+
+    /// <summary>Runs a test with each row of its data. A failing test throws an exception.</summary>
+    public Outcome Run(Check check)
+    {
+        var dot = check.Name.LastIndexOf('.');
+        var type = _tests.GetType(check.Name[..dot])!;
+        var method = type.GetMethod(check.Name[(dot + 1)..])!;
+        var rows = method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method));
+        var types = method.GetParameters().Select(parameter => parameter.ParameterType).ToArray();
+        foreach (var row in rows.DefaultIfEmpty([]))
+            (method.Invoke(Activator.CreateInstance(type), Reflector.ConvertArguments(row, types)) as Task)?.Wait();
+        return new();
+    }
+}

@@ -1,0 +1,65 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Reference.Mutation.Making;
+
+namespace Reference.Mutation.Running;
+
+/// <summary>Asks a worker process to run a check with one mutant switched on.</summary>
+internal sealed record Order(Check Check, int Mutant);
+
+/// <summary>The process in which mutants run. It reads one order from each line of its standard input, and prints the
+/// outcome.</summary>
+internal static class Worker
+{
+    public const string Argument = "worker";
+
+    public static int Serve(int mutants)
+    {
+        var tests = LoadTests();
+        while (Console.ReadLine() is { } line)
+        {
+            var order = JsonSerializer.Deserialize<Order>(line)!;
+            if (order.Mutant != MutantSwitch.Active) tests = LoadTests();
+            (MutantSwitch.Active, MutantSwitch.Visits) = (order.Mutant, new long[mutants]);
+            var before = Environment.CpuUsage.TotalTime;
+            var outcome = Run(order.Check, tests) with { Visits = MutantSwitch.Visits };
+            var seconds = (Environment.CpuUsage.TotalTime - before).TotalSeconds;
+            Console.WriteLine(JsonSerializer.Serialize(outcome with { Seconds = seconds }));
+        }
+        return 0;
+    }
+
+    /// <summary>Each mutant gets its own copy of the tests, because tests keep states in static fields.</summary>
+    private static Lazy<UnitTests> LoadTests() => new(() => new(AppContext.BaseDirectory));
+
+    private static Outcome Run(Check check, Lazy<UnitTests> tests)
+    {
+        try
+        {
+            return check.Method switch
+            {
+                Method.Start => InitializeStaticFields(),
+                Method.Walk => Simulations.Walk(check),
+                Method.Explore => Simulations.Explore(check),
+                _ => tests.Value.Run(check),
+            };
+        }
+        catch (Exception e)
+        {
+            var cause = e.GetBaseException();
+            return new(new Failure(Fate.Exception, $"{cause.GetType().Name}: {cause.Message.Split('\n')[0]}"));
+        }
+    }
+
+    /// <summary>Runs all static constructors now, so that no later mutant can leave a wrong value in a static
+    /// field.</summary>
+    private static Outcome InitializeStaticFields()
+    {
+        var types = Core.All.Select(core => core.Project).Append("Worlds").Distinct()
+            .SelectMany(project => Assembly.Load($"Reference.{project}").GetTypes());
+        foreach (var type in types.Where(t => !t.ContainsGenericParameters && !t.Name.StartsWith('<')))
+            RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+        return new();
+    }
+}
