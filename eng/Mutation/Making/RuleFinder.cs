@@ -13,13 +13,17 @@ internal sealed class RuleFinder(Compilation project)
         project.SyntaxTrees.SelectMany(ProtocolCode.In).OfType<IdentifierNameSyntax>().ToLookup(n => n.Identifier.Text);
 
     /// <summary>Returns the rules that the changed method cites. If the method cites no rule, returns the rules of its
-    /// nearest callers that do.</summary>
-    public ImmutableArray<string> Of(Mutant mutant)
+    /// nearest callers that do, or else the rules of the nearest methods that it calls.</summary>
+    public ImmutableArray<string> Of(Mutant mutant) =>
+        Nearest(mutant, Callers) is { IsEmpty: false } rules ? rules : Nearest(mutant, Callees);
+
+    private static ImmutableArray<string> Nearest(Mutant mutant,
+        Func<MemberDeclarationSyntax, IEnumerable<MemberDeclarationSyntax>> neighbours)
     {
         HashSet<MemberDeclarationSyntax> seen = [mutant.Member];
         MemberDeclarationSyntax[] members = [mutant.Member];
         while (members.Length > 0 && !members.SelectMany(Cited).Any())
-            members = [.. members.SelectMany(Callers).Where(seen.Add)];
+            members = [.. members.SelectMany(neighbours).Where(seen.Add)];
         return [.. members.SelectMany(Cited).Distinct()];
     }
 
@@ -30,8 +34,13 @@ internal sealed class RuleFinder(Compilation project)
 
     private IEnumerable<MemberDeclarationSyntax> Callers(MemberDeclarationSyntax member) =>
         from use in _uses[ProtocolCode.NameOf(member)]
-        let declarations = _models[use.SyntaxTree].GetSymbolInfo(use).Symbol?.DeclaringSyntaxReferences ?? []
-        where declarations.Any(declaration => member.Contains(declaration.GetSyntax()))
+        where Declarations(use).Any(member.Contains)
         from caller in use.Ancestors().OfType<MemberDeclarationSyntax>().Take(1)
         select caller;
+
+    private IEnumerable<MemberDeclarationSyntax> Callees(MemberDeclarationSyntax member) => member.DescendantNodes()
+        .OfType<IdentifierNameSyntax>().SelectMany(Declarations).OfType<MethodDeclarationSyntax>();
+
+    private IEnumerable<SyntaxNode> Declarations(IdentifierNameSyntax use) =>
+        _models[use.SyntaxTree].GetSymbolInfo(use).Symbol?.DeclaringSyntaxReferences.Select(r => r.GetSyntax()) ?? [];
 }
