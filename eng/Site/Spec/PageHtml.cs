@@ -31,7 +31,8 @@ internal sealed partial class PageHtml(Specification spec, RuleHtml rules)
     {
         foreach (var link in page.Document.Descendants<LinkInline>().Where(link => !link.IsImage).ToList())
             Redirect(page, link);
-        var html = string.Concat(page.Document.Select(block => HtmlOf(page, block)));
+        var html = string.Concat(page.Document.Select(block => HtmlOf(page, block)))
+            .Replace("<pre>", "<pre tabindex=\"0\">"); // so that keys can scroll wide code
         return RuleNumberOrMarkup().Replace(html, match =>
             spec.LinkToRule(match.Value) is { } link ? $"<a href=\"{page.Up}{link}\">{match}</a>" : match.Value);
     }

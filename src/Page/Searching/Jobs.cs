@@ -10,7 +10,7 @@ namespace Reference.Page.Searching;
 [SupportedOSPlatform("browser")]
 public static partial class Jobs
 {
-    private const int EnoughRuns = 200, ReportMs = 150, LongestMs = 15_000;
+    private const int EnoughRuns = 200, ReportMs = 150, LongestMs = 8_000;
 
     private static IEnumerator<Odds>? _odds;
 

@@ -103,8 +103,9 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     private static bool IsEnumerable(Type type) =>
         type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IEnumerable<>);
 
-    private static bool IsRecord(Type type) =>
-        type.IsClass && type.GetConstructors().Length == 1 && type.GetMethod("<Clone>$") is not null;
+    // Every record has an EqualityContract. The build of the web page may remove other generated members.
+    private static bool IsRecord(Type type) => type.IsClass && type.GetConstructors().Length == 1
+        && type.GetMethod("get_EqualityContract", BindingFlags.Instance | BindingFlags.NonPublic) is not null;
 
     private Type Emit(Type parent)
     {
