@@ -24,7 +24,7 @@ public sealed class PlayedRun(Moment last)
     public Moment? FindingAt(int step) =>
         Findings.LastOrDefault(finding => finding.Number <= step) ?? (Findings is [var first, ..] ? first : null);
 
-    public IEnumerable<Move> MovesAfter(int step) => Path.Skip(step + 1).Select(later => later.Move);
+    public IEnumerable<Move> Moves => Path.Skip(1).Select(step => step.Move);
 
     /// <summary>Returns a run in which the given event happens after the given step. If the user has made the same
     /// choice before, the result includes the steps that followed that choice.</summary>

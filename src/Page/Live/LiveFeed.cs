@@ -10,6 +10,8 @@ public sealed class LiveFeed : IDisposable
 {
     public const int PauseMs = 200;
 
+    private const int MostFailures = 5;
+
     private TaskCompletionSource _choiceChanged = new();
     private string _partition = "";
 
@@ -29,12 +31,14 @@ public sealed class LiveFeed : IDisposable
 
     public async Task RunAsync(Action changed)
     {
-        while (!HasEnded)
+        for (var failures = 0; !HasEnded;)
         {
             _choiceChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
             var pause = Task.Delay(PauseMs);
-            if (await AskAsync() is { } report) Add(report);
-            else HasEnded = true;
+            var report = await AskAsync();
+            failures = report is null ? failures + 1 : 0;
+            if (report is not null) Add(report);
+            else if (Report is null || failures == MostFailures) HasEnded = true;
             changed();
             await Task.WhenAny(pause, _choiceChanged.Task);
         }

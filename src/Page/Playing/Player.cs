@@ -11,7 +11,7 @@ public sealed class Player
 {
     /// <summary>The first state of each simulation that the user has opened. Each state references its successors, so
     /// the user's earlier runs aren't lost.</summary>
-    private readonly Dictionary<Scenario, Moment> _starts = [];
+    private readonly OrderedDictionary<Scenario, Moment> _starts = [];
 
     /// <summary>The events that the run had before the user switched a protocol rule on or off. Switching can make some
     /// events impossible, so this list is kept to restore them when the user switches back.</summary>
@@ -129,7 +129,8 @@ public sealed class Player
 
     private Moment Enter(Scenario scenario)
     {
-        if (!_starts.TryGetValue(scenario, out var first)) _starts[scenario] = first = Moment.First(scenario.Stage());
+        if (!_starts.Remove(scenario, out var first)) first = Moment.First(scenario.Stage());
+        _starts.Add(scenario, first); // The most recently used simulation comes last.
         if (scenario != Scenario || ShownRules.Count == 0) ShownRules = [.. scenario.RulesOff.Distinct()];
         Scenario = scenario;
         return first;
@@ -137,7 +138,7 @@ public sealed class Player
 
     private void Show(PlayedRun run, Lesson? story = null)
     {
-        (Run, Story, Note, IsStartRun, _intended) = (run, story, null, false, [.. run.MovesAfter(0)]);
+        (Run, Story, Note, IsStartRun, _intended) = (run, story, null, false, [.. run.Moves]);
         RunAddress = $"{Address.Of(Scenario.World, Scenario.Off, run.Last)}";
     }
 }

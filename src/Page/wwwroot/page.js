@@ -4,7 +4,7 @@ import { loadBootResource } from './runtime.js';
 
 const root = document.documentElement;
 const files = {};
-let handleKey, pendingAddress, addressTimer, markedStep, worker, job, jobs = 0;
+let handleKey, pendingAddress, addressTimer, markedStep, followsRun, worker, job, jobs = 0;
 
 // Writes the pending URL. URL changes are batched, because browsers limit how often a page may change its URL.
 function flushAddress() {
@@ -21,13 +21,11 @@ function startWorker() {
 function stopWorker() {
   worker?.terminate();
   worker = null;
-  delete root.dataset.worker;
 }
 
 function receive({ id, kind, text }) {
-  if (kind === 'ready') root.dataset.worker = kind;
-  if (kind === 'failed') stopWorker();
   if (!job || job.id !== id) return;
+  if (kind === 'failed') stopWorker();
   const { report } = job;
   if (kind !== 'progress') job = null;
   report(kind, text);
@@ -39,7 +37,8 @@ function scrollToStep(step) {
   // Don't let the servers' boxes shrink, because the diagram below them would jump up and down.
   cards.style.minHeight = `${cards.offsetHeight}px`;
   // On a phone, don't scroll while the user is reading the text above or below the diagram.
-  if (isPhone && Math.abs(cards.getBoundingClientRect().top) > 1) return;
+  if (isPhone && document.querySelector('.asked')) return scrollTo(0, 0);
+  if (isPhone && !followsRun && Math.abs(cards.getBoundingClientRect().top) > 1) return;
   step.style.scrollMargin = `${cards.offsetHeight + 70}px 0 ${(isPhone ? bar.offsetHeight : 0) + 20}px`;
   step.scrollIntoView({ block: 'nearest' });
 }
@@ -52,7 +51,7 @@ globalThis.page = {
 
   onAddress(changed) {
     addEventListener('hashchange', event => {
-      pendingAddress = markedStep = null;
+      pendingAddress = markedStep = followsRun = null;
       if (job) page.rest();
       changed();
       if (!(event.oldURL.includes('#play') && history.state?.canUndo)) scrollTo(0, 0);
@@ -106,6 +105,7 @@ globalThis.page = {
   },
 };
 
+addEventListener('pointerdown', ({ target }) => followsRun = target.closest('.bar, .tale + .buttons button'));
 addEventListener('resize', () => document.querySelector('.stage .cards')?.style.removeProperty('min-height'));
 
 addEventListener('keydown', event => {

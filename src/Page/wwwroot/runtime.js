@@ -1,6 +1,6 @@
 // Downloads the .NET runtime. The assemblies come in two bundles, because 40 requests would delay the start.
 // eng/Site/Bundles.cs describes the format of a bundle.
-const engine = fetch('_framework/dotnet.native.wasm');
+const engine = fetch('_framework/dotnet.native.wasm', { cache: 'no-cache' });
 const assemblies = Promise.all(['libraries', 'reference'].map(readBundle)).then(lists => new Map(lists.flat()));
 
 async function readBundle(bundle) {

@@ -2,11 +2,9 @@
 import { dotnet } from './_framework/dotnet.js';
 import { loadBootResource } from './runtime.js';
 
-const ready = dotnet.withResourceLoader(loadBootResource).create().then(async runtime => {
-  const { Jobs } = (await runtime.getAssemblyExports('Reference.Page')).Reference.Page.Searching;
-  postMessage({ kind: 'ready' });
-  return Jobs;
-});
+const ready = dotnet.withResourceLoader(loadBootResource).create()
+  .then(runtime => runtime.getAssemblyExports('Reference.Page'))
+  .then(exports => exports.Reference.Page.Searching.Jobs);
 let latest;
 
 addEventListener('message', async ({ data: { id, name, address } }) => {

@@ -14,6 +14,7 @@ internal sealed class ClusterHistory
 
     private readonly List<Entry> _entries = [];
     private ClusterReading? _measured;
+    private Entry? _selected;
 
     public long NewestMs => _entries.LastOrDefault()?.Moment.AtMs ?? 0;
 
@@ -30,9 +31,11 @@ internal sealed class ClusterHistory
         _entries.Add(new(moment, load, events, reading.All.ToDictionary(p => p.View.Name, p => p.Trace)));
     }
 
-    /// <summary>Returns the newest entry at or before the given time. If all entries are newer, returns the oldest
-    /// entry.</summary>
-    public Entry At(long ms) => _entries.FindLast(entry => entry.Moment.AtMs <= ms) ?? _entries[0];
+    /// <summary>Returns the newest entry at or before the given time. The entry that a user has selected stays
+    /// available after all other entries of its age are gone.</summary>
+    public Entry At(long ms) => ms >= NewestMs ? _entries[^1]
+        : _selected = _entries.FindLast(entry => entry.Moment.AtMs <= ms)
+            ?? (_selected?.Moment.AtMs <= ms ? _selected : _entries[0]);
 
     /// <param name="atMs">The time that the user has selected.</param>
     /// <param name="partition">The chosen partition. If it doesn't exist, the report has the first partition.</param>

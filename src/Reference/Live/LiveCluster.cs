@@ -36,6 +36,8 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
 
     public Task RespondAsync(HttpContext context) => (context.Request.Method, context.Request.Path.Value) switch
     {
+        _ when $"{context.Request.Headers["Sec-Fetch-Site"]}" is "cross-site" or "same-site" =>
+            Send(context, 403, "other web sites may not use the live view"),
         ("GET", "/live/state") => State(context),
         ("GET", "/live/continue") => Continue(context),
         ("POST", "/live/kill") => Kill(context),

@@ -107,8 +107,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
             return HasInMemory(voter, zxid) ? $"Server {voter} has {zxid} only in memory, which a power loss erases."
                 : $"Server {voter} doesn't have {zxid} either.";
         return disk.CurrentEpoch < candidate.CurrentEpoch
-            ? $"The later epoch wins an election, and the disk of server {voter} still has epoch {disk.CurrentEpoch}."
-            : $"The later transaction wins an election, and the disk of server {voter} ends with {disk.History.Last}.";
+            ? $"Elections prefer a later epoch, and the disk of server {voter} still has epoch {disk.CurrentEpoch}."
+            : $"Elections prefer a later transaction, and the disk of server {voter} ends with {disk.History.Last}.";
     }
 
     private Verdict TwoLeaders()

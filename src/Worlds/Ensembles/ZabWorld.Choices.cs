@@ -180,7 +180,7 @@ public sealed partial record ZabWorld
         var (from, to) = move.Detail == KeepsLower ? (move.Owner, move.Other) : (move.Other, move.Owner);
         return InFlight(from, to).FirstOrDefault() is { } first
             ? new(ChoiceKind.Drop, to + 1, $"{breaks} before {ZabWords.Of(first)} reaches server {to + 1}", from + 1)
-            : new(ChoiceKind.OtherFault, to + 1, $"{breaks} at server {to + 1}");
+            : new(ChoiceKind.OtherFault, to + 1, $"{breaks}, but server {from + 1} still gets its messages");
     }
 
     private bool IsRoutine(Move move) => move.Kind switch

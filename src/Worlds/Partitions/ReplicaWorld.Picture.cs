@@ -65,7 +65,8 @@ public sealed partial record ReplicaWorld
     {
         if (kept is 0 or 3)
             return Cast.At(a, "loses its connection",
-                $" to broker {b}, {(kept == 0 ? "and all" : "but no")} messages in flight", ChoiceKind.OtherFault);
+                $" to broker {b}, {(kept == 0 ? "and all messages in flight" : "but messages in flight still arrive")}",
+                ChoiceKind.OtherFault);
         var (from, to) = kept == 1 ? (b, a) : (a, b);
         var lost = Links.Queue(from - 1, to - 1).OfType<Packet.Carries>().Select(PartitionWords.Label);
         return Cause.Of(new(from, to, lost.FirstOrDefault("connection")),

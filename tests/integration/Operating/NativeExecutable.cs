@@ -48,6 +48,10 @@ public sealed class NativeExecutable(Published published) : IClassFixture<Publis
             "--ports", $"{layout.Brokers.First().Port}", "--ensemble-ports", $"{layout.Ensemble.First().Port}");
         await cluster.UntilItPrints("^bootstrap: ");
 
+        var page = await cluster.UntilItPrints("(?<=live view: )[^#]+");
+        Assert.Contains("can be lost", await Operator.Http.GetStringAsync(page));
+        Assert.Contains("broker 3", await Operator.Http.GetStringAsync(page + "live/state"));
+
         string[] topic = ["-b", layout.Bootstrap, "-t", "numbers"];
         Operator.Succeeded(await Installed.Run(Installed.Kcat, Operator.Lines(1000), [.. topic, "-P", "-z", "zstd"]));
         var read = await Installed.Run(Installed.Kcat, "", [.. topic, "-C", "-e", "-q"]);

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Reference.Integration.Clients;
+using Reference.Worlds.Playground;
 
 namespace Reference.Integration.Page;
 
@@ -71,6 +72,20 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
         await tab.Page.WaitForSelectorAsync(".timeline:not([data-runs='0'])");
 
         Task Switch(string rule) => tab.Page.ClickAsync($"[aria-label='Rule {rule}']");
+    }
+
+    /// <summary>The browser creates these wrong rules by reflection, which fails if the build has removed too much
+    /// unused code.</summary>
+    [InstalledFact(Installed.Chromium)]
+    public async Task Rules_that_return_an_empty_result_break_the_same_invariants_in_a_browser()
+    {
+        await using var tab = await browser.OpenAsync();
+        foreach (var run in SavedRuns.All.Where(run => run.Off.EndsWith("/empty", StringComparison.Ordinal)))
+        {
+            await tab.Visit($"{run}&note={run.Off}");
+            await tab.Shows("main .note", run.Off);
+            await tab.Shows(".kick", SavedRuns.BrokenBy(run)!.Invariant);
+        }
     }
 
     [InstalledFact(Installed.Chromium)]
