@@ -45,7 +45,15 @@ public sealed record Counterexample(
             [.. finding.Moves.Select(m => string.Create(CultureInfo.InvariantCulture, $"{stage.Kinds[m.Kind]} "
             + $"{m.Owner} {m.Other} {m.Detail}"))],
             finding.Broken.Invariant, finding.Broken.Claim, telling.Facts.IsEmpty ? [finding.Broken.Facts]
-                : telling.Facts, telling.Events);
+                : telling.Facts, WithCycleMarked(telling.Events, finding));
+    }
+
+    private static ImmutableArray<RunEvent> WithCycleMarked(ImmutableArray<RunEvent> events, Finding finding)
+    {
+        if (finding.CycleLength == 0) return events;
+        var first = finding.Moves.Length - finding.CycleLength + 1;
+        return events.Insert(events.Count(e => e.Move < first),
+            new(first, RunEventKind.Difference, 1, 0, "FROM HERE ON, THE SAME STEPS REPEAT FOREVER", []));
     }
 
     /// <summary>Reads the saved events of the run, so that the given simulation can repeat them.</summary>

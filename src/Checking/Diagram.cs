@@ -20,8 +20,9 @@ public static class Diagram
     public static IEnumerable<string> Head(Counterexample of)
     {
         var mutant = of.Mutant is null ? "" : $", {of.Mutant}";
-        yield return $"{of.World}{mutant}: {of.Moves.Length} moves. An arrow shows when its message arrives. "
-            + "[Brackets] contain the rules that were applied.";
+        yield return $"{of.World}{mutant}: {Words.Count(of.Moves.Length, "move")}. "
+            + "An arrow shows when its message arrives."
+            + (of.Events.All(e => e.Rules.IsDefaultOrEmpty) ? "" : " [Brackets] contain the rules that were applied.");
         yield return "";
         var head = new StringBuilder(new string(' ', Left));
         for (var node = 1; node <= of.Nodes; node++) Put(head, X(node), $"{node}");

@@ -57,7 +57,3 @@ public sealed record Exploration(
         (Violation is not null ? Violation.Broken.ToString() : Fixpoint ? "fixpoint, no invariant broken"
             : $"{Stopped}; no invariant broken up to this depth");
 }
-
-/// <summary>A run that breaks an invariant: the index of the initial state, the events that follow, and the broken
-/// invariant.</summary>
-public sealed record Violation(int Initial, ImmutableArray<Move> Moves, Broken Broken);

@@ -145,7 +145,7 @@ public static class Explorer
                 moves.AddRange(taken.Moves);
                 state = taken.Next;
             }
-            return new(initial, moves.ToImmutable(), broken);
+            return new(initial, moves.ToImmutable(), broken) { Kinds = _model.Kinds };
         }
 
         /// <summary>One thread of the explorer. Each thread takes states from a common list, and finds all possible

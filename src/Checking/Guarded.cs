@@ -1,7 +1,6 @@
 namespace Reference.Checking;
 
-/// <summary>A simulation in which one rule of a state machine is wrong on purpose. If this state machine throws an
-/// exception, the exception counts as a broken invariant.</summary>
+/// <summary>Wraps a simulation, so that an exception in a state machine counts as a broken invariant.</summary>
 /// <remarks>If <paramref name="IsJudged"/> is false, a step that throws changes nothing and breaks no
 /// invariant.</remarks>
 public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
@@ -76,7 +75,7 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(Guarded<TWorld> before, Move move, int number) =>
-        _thrown is null && World is INarrator<TWorld> teller ? teller.Tell(before.World, move, number)
+        _thrown is null ? RunEvent.OfStep(before.World, move, World, number)
             : RunEvent.OfTrail(Trail, move.Owner + 1, number);
 }
 
@@ -88,8 +87,8 @@ public static class Thrown
 
     /// <summary>Returns whether a state machine could have thrown this kind of exception because one of its rules is
     /// wrong. Any other kind of exception aborts the simulation.</summary>
-    public static bool IsByCore(Exception e) => e is InvalidOperationException or NullReferenceException
-        or ArgumentException or IndexOutOfRangeException or KeyNotFoundException or InsufficientExecutionStackException;
+    public static bool IsByCore(Exception e) =>
+        e is not (OutOfMemoryException or OperationCanceledException or ThreadInterruptedException or TimeoutException);
 
     /// <summary>Converts an exception that a state machine has thrown into a report of a broken invariant.</summary>
     public static Broken Of(Exception e) =>

@@ -8,7 +8,14 @@ namespace Reference.Checking;
 /// <param name="Other">A second number that each simulation defines, for example the node that sent the
 /// message.</param>
 /// <param name="Detail">A third number that each simulation defines.</param>
-public readonly record struct Move(int Kind, int Owner, int Other = 0, int Detail = 0);
+public readonly record struct Move(int Kind, int Owner, int Other = 0, int Detail = 0)
+{
+    /// <summary>Returns a name for this event, such as "deliver at node 2 (1, 0)". Names count nodes from 1, like
+    /// diagrams. The parentheses contain <c>Other</c> and <c>Detail</c>, unless both are 0.</summary>
+    public string Name(IReadOnlyList<string> kinds) =>
+        $"{kinds.ElementAtOrDefault(Kind)?.TrimStart('!') ?? $"event {Kind}"} at node {Owner + 1}"
+        + (Other == 0 && Detail == 0 ? "" : $" ({Other}, {Detail})");
+}
 
 /// <summary>An invariant that a run has broken, with the facts that contradict this invariant.</summary>
 public sealed record Broken(string Invariant, string Claim, string Facts)

@@ -36,6 +36,11 @@ public sealed partial record RunEvent(int Move, RunEventKind Kind, int Node, int
     /// such as "commits 1.1".</remarks>
     public string? Brief { get; init; }
 
+    /// <summary>Describes one step of a simulation, in as much detail as the simulation offers.</summary>
+    public static IEnumerable<RunEvent> OfStep<TWorld>(TWorld before, Move move, TWorld after, int number)
+        where TWorld : class, IWorld<TWorld> => after is INarrator<TWorld> teller ? teller.Tell(before, move, number)
+            : OfTrail(after.Trail, move.Owner + 1, number);
+
     /// <summary>Turns lines of text into events for a diagram. For example, the line <c>1→2 PING</c> becomes a message
     /// from node 1 to node 2.</summary>
     public static IEnumerable<RunEvent> OfTrail(IEnumerable<string> trail, int node, int move)

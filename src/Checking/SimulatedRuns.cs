@@ -2,9 +2,6 @@ using System.Diagnostics;
 
 namespace Reference.Checking;
 
-/// <summary>A run that broke an invariant. The list of its events is enough to repeat the run.</summary>
-public sealed record Finding(string World, ulong Seed, ImmutableArray<Move> Moves, Broken Broken);
-
 /// <summary>The result of simulated runs.</summary>
 /// <remarks><c>Reached</c> counts the runs that reached each situation of <see cref="IWorld{TSelf}.Goals"/>.
 /// <c>Chain</c> is a hash of all states in their order, or 0 if the caller didn't ask for the hash.</remarks>
@@ -15,7 +12,8 @@ public sealed record SimulationResult(long Runs, long Steps, double Seconds,
     public override string ToString() =>
         $"{Runs:N0} runs, {Steps:N0} steps in {Seconds:F1} s ({Steps / Math.Max(Seconds, 1e-9):N0}/s); reached "
         + $"{string.Join(", ", Reached.Select(r => $"{r.Key} {r.Value:N0}"))}; "
-        + (Found is null ? "no bug found" : $"{Found.Broken}");
+        + (Found is null ? "no bug found"
+            : $"{Found.Broken}, after {Words.Count(Found.Moves.Length, "move")} of the run with seed {Found.Seed}");
 }
 
 /// <summary>Checks your state machines with random runs. After each event of a simulated run, all invariants are
@@ -25,7 +23,7 @@ public sealed record SimulationResult(long Runs, long Steps, double Seconds,
 public static class SimulatedRuns
 {
     /// <summary>Simulates random runs until an invariant is broken, or until the given number of runs or the given time
-    /// is used up.</summary>
+    /// is used up. An exception in a state machine counts as a broken invariant.</summary>
     public static SimulationResult Run<TWorld>(string name, Func<TWorld> make, ulong seed, long runs = long.MaxValue,
         TimeSpan? budget = null, int stepsPerRun = 250, bool chain = false)
         where TWorld : class, IWorld<TWorld>
@@ -54,12 +52,12 @@ public static class SimulatedRuns
                 if (moves.Count == 0) break;
                 var move = Pick(ref draws, moves, weights);
                 path.Add(move);
-                world = world.After(move)
-                    ?? throw new InvalidOperationException($"{name}: the world offered {move}, and then refused it");
+                world = Take(world, move, out var thrown) ?? throw new InvalidOperationException(
+                    $"{name}: the world offered {move.Name(TWorld.Kinds)}, and then refused it");
                 steps++;
                 if (chain) hash.Add(world.Fingerprint(0));
-                if (world.Broken is not { } broken) continue;
-                found = new(name, runSeed, [.. path], broken);
+                if ((thrown is null ? world.Broken : Thrown.Of(thrown)) is not { } broken) continue;
+                found = new(name, runSeed, [.. path], broken) { Kinds = TWorld.Kinds, Exception = thrown };
                 break;
             }
             for (var goal = 0; goal < reached.Length; goal++)
@@ -94,8 +92,9 @@ public static class SimulatedRuns
     /// of at most 60 events, this is also true for any two events.</remarks>
     public static Finding Shrink<TWorld>(Func<TWorld> make, Finding finding) where TWorld : class, IWorld<TWorld>
     {
-        var best = Shorten(make, finding.Moves, world => world.Broken?.Invariant == finding.Broken.Invariant);
-        return finding with { Moves = best, Broken = Do(make, best).World.Broken! };
+        Guarded<TWorld> Start() => new(make());
+        var best = Shorten(Start, finding.Moves, world => world.Broken?.Invariant == finding.Broken.Invariant);
+        return finding with { Moves = best, Broken = Do(Start, best).World.Broken! };
     }
 
     /// <summary>Removes unnecessary events from a run. The condition <c>holds</c> must still be true at the end of the
@@ -155,6 +154,22 @@ public static class SimulatedRuns
         foreach (var move in moves)
             if ((at -= weights[move.Kind]) < 0) return move;
         throw new ArgumentOutOfRangeException(nameof(at), "must be less than the sum of the weights");
+    }
+
+    /// <summary>Carries out an event. If a state machine throws, the simulation stays as it was.</summary>
+    private static TWorld? Take<TWorld>(TWorld world, Move move, out Exception? thrown)
+        where TWorld : class, IWorld<TWorld>
+    {
+        thrown = null;
+        try
+        {
+            return world.After(move);
+        }
+        catch (Exception e) when (Thrown.IsByCore(e))
+        {
+            thrown = e;
+            return world;
+        }
     }
 
     private static Move Pick(ref Draws draws, List<Move> moves, int[] weights) =>

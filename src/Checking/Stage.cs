@@ -68,7 +68,7 @@ public sealed class Stage<TWorld>(Func<TWorld> make) : Stage where TWorld : clas
     /// <inheritdoc/>
     public override (Broken? Broken, ImmutableArray<Move> Done) Do(IEnumerable<Move> moves)
     {
-        var (world, done) = SimulatedRuns.Do(make, moves);
+        var (world, done) = SimulatedRuns.Do(() => new Guarded<TWorld>(make()), moves);
         return (world.Broken, done);
     }
 
@@ -79,19 +79,17 @@ public sealed class Stage<TWorld>(Func<TWorld> make) : Stage where TWorld : clas
     public override Narration Tell(IEnumerable<Move> moves)
     {
         var told = ImmutableArray.CreateBuilder<RunEvent>();
-        var world = make();
+        var world = new Guarded<TWorld>(make());
         var number = 0;
         foreach (var move in moves)
         {
             if (world.After(move) is not { } after) continue;
             number++;
-            told.AddRange(after is INarrator<TWorld> teller ? teller.Tell(world, move, number)
-                : RunEvent.OfTrail(after.Trail, move.Owner + 1, number));
+            told.AddRange(after.Tell(world, move, number));
             world = after;
             if (after.Broken is not null) break;
         }
-        var facts = world is INarrator<TWorld> { Facts: { IsEmpty: false } some } ? some : world.Broken is { } broken
-            ? [broken.Facts] : [];
+        var facts = world.Facts is { IsEmpty: false } some ? some : world.Broken is { } broken ? [broken.Facts] : [];
         return new(told.ToImmutable(), world.Broken, facts);
     }
 }

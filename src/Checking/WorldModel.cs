@@ -29,8 +29,8 @@ public sealed class WorldModel<TWorld>(Func<TWorld> make, ulong seed = 0, Func<T
         state.Moves(moves);
         for (var i = 0; i < moves.Count; i++)
         {
-            var next = state.After(moves[i])
-                ?? throw new InvalidOperationException($"the world offered {moves[i]}, and then refused it");
+            var next = state.After(moves[i]) ?? throw new InvalidOperationException(
+                $"the world offered {moves[i].Name(Kinds)}, and then refused it");
             if (next.IsPassing && next.Broken is null) to.Pass(moves[i], next, next.Reached & ~state.Reached);
             else to.Add(moves[i], next, next.Broken, next.Reached & ~state.Reached);
         }

@@ -5,10 +5,15 @@ namespace Reference.Zab;
 public static class Liveness
 {
     [Rule("ZAB-LIVE-1")]
-    public static readonly Invariant<IReadOnlyList<NodeState>> AllServeAsOne = new("ZAB-LIVE-1",
+    public static readonly ProgressProperty<IReadOnlyList<NodeState>> AllServeAsOne = new("ZAB-LIVE-1",
         "after faults stop, one leader is established within the stated number of election timeouts, "
         + "all servers serve in its epoch, and all deliver a new transaction",
         servers => LeaderOfAll(servers) is { } leader && servers.All(s => s.Delivered == leader.LastZxid));
+
+    [Rule("ZAB-LIVE-2")]
+    public static readonly ProgressProperty<IEnumerable<NodeState>> ElectionsEnd = new("ZAB-LIVE-2",
+        "if a quorum of servers is running, connected and allowed to vote, a server wins the election",
+        servers => servers.Any(s => s.Leading is not null));
 
     /// <summary>Returns the established leader that all other servers follow, or null if there is no such
     /// leader.</summary>

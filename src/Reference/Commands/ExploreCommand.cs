@@ -107,6 +107,7 @@ public static class ExploreCommand
         {
             ["invariant"] = violation.Broken.Invariant,
             ["moves"] = violation.Moves.Length,
+            ["run"] = new JsonArray([.. violation.MoveNames]),
             ["facts"] = violation.Broken.Facts,
         }),
         ["reached"] = found.Reached.ToJson(),

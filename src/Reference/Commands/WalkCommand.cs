@@ -16,7 +16,8 @@ public static class WalkCommand
         {
             Description = "The world to simulate. A world is a small simulated system.",
         };
-        world.AcceptOnlyFromAmong([.. WorldCatalog.All.Select(w => w.Name)]);
+        var worlds = WorldCatalog.All.AddRange(ProgressChecks.Recoveries);
+        world.AcceptOnlyFromAmong([.. worlds.Select(w => w.Name)]);
         var seed = new Option<ulong>("--seed")
         {
             Description = "The seed of the random choices.",
@@ -40,7 +41,7 @@ public static class WalkCommand
         };
         command.SetAction(parsed =>
         {
-            var stage = WorldCatalog.Find(parsed.GetValue(world)!)!.Make(Rules.True, [], null);
+            var stage = worlds.First(w => w.Name == parsed.GetValue(world)).Make(Rules.True, [], null);
             var result = stage.Simulate(parsed.GetValue(seed), budget: TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                 stepsPerRun: parsed.GetValue(steps));
             Console.Out.WriteLine($"{stage.World}, seed {parsed.GetValue(seed)}: {result}");
@@ -54,9 +55,11 @@ public static class WalkCommand
                     ["seconds"] = result.Seconds,
                     ["reached"] = result.Reached.ToJson(),
                     ["violation"] = result.Found?.Broken.ToString(),
+                    ["run"] = new JsonArray([.. result.Found?.MoveNames ?? []]),
                 }.ToJsonString());
             if (result.Found is not { } found) return 0;
             Story.Tell(stage, stage.Shrink(found), Console.Out);
+            if (found.Exception is { } thrown) Console.Out.WriteLine(thrown);
             return 1;
         });
         return command;

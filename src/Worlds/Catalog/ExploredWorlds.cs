@@ -24,7 +24,7 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
         request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
         (violation, to) =>
             Story.Tell(new Stage<ZabWorld>(() => ZabWorld.Start(setup)) { World = name, Nodes = setup.Servers },
-                new Finding(name, 0, violation.Moves, violation.Broken), to));
+                violation.In(name), to));
 
     /// <summary>Describes the simulation of a partition. The simulation has no controller, and chooses the leaders
     /// itself.</summary>
@@ -36,7 +36,7 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
                         request.Seed), request.Bounds),
         (violation, to) =>
             Story.Tell(new Stage<IsrWorld>(() => IsrWorld.Start(setup)) { World = name, Nodes = setup.Brokers },
-                new Finding(name, 0, violation.Moves, violation.Broken), to));
+                violation.In(name), to));
 
     /// <summary>Creates the catalog entry for a simulation that the explorer can run. The function <c>make</c> creates
     /// the simulation, and receives true if the simulation must describe its events in words.</summary>
@@ -45,7 +45,7 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
         request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
         (violation, to) =>
             Story.Tell(new Stage<TWorld>(() => make(true)) { World = name, Nodes = 1 },
-                new Finding(name, 0, violation.Moves, violation.Broken), to));
+                violation.In(name), to));
 
     /// <summary>Creates the catalog entry for a simulation that the explorer can run. In every state, the explorer also
     /// calls <c>judge</c>, which returns a broken invariant or null.</summary>
@@ -54,7 +54,7 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
         request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),
         (violation, to) =>
             Story.Tell(new Stage<TWorld>(make) { World = name, Nodes = 1 },
-                new Finding(name, 0, violation.Moves, violation.Broken), to));
+                violation.In(name), to));
 }
 
 /// <summary>The simulations whose states the command <c>explore</c> can visit.</summary>
@@ -239,6 +239,7 @@ public static class ExploredWorlds
         ExploredWorld.Of("start-3",
             "the start of a new ensemble, with recovery from every state: 3 servers",
             () => StandingEnsemble.Starting(3), world => Healing.Judge(world.Ensemble)) with { IsLong = true },
+        .. ProgressChecks.Explored,
         ExploredWorld.Of("timed-2",
             "ZAB with clocks: 2 servers, messages take up to a tick",
             () => LivenessWorlds.Timed3(servers: 2, crashes: 0, breaks: 0, proposals: 0,

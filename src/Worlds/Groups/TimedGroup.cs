@@ -284,7 +284,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
         {
             world = effect switch
             {
-                Append append => world.Take(new Appended(append.Number, 0), "the log has committed the append"),
+                Append append => world.Stored(append)
+                    .Take(new Appended(append.Number, 0), "the log has committed the append"),
                 Answer answer => world.Answered(answer),
                 SetSessionAlarm alarm => world with { _alarms = world._alarms.Add((alarm.AtMs, alarm.Member)) },
                 SetRebalanceAlarm alarm => world with { _alarms = world._alarms.Add((alarm.AtMs, "")) },

@@ -4,7 +4,7 @@ public class LineLength
 {
     private const int Most = 120;
 
-    [Theory, InlineData("src"), InlineData("tests"), InlineData("bench"), InlineData("eng")]
+    [Theory, InlineData("src"), InlineData("tests"), InlineData("bench"), InlineData("eng"), InlineData("examples")]
     public void No_line_of_code_is_longer_than_120_columns(string folder)
     {
         var root = RuleIndex.Root();

@@ -1,0 +1,4 @@
+using Examples;
+
+new Paxos().Explore(Console.Out);
+new StubbornPaxos().Explore(Console.Out);

@@ -1,0 +1,32 @@
+namespace Reference.Checking;
+
+/// <summary>A run that breaks an invariant or a progress property. The list of its events is enough to repeat the
+/// run.</summary>
+public abstract record FailedRun(ImmutableArray<Move> Moves, Broken Broken)
+{
+    /// <summary>The names of the kinds of event in the run's simulation.</summary>
+    public IReadOnlyList<string> Kinds { get; init; } = [];
+
+    /// <summary>The number of events at the end of the run that can repeat forever. 0 if the run simply ends.</summary>
+    public int CycleLength { get; init; }
+
+    public IEnumerable<string> MoveNames => Moves.Select(move => move.Name(Kinds));
+
+    /// <inheritdoc/>
+    public sealed override string ToString() => $"{Broken} after: {string.Join("; ", MoveNames)}";
+}
+
+/// <summary>A failed run of a named simulation. <c>Seed</c> made the random choices of this run.</summary>
+public sealed record Finding(string World, ulong Seed, ImmutableArray<Move> Moves, Broken Broken)
+    : FailedRun(Moves, Broken)
+{
+    /// <summary>The exception that ended the run, with its stack trace. Null if the simulation didn't throw.</summary>
+    public Exception? Exception { get; init; }
+}
+
+/// <summary>A failed run that the explorer has found. <c>Initial</c> is the index of the run's initial state.</summary>
+public sealed record Violation(int Initial, ImmutableArray<Move> Moves, Broken Broken) : FailedRun(Moves, Broken)
+{
+    /// <summary>Adds the name of the simulation to this run, so that the run can be drawn and saved.</summary>
+    public Finding In(string world) => new(world, 0, Moves, Broken) { Kinds = Kinds, CycleLength = CycleLength };
+}

@@ -1,0 +1,35 @@
+namespace Reference.Checking.Fairness;
+
+/// <summary>Divides states into strongly connected components. In such a component, every state can reach every other
+/// state. Each cycle lies within one component.</summary>
+/// <remarks>This is the algorithm of Kosaraju and Sharir (1981), without recursion.</remarks>
+internal static class Components
+{
+    /// <summary>Returns the components of the given states. Steps that lead to other states are ignored.</summary>
+    public static IEnumerable<HashSet<Vertex>> Of(List<Vertex> states)
+    {
+        var sources = states.ToDictionary(state => state, _ => new List<Vertex>());
+        foreach (var state in states)
+            foreach (var edge in state.Edges) sources.GetValueOrDefault(edge.To)?.Add(state);
+
+        HashSet<Vertex> unvisited = [.. states];
+        List<Vertex> finished = [.. states.SelectMany(root => PostOrder(root, state => sources[state], unvisited))];
+        finished.Reverse();
+
+        unvisited.UnionWith(states);
+        foreach (var root in finished.Where(unvisited.Contains))
+            yield return [.. PostOrder(root, state => state.Edges.Select(edge => edge.To), unvisited)];
+    }
+
+    /// <summary>Searches the unvisited states depth first, and returns each state when the search leaves it.</summary>
+    private static IEnumerable<Vertex> PostOrder(Vertex root, Func<Vertex, IEnumerable<Vertex>> neighbours,
+        HashSet<Vertex> unvisited)
+    {
+        if (!unvisited.Remove(root)) yield break;
+        for (var path = new Stack<Vertex>([root]); path.TryPeek(out var state);)
+        {
+            if (neighbours(state).FirstOrDefault(unvisited.Remove) is { } next) path.Push(next);
+            else yield return path.Pop();
+        }
+    }
+}

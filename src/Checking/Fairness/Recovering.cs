@@ -1,0 +1,66 @@
+namespace Reference.Checking.Fairness;
+
+/// <summary>Adds the event "faults stop" to a simulation. This event checks that the system would recover from its
+/// present state. After a successful check, the run continues from the state before the check.</summary>
+/// <param name="world">The simulation with its faults.</param>
+/// <param name="recover">Lets the system work without random faults, and waits for its progress properties.</param>
+/// <param name="variants">The number of different recoveries that can start from each state.</param>
+public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>> recover, int variants)
+    : IWorld<Recovering<TWorld>>, INarrator<Recovering<TWorld>> where TWorld : class, IWorld<TWorld>
+{
+    private static readonly int FaultsStop = TWorld.Kinds.Count;
+
+    /// <inheritdoc/>
+    /// <remarks>A recovery takes many steps. The mark '!' makes random runs choose it as rarely as a fault.</remarks>
+    public static IReadOnlyList<string> Kinds { get; } = [.. TWorld.Kinds, "!faults stop"];
+
+    /// <inheritdoc/>
+    public static IReadOnlyList<string> Goals { get; } = [.. TWorld.Goals, "recovered"];
+
+    /// <inheritdoc/>
+    public Broken? Broken => Recovery?.Broken ?? world.Broken;
+
+    /// <inheritdoc/>
+    public ulong Reached => world.Reached | (HasRecovered ? 1ul << TWorld.Goals.Count : 0);
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> Trail =>
+        Recovery is null ? world.Trail : ["THE RANDOM FAULTS STOP. Below, repeated events appear only once."];
+
+    /// <inheritdoc/>
+    public ImmutableArray<string> Facts => (Recovery?.World ?? world) is INarrator<TWorld> teller ? teller.Facts : [];
+
+    private TWorld World => world;
+
+    /// <summary>The recovery that the last event has checked, or null.</summary>
+    private RecoveryRun<TWorld>? Recovery { get; init; }
+
+    private bool HasRecovered { get; init; }
+
+    /// <inheritdoc/>
+    public void Moves(List<Move> moves)
+    {
+        world.Moves(moves);
+        if (Recovery is not null) return;
+        for (var variant = 0; variant < variants; variant++) moves.Add(new(FaultsStop, 0, 0, variant));
+    }
+
+    /// <inheritdoc/>
+    public Recovering<TWorld>? After(Move move)
+    {
+        if (move.Kind != FaultsStop)
+            return world.After(move) is { } next ? new(next, recover, variants) { HasRecovered = HasRecovered } : null;
+
+        var run = new RecoveryRun<TWorld>(world, move.Detail);
+        recover(run);
+        return new(world, recover, variants) { Recovery = run, HasRecovered = run.Broken is null };
+    }
+
+    /// <inheritdoc/>
+    public ulong Fingerprint(ulong seed) => world.Fingerprint(seed);
+
+    /// <inheritdoc/>
+    public IEnumerable<RunEvent> Tell(Recovering<TWorld> before, Move move, int number) =>
+        Recovery is null ? RunEvent.OfStep(before.World, move, world, number)
+            : RunEvent.OfTrail(Trail, 1, number).Concat(Recovery.Tell(number));
+}

@@ -1,0 +1,91 @@
+namespace Reference.Checking.Fairness;
+
+/// <summary>Continues a simulated run after its random faults have stopped, and waits for progress properties.
+/// Time passes in rounds. After the first failure, the run ignores all further commands.</summary>
+/// <param name="start">The simulation at the moment when the random faults stop.</param>
+/// <param name="variant">The seed for the order of events and for the speed of each node's timers.</param>
+public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld : class, IWorld<TWorld>
+{
+    private const int ShortestTimerRounds = 3, TimerSpeeds = 3;
+
+    private readonly List<Func<int, IEnumerable<RunEvent>>> _story = [];
+    private Draws _draws = new((ulong)variant);
+    private Broken? _late;
+    private int _round, _reached;
+
+    public TWorld World { get; private set; } = start;
+
+    /// <summary>Tells the recoveries from one state apart. For example, each variant can stop another node.</summary>
+    public int Variant => variant;
+
+    /// <summary>The invariant or the progress property that has failed, or null.</summary>
+    public Broken? Broken => World.Broken ?? _late;
+
+    /// <summary>Returns whether a node's timers expire in this round. They expire every 3, 4 or 5 rounds.</summary>
+    /// <remarks>Each node keeps its speed. Otherwise, a lucky order of timeouts could end a livelock.</remarks>
+    public bool IsTimerDue(int node) => _round % (ShortestTimerRounds + (node + variant) % TimerSpeeds) == 0;
+
+    /// <summary>Changes the simulation directly, for example to raise a limit or to advance a clock.</summary>
+    public void Change(Func<TWorld, TWorld> change)
+    {
+        if (Broken is null) World = change(World);
+    }
+
+    /// <summary>Adds a remark to the diagram of the run. The node is counted from 0.</summary>
+    public void Note(int node, string text)
+    {
+        if (Broken is null) _story.Add(number => RunEvent.OfTrail([text], node + 1, number));
+    }
+
+    /// <summary>Carries out an event. Returns false if the event isn't possible.</summary>
+    public bool Do(Move move)
+    {
+        var before = World;
+        if (Broken is not null || before.After(move) is not { } after) return false;
+        World = after;
+        _story.Add(number => RunEvent.OfStep(before, move, after, number));
+        return true;
+    }
+
+    /// <summary>Carries out all events that are possible now and meet a condition, in a random order.</summary>
+    public void DoAll(Predicate<Move> condition)
+    {
+        List<Move> moves = [];
+        World.Moves(moves);
+        for (moves = moves.FindAll(condition); moves.Count > 0;)
+        {
+            var at = _draws.Below(moves.Count);
+            Do(moves[at]);
+            moves.RemoveAt(at);
+        }
+    }
+
+    /// <summary>Lets a fixed number of rounds pass.</summary>
+    public void Repeat(int rounds, Action round)
+    {
+        for (var last = _round + rounds; _round < last; _round++) round();
+    }
+
+    /// <summary>Repeats a round until a progress property holds. The run fails if this takes too many rounds.</summary>
+    /// <param name="property">The result to wait for.</param>
+    /// <param name="rounds">The greatest number of rounds that is allowed.</param>
+    /// <param name="round">Carries out the events of one round.</param>
+    /// <param name="describe">Describes the state in which the simulation is stuck.</param>
+    public void Await(ProgressProperty<TWorld> property, int rounds, Action round, Func<TWorld, string> describe)
+    {
+        for (var last = _round + rounds; Broken is null && !property.Holds(World); _round++)
+        {
+            if (_round < last) round();
+            else _late = new(property.Rule, property.Claim, $"after {rounds} rounds without faults, {describe(World)}");
+        }
+        if (Broken is not null || _story.Count == _reached) return;
+        _story.RemoveRange(_reached, _story.Count - _reached);
+        Note(0, $"… some steps later, {property.Rule} holds");
+        _reached = _story.Count;
+    }
+
+    /// <summary>Describes the run. Steps that led to progress are summarized, and repeated events appear only
+    /// once.</summary>
+    internal IEnumerable<RunEvent> Tell(int number) =>
+        _story.SelectMany(tell => tell(number)).DistinctBy(e => $"{e.From} {e.Node} {e.Text}");
+}

@@ -1,0 +1,88 @@
+namespace Reference.Checking.Fairness;
+
+/// <summary>A step from one explored state to another.</summary>
+internal sealed record Edge(Move Move, Vertex To);
+
+/// <summary>An explored state, of which only the steps are kept.</summary>
+/// <param name="number">Counts the states in the order in which the explorer has found them.</param>
+internal sealed class Vertex(int number)
+{
+    public int Number => number;
+
+    /// <summary>For an initial state, its index in the model's list of initial states.</summary>
+    public int Initial { get; init; }
+
+    /// <summary>The step by which the explorer first came here. Null for an initial state.</summary>
+    public (Vertex From, Move Move)? Origin { get; init; }
+
+    /// <summary>All steps from this state, except faults.</summary>
+    public List<Edge> Edges { get; } = [];
+
+    public bool Allows(Move move) => Edges.Exists(edge => edge.Move == move);
+
+    /// <summary>Returns a shortest run that leads to this state.</summary>
+    public (int Initial, IEnumerable<Move> Moves) WayFromStart()
+    {
+        var (moves, at) = (new Stack<Move>(), this);
+        for (; at.Origin is var (from, move); at = from) moves.Push(move);
+        return (at.Initial, moves);
+    }
+}
+
+/// <summary>Wraps a model, and records every step that the explorer takes in it. Only one thread may use it.</summary>
+internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<TState> property)
+    : Successors<TState>, IModel<StateGraph<TState>.Visit>
+{
+    private readonly Dictionary<ulong, Vertex> _vertices = [];
+    private Vertex _from = null!;
+    private Successors<Visit> _explorer = null!;
+    private bool _isLimited;
+
+    internal sealed record Visit(TState State, ulong Fingerprint);
+
+    /// <summary>The states in which the progress property doesn't hold yet. A state is left out if a bound or a limit
+    /// has hidden some of its steps, because these steps might lead to progress.</summary>
+    public List<Vertex> Waiting { get; } = [];
+
+    public IReadOnlyList<string> Kinds => model.Kinds;
+
+    public IReadOnlyList<string> Goals => model.Goals;
+
+    public IReadOnlyList<string> Limits => model.Limits;
+
+    public IEnumerable<Visit> Initial => model.Initial.Select((state, index) => Enter(state, null, index));
+
+    public ulong Fingerprint(in Visit visit) => visit.Fingerprint;
+
+    public Broken? Judge(in Visit visit) => model.Judge(visit.State);
+
+    public void Expand(in Visit visit, Successors<Visit> to)
+    {
+        (_from, _explorer, _isLimited) = (_vertices[visit.Fingerprint], to, false);
+        model.Expand(visit.State, this);
+        if (!_isLimited && !property.Holds(visit.State)) Waiting.Add(_from);
+    }
+
+    public override void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0)
+    {
+        var visit = Enter(next, (_from, move));
+        if (Kinds[move.Kind][0] != '!') _from.Edges.Add(new(move, _vertices[visit.Fingerprint]));
+        _explorer.Add(move, visit, broken, reached);
+    }
+
+    public override void Pass(Move move, in TState next, ulong reached = 0) => throw new NotSupportedException(
+        "a check of progress needs all events of each state, so the model must not have intermediate states");
+
+    public override void Limited(int limit)
+    {
+        _isLimited = true;
+        _explorer.Limited(limit);
+    }
+
+    private Visit Enter(TState state, (Vertex, Move)? origin, int initial = 0)
+    {
+        var hash = model.Fingerprint(state);
+        if (!_vertices.ContainsKey(hash)) _vertices[hash] = new(_vertices.Count) { Origin = origin, Initial = initial };
+        return new(state, hash);
+    }
+}

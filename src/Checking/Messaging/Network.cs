@@ -1,0 +1,82 @@
+namespace Reference.Checking.Messaging;
+
+/// <summary>Simulates the nodes of a protocol, and the messages that are in flight between them.</summary>
+/// <remarks>No event loses a message, because a lost message looks like a message that hasn't arrived yet. All states
+/// of a simulation share a table of the values seen so far, so only one thread may use them.</remarks>
+internal sealed class Network<TState, TMessage>
+    : IWorld<Network<TState, TMessage>>, INarrator<Network<TState, TMessage>>
+    where TState : notnull where TMessage : notnull
+{
+    private readonly Protocol<TState, TMessage> _protocol;
+    private readonly Dictionary<object, int> _numbers;
+    private readonly TState[] _nodes;
+    private readonly List<Envelope> _inFlight;
+    private readonly Envelope? _delivered;
+
+    /// <summary>A message in flight, with the event that delivers it.</summary>
+    private sealed record Envelope(Move Arrival, int From, int To, TMessage Message);
+
+    public Network(Protocol<TState, TMessage> protocol)
+    {
+        (_protocol, _numbers, _nodes, _inFlight) = (protocol, [], new TState[protocol.Nodes], []);
+        for (var node = 1; node <= protocol.Nodes; node++) Apply(node, protocol.Start(node));
+        Broken = Judge();
+    }
+
+    private Network(Network<TState, TMessage> before, Envelope delivered)
+    {
+        (_protocol, _numbers, _delivered) = (before._protocol, before._numbers, delivered);
+        (_nodes, _inFlight) = ([.. before._nodes], [.. before._inFlight]);
+        _inFlight.Remove(delivered);
+        var (_, from, to, message) = delivered;
+        Apply(to, _protocol.Receive(to, _nodes[to - 1], from, message));
+        Broken = Judge();
+    }
+
+    public static IReadOnlyList<string> Kinds { get; } = ["deliver"];
+
+    public static IReadOnlyList<string> Goals => [];
+
+    public Broken? Broken { get; }
+
+    public ulong Reached => 0;
+
+    public IReadOnlyList<string> Trail => _delivered is not var (_, from, to, message) ? []
+        : [from == to ? $"to itself: {message}" : $"{from}→{to} {message}"];
+
+    public ImmutableArray<string> Facts => [.. _nodes.Select((state, index) => $"node {index + 1} is {state}")];
+
+    public void Moves(List<Move> moves) => moves.AddRange(_inFlight.Select(envelope => envelope.Arrival));
+
+    public Network<TState, TMessage>? After(Move move) =>
+        _inFlight.Find(envelope => envelope.Arrival == move) is { } found ? new(this, found) : null;
+
+    public IEnumerable<RunEvent> Tell(Network<TState, TMessage> before, Move move, int number) =>
+        RunEvent.OfTrail(Trail, move.Owner + 1, number);
+
+    public ulong Fingerprint(ulong seed)
+    {
+        var f = new Fingerprint(seed);
+        foreach (var state in _nodes) f.Add(NumberOf(state));
+        foreach (var envelope in _inFlight) f.Add(envelope.Arrival.Detail);
+        return f.Value;
+    }
+
+    private void Apply(int node, Step<TState, Protocol<TState, TMessage>.Send> step)
+    {
+        _nodes[node - 1] = step.State;
+        foreach (var (to, message) in step.Effects)
+        {
+            if (to < 1 || to > _nodes.Length)
+                throw new InvalidOperationException($"node {node} sends {message} to node {to}, which doesn't exist");
+            _inFlight.Add(new(new(0, to - 1, node - 1, NumberOf((node, to, message))), node, to, message));
+        }
+        _inFlight.Sort((a, b) => a.Arrival.Detail - b.Arrival.Detail);
+    }
+
+    private Broken? Judge() => _protocol.Invariants.FirstOrDefault(invariant => !invariant.Holds(_nodes)) is { } broken
+        ? new(broken.Rule, broken.Claim, string.Join("; ", Facts)) : null;
+
+    private int NumberOf(object value) =>
+        _numbers.TryGetValue(value, out var number) ? number : _numbers[value] = _numbers.Count;
+}

@@ -1,0 +1,43 @@
+namespace Reference.Checking.Messaging;
+
+/// <summary>Derive from this class to check a protocol whose nodes exchange messages. You write only what a node does.
+/// The simulated network delivers each message at most once, in any order.</summary>
+/// <typeparam name="TState">The immutable state of one node.</typeparam>
+/// <typeparam name="TMessage">An immutable message. Diagrams show the result of its <c>ToString</c>.</typeparam>
+/// <param name="nodes">The number of nodes. Nodes are counted from 1.</param>
+/// <remarks>States and messages are compared with <c>Equals</c>, so records of numbers and strings work well. Most
+/// collections are compared by reference, which makes the explorer visit equal states again and again. To simulate a
+/// timer, let a node send a message to itself.</remarks>
+public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnull where TMessage : notnull
+{
+    /// <summary>Asks the network to carry a message to a node.</summary>
+    public sealed record Send(int To, TMessage Message);
+
+    public int Nodes => nodes;
+
+    /// <summary>The statements about the states of all nodes that must always be true.</summary>
+    public abstract IReadOnlyList<Invariant<IReadOnlyList<TState>>> Invariants { get; }
+
+    /// <summary>Returns the first state of a node, and the first messages that the node sends.</summary>
+    public abstract Step<TState, Send> Start(int node);
+
+    /// <summary>Returns the state of a node after a message has arrived, and the messages that it then sends.</summary>
+    public abstract Step<TState, Send> Receive(int node, TState state, int from, TMessage message);
+
+    /// <summary>Visits every state of the protocol, and prints the result. If an invariant is broken or a node throws
+    /// an exception, the method draws a shortest run that leads there.</summary>
+    public Exploration Explore(TextWriter output, Bounds? bounds = null)
+    {
+        var (name, start) = (GetType().Name, new Guarded<Network<TState, TMessage>>(new(this)));
+        var model = new WorldModel<Guarded<Network<TState, TMessage>>>(() => start, judge: state => state.Broken);
+        var explored = Explorer.Run(model, (bounds ?? new()) with { Workers = 1 });
+        if (explored.Violation is not { } violation) output.WriteLine($"{name}: {explored}");
+        else Story.Tell(new Stage<Network<TState, TMessage>>(() => start.World) { World = name, Nodes = nodes },
+            violation.In(name), output);
+        return explored;
+    }
+
+    /// <summary>Addresses a message to every node, including its sender.</summary>
+    protected ImmutableArray<Send> ToAll(TMessage message) =>
+        [.. Enumerable.Range(1, nodes).Select(node => new Send(node, message))];
+}

@@ -1,0 +1,25 @@
+namespace Reference.Kernel;
+
+/// <summary>A statement that must become true after all faults have stopped, for example that a leader is elected.
+/// Unlike an invariant, a progress property may be false for a while.</summary>
+/// <param name="rule">The number of the property in spec/invariants.md.</param>
+/// <param name="claim">The promise in words. A run that makes no progress prints these words.</param>
+/// <param name="holds">Returns whether the promised result has been reached.</param>
+public sealed class ProgressProperty<T>(string rule, string claim, Func<T, bool> holds)
+{
+    /// <summary>The number of the property in spec/invariants.md, for example <c>ZAB-LIVE-1</c>.</summary>
+    public string Rule { get; } = rule;
+
+    /// <summary>The promise in words.</summary>
+    public string Claim { get; } = claim;
+
+    /// <summary>Returns whether the promised result has been reached.</summary>
+    public bool Holds(T value) => holds(value);
+
+    /// <summary>Returns the same property for a larger state, such as a whole simulation. The given function selects
+    /// the part of this state that the property is about.</summary>
+    public ProgressProperty<TWhole> Of<TWhole>(Func<TWhole, T> part) => new(Rule, Claim, whole => holds(part(whole)));
+
+    /// <inheritdoc/>
+    public override string ToString() => $"{Rule}: {Claim}";
+}

@@ -1,0 +1,17 @@
+namespace Reference.Replication.Groups;
+
+/// <summary>The results that a consumer group must reach after all faults have stopped.</summary>
+public static class GroupProgress
+{
+    [Rule("GROUP-LIVE-1")]
+    public static readonly ProgressProperty<(Group? Group, IEnumerable<string> Alive)> DeadMembersAreRemoved =
+        new("GROUP-LIVE-1", "the coordinator removes a dead member from its group, even after a change of coordinator",
+            p => p.Group is not { } group || !group.Members.Keys.Concat(group.Pending.Keys).Except(p.Alive).Any());
+
+    /// <summary>The value has one entry for each running member: the number of partitions that the member reads in the
+    /// group's present generation, or null if the member hasn't finished joining this generation.</summary>
+    [Rule("GROUP-LIVE-2")]
+    public static readonly ProgressProperty<(IReadOnlyList<int?> Shares, int Partitions)> PartitionsGetOwners =
+        new("GROUP-LIVE-2", "all members that keep polling join the same generation, and together read all partitions",
+            p => p.Shares.Count == 0 || (!p.Shares.Contains(null) && p.Shares.Sum() == p.Partitions));
+}

@@ -1,0 +1,18 @@
+namespace Reference.Replication.Replicas;
+
+/// <summary>The results that the replicas of a partition must reach after all faults have stopped.</summary>
+public static class ReplicaProgress
+{
+    [Rule("REPL-LIVE-1")]
+    public static readonly ProgressProperty<(ReplicaState? Leader, IReadOnlyList<ReplicaState> All)> ReplicasCatchUp =
+        new("REPL-LIVE-1",
+            "if all brokers are running, every replica joins the ISR and learns that the whole log is committed",
+            p => p.Leader is { Lead.Change: null } leader && leader.Partition!.Isr.Count == p.All.Count
+                && p.All.All(replica => replica.HighWatermark == leader.Log.End));
+
+    [Rule("REPL-LIVE-2")]
+    public static readonly ProgressProperty<(int Record, IEnumerable<int> Acknowledged)> WritesAreAcknowledged =
+        new("REPL-LIVE-2",
+            "a record with acks=all is acknowledged if at least min.insync.replicas in-sync replicas are running",
+            p => p.Acknowledged.Contains(p.Record));
+}

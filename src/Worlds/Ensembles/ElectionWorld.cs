@@ -1,0 +1,146 @@
+using Reference.Checking;
+using Reference.Zab;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>Simulates an election among three servers, to check that every election ends. A run begins when only
+/// servers 1 and 3 still have to connect, and ends when a server wins.</summary>
+/// <remarks>Rounds and timers have no limits, so the states can form cycles. Server 3 is the best candidate, and it
+/// crashes first. It may stay down, or restart with or without its data. Servers repeat their votes only when no
+/// message is in flight, which keeps the number of states finite. To keep this number small, a message arrives at the
+/// latest when the next message follows it on the same connection.</remarks>
+/// <param name="Setup">The state machines of the servers, and the number of crashes in a run.</param>
+/// <param name="Servers">The state of each server.</param>
+/// <param name="Links">The connections, with their messages in flight.</param>
+/// <param name="Crashes">The number of crashes so far.</param>
+public sealed partial record ElectionWorld([NotInFingerprint("the same in every state of a run")] ZabSetup Setup,
+    ImmutableArray<ZabServer> Servers, Links Links, int Crashes) : IWorld<ElectionWorld>
+{
+    private const int Deliver = 0, Connect = 1, Settle = 2, Repeat = 3, Stop = 4, Restart = 5, LoseDisk = 6;
+    private const int Size = 3, Favourite = 2;
+
+    /// <summary>Ends a step even if servers with wrong rules never stop replying to each other.</summary>
+    private const int MostEventsInStep = 50;
+
+    /// <inheritdoc/>
+    public static IReadOnlyList<string> Kinds { get; } =
+        ["deliver", "connect", "stop waiting", "repeat votes", "!stop", "!restart", "!lose disk"];
+
+    /// <inheritdoc/>
+    public static IReadOnlyList<string> Goals { get; } = ["elected"];
+
+    public static ProgressProperty<ElectionWorld> Ends { get; } =
+        Liveness.ElectionsEnd.Of<ElectionWorld>(w => w.Servers.Select(s => s.State).OfType<NodeState>());
+
+    /// <summary>Always null, because other simulations check the invariants of elections.</summary>
+    public Broken? Broken => null;
+
+    /// <inheritdoc/>
+    public ulong Reached => Ends.Holds(this) ? 1ul : 0;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> Trail => [];
+
+    public static ElectionWorld Start(Func<PeerSettings, Peer> rules, int crashes)
+    {
+        var server = ZabServer.With(EnsembleWorlds.Disk(epoch: 1, transactions: 0));
+        var world = new ElectionWorld(new(Size, crashes, 0, 0, 0, rules), [server, server, server],
+            Links.None(Size), 0);
+        for (var i = 0; i < Size; i++) world = world.Do(i, LocalMove.Start);
+        return world.Connected(0, 1).Connected(1, 2);
+    }
+
+    /// <inheritdoc/>
+    public void Moves(List<Move> moves)
+    {
+        if (Ends.Holds(this)) return;
+        for (var kind = 0; kind < Kinds.Count; kind++)
+            for (var i = 0; i < Size; i++)
+                for (var other = 0; other < (kind is Deliver or Connect ? Size : 1); other++)
+                    if (IsPossible(kind, i, other)) moves.Add(new(kind, i, other));
+    }
+
+    /// <inheritdoc/>
+    public ElectionWorld? After(Move move) =>
+        IsPossible(move.Kind, move.Owner, move.Other) ? WithUrgentDeliveries(move).Last().After : null;
+
+    /// <inheritdoc/>
+    public ulong Fingerprint(ulong seed)
+    {
+        var f = new Fingerprint(seed);
+        f.AddAll(Servers);
+        f.Add(Links);
+        f.Add(Crashes);
+        return f.Value;
+    }
+
+    /// <summary>Carries out an event, and then all urgent deliveries.</summary>
+    /// <remarks>All this is one step. States that allow only an urgent delivery would let a fair run avoid all other
+    /// events forever.</remarks>
+    private IEnumerable<(Move Move, ElectionWorld After)> WithUrgentDeliveries(Move first)
+    {
+        var (world, events) = (this, 0);
+        for (Move? next = first; next is { } move && events++ < MostEventsInStep; next = world.Urgent())
+        {
+            yield return (move, world = world.Moved(move));
+            if (Ends.Holds(world)) yield break;
+        }
+    }
+
+    private ElectionWorld Moved(Move move) => move.Kind switch
+    {
+        Deliver => Delivered(move.Owner, move.Other),
+        Connect => Connected(move.Owner, move.Other),
+        Settle => Rung(move.Owner, Alarm.ElectionSettles),
+        Repeat => Enumerable.Range(0, Size).Aggregate(this, (world, i) => world.Rung(i, Alarm.ElectionResend)),
+        Stop => Crashed(move.Owner, LocalMove.Crash),
+        Restart => Crashed(move.Owner, LocalMove.Crash).Do(move.Owner, LocalMove.Start),
+        _ => Crashed(move.Owner, LocalMove.Lose).Do(move.Owner, LocalMove.Start),
+    };
+
+    /// <summary>Returns a delivery that must happen next, because two messages wait on one connection, or because the
+    /// receiver has no vote that the message could change.</summary>
+    private Move? Urgent()
+    {
+        for (var to = 0; to < Size; to++)
+            for (var from = 0; from < Size; from++)
+                if (IsPossible(Deliver, to, from) && (Links.Queue(from, to).Count > 1 || !Servers[to].State!.HasVote))
+                    return new(Deliver, to, from);
+        return null;
+    }
+
+    private bool IsPossible(int kind, int i, int other) => Servers[i].State is not null && kind switch
+    {
+        Deliver => i != other && !Links.Queue(other, i).IsEmpty,
+        Connect => i < other && Servers[other].State is not null && Links.CanConnect(i, other),
+        Settle => IsSet(i, Alarm.ElectionSettles),
+        Repeat => i == 0 && Links.All.All(link => link.To0.IsEmpty && link.To1.IsEmpty),
+        _ => Crashes < Setup.Crashes && (Crashes == 0 ? i == Favourite : kind == Restart),
+    };
+
+    private bool IsSet(int i, Alarm alarm) => (Servers[i].Alarms >> (int)alarm & 1) != 0;
+
+    private ElectionWorld Rung(int i, Alarm alarm) => IsSet(i, alarm) ? Do(i, LocalMove.Alarm, (int)alarm) : this;
+
+    private ElectionWorld Connected(int a, int b) =>
+        (this with { Links = Links.Connect(a, b) }).Delivered(a, b).Delivered(b, a);
+
+    private ElectionWorld Crashed(int i, LocalMove how) =>
+        (this with { Links = Links.Crash(i, keep: false), Crashes = Crashes + 1 }).Do(i, how);
+
+    private ElectionWorld Delivered(int to, int from)
+    {
+        var (links, packet) = Links.Take(from, to);
+        return With(to, Servers[to].Take(Setup, to, ZabWorld.InputOf(packet, from)), links);
+    }
+
+    private ElectionWorld Do(int i, LocalMove move, int number = 0) =>
+        With(i, Servers[i].After(Setup, i, move, number), Links);
+
+    private ElectionWorld With(int i, LocalStep step, Links links)
+    {
+        foreach (var (peer, message) in step.Links)
+            links = message is null ? links.Close(i, peer) : links.Send(i, peer, message);
+        return this with { Servers = Servers.SetItem(i, step.Next), Links = links };
+    }
+}

@@ -1,0 +1,75 @@
+using Reference.Checking;
+using Reference.Checking.Fairness;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+
+namespace Reference.Worlds.Groups;
+
+/// <summary>Checks that a consumer group works again after its faults have stopped.</summary>
+public sealed partial record TimedGroup
+{
+    /// <summary>The time limit of each progress property: two rebalances and a session timeout, in ticks.</summary>
+    private const int RecoveryRounds =
+        (2 * TimedGroupSetup.MaxPollMs + TimedGroupSetup.SessionMs) / TimedGroupSetup.TickMs;
+
+    /// <summary>The last generation that the coordinator has written to its log.</summary>
+    [NotInFingerprint("only the check of recovery reads it, and the explorer doesn't run this check")]
+    private GenerationRecord? _stored;
+
+    private IEnumerable<ConsumerState> Running => _members.Where(m => m.IsUp).Select(m => m.State);
+
+    /// <summary>Adds a check of recovery to this simulation. Dead members must leave the group, and the other members
+    /// must get all partitions. In one variant of the check, another broker first becomes the coordinator.</summary>
+    public Recovering<TimedGroup> WithRecovery() => new(this, Recover, variants: 2);
+
+    private static void Recover(RecoveryRun<TimedGroup> run)
+    {
+        if (run.Variant == 1)
+        {
+            run.Note(run.World._members.Length, "another broker becomes the coordinator, and reads the log");
+            run.Change(w => w.WithNewCoordinator());
+        }
+        run.Await(GroupProgress.DeadMembersAreRemoved.Of<TimedGroup>(w => (w.Group, w.Running.Select(s => s.Member))),
+            RecoveryRounds, () => RecoveryRound(run), DescribeMembers);
+        var owned = GroupProgress.PartitionsGetOwners
+            .Of<TimedGroup>(w => ([.. w.Running.Select(w.ShareOf)], Partitions: w._members.Length));
+        run.Await(owned, RecoveryRounds, () => RecoveryRound(run), DescribeMembers);
+    }
+
+    private static void RecoveryRound(RecoveryRun<TimedGroup> run)
+    {
+        var coordinator = run.World._members.Length;
+        for (var m = 0; m < run.World._members.Length; m++)
+        {
+            run.Do(new(Look, m));
+            run.Do(new(Poll, m));
+        }
+        for (var alarms = run.World._alarms.Count; alarms > 0; alarms--) run.Do(new(Ring, coordinator));
+        run.Do(new(Tick, coordinator));
+    }
+
+    private int? ShareOf(ConsumerState member) =>
+        Group is { Phase: GroupPhase.Stable } group && member.Phase == ConsumerPhase.Stable
+            && member.Generation == group.Generation ? member.Owned.Count : null;
+
+    private TimedGroup Stored(Append append) =>
+        append.Records is [.., GenerationRecord last] ? this with { _stored = last } : this;
+
+    /// <summary>Replaces the coordinator. The new coordinator has no alarms, and knows only the log.</summary>
+    private TimedGroup WithNewCoordinator()
+    {
+        var epoch = _coordinator.Epoch + 1;
+        var world = (this with { _coordinator = CoordinatorState.Start, _alarms = [] })
+            .Take(new Elected(epoch), "another broker becomes the coordinator")
+            .Take(new RecordsRead(epoch, _stored is null ? [] : [_stored]), "the coordinator reads its log")
+            .Take(new LogRead(epoch, 0), "the coordinator has read its log");
+        for (var m = 0; m < _members.Length; m++)
+            if (_members[m].IsUp) world = world.Tell(m, new CoordinatorLost(0), "loses its coordinator");
+        return world;
+    }
+
+    private static string DescribeMembers(TimedGroup w) =>
+        $"the coordinator's list of members has {Words.List(w.Group?.Members.Keys ?? [], "no id")}; "
+        + string.Join("; ", w._members.Select((m, i) => $"member {i + 1} with the id '{m.State.Member}' "
+            + (m.IsUp ? $"reads {Words.Count(m.State.Owned.Count, "partition")}" : "is dead")));
+}

@@ -1,0 +1,75 @@
+using Reference.Checking;
+using Reference.Checking.Fairness;
+using Reference.Replication.Replicas;
+
+namespace Reference.Worlds.Partitions;
+
+/// <summary>Checks that a partition works again after its faults have stopped.</summary>
+public sealed partial record ReplicaWorld
+{
+    /// <summary>The time limit of each progress property. A round takes a tenth of replica.lag.time.max.ms.</summary>
+    private const int RecoveryRounds = 80;
+
+    private const int Nobody = -1;
+
+    /// <summary>The state of the leader that the ensemble names. Null while this broker doesn't lead.</summary>
+    private ReplicaState? PresentLeader => Brokers.FirstOrDefault(
+        b => b is { IsUp: true, State.Lead: not null } && b.State.Partition!.LeaderEpoch == Stored.LeaderEpoch)?.State;
+
+    /// <summary>Adds a check of recovery to this simulation. First, all replicas must catch up. Then any one broker
+    /// stops for good, and the other brokers must still acknowledge a record.</summary>
+    public Recovering<ReplicaWorld> WithRecovery() => new(this, Recover, variants: Brokers.Length);
+
+    private static void Recover(RecoveryRun<ReplicaWorld> run)
+    {
+        run.Change(w => w with
+        {
+            Elections = 0, Expiries = 0, Breaks = 0, Kills = 1, Records = 1,
+            Setup = w.Setup with { Records = w.Setup.Records + 1 },
+        });
+        var caughtUp = ReplicaProgress.ReplicasCatchUp
+            .Of<ReplicaWorld>(w => (w.PresentLeader, [.. w.Brokers.Select(b => b.State)]));
+        // The leader may still remove followers that lagged during the faults, and then refuse a record for a while.
+        run.Repeat(2 * (int)ReplicaSetup.LagMs, () => RecoveryRound(run, down: Nobody));
+        run.Await(caughtUp, RecoveryRounds, () => RecoveryRound(run, down: Nobody), DescribeReplicas);
+        WriteWithout(run, down: run.Variant);
+    }
+
+    private static void WriteWithout(RecoveryRun<ReplicaWorld> run, int down)
+    {
+        run.Do(new(Kill, down));
+        // A dead follower keeps its session, so the leader must shrink the ISR without the controller's help.
+        if (run.World.Stored.Leader == Id(down)) run.Do(new(Expire, down));
+        var acknowledged = ReplicaProgress.WritesAreAcknowledged
+            .Of<ReplicaWorld>(w => (2 * w.Setup.Records, w.Acknowledged.Select(promise => promise.Record.Value)));
+        run.Await(acknowledged, RecoveryRounds, () =>
+        {
+            if (run.World.PresentLeader is not null) run.Do(new(Produce, run.World.Stored.Leader.Value - 1));
+            RecoveryRound(run, down);
+        }, DescribeReplicas);
+    }
+
+    private static void RecoveryRound(RecoveryRun<ReplicaWorld> run, int down)
+    {
+        run.Change(w => w with { NowMs = w.NowMs + 1 });
+        foreach (var i in Enumerable.Range(0, run.World.Brokers.Length).Where(run.IsTimerDue))
+            run.Change(w => w.WithLostRequestTimedOut(i));
+        run.DoAll(move => move.Kind switch
+        {
+            Deliver or Order or Store or Stored_ or Connect or FlushDone or Register or Elect or Unreachable => true,
+            Restart => move.Owner != down,
+            Ring => run.IsTimerDue(move.Owner),
+            _ => false,
+        });
+    }
+
+    /// <summary>Tells a follower that its request has failed, if neither the request nor a response is in flight.
+    /// Real brokers notice this with a timeout.</summary>
+    private ReplicaWorld WithLostRequestTimedOut(int i) =>
+        Brokers[i].Asking is var (leader, epoch) && Links.Between(i, leader.Value - 1) is { To0: [], To1: [] }
+            ? Heard(i, epoch).Step(i, new LeaderUnreachable(epoch), $"the request of {i + 1} times out") : this;
+
+    private static string DescribeReplicas(ReplicaWorld w) => $"the ISR is {w.Stored.Isr}; " + string.Join("; ",
+        w.Brokers.Select((b, i) => !b.IsUp ? $"broker {i + 1} is down"
+            : $"broker {i + 1} has {Words.Count(b.State.Log.End, "record")}, {b.State.HighWatermark} committed"));
+}

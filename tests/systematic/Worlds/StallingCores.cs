@@ -1,0 +1,73 @@
+using Reference.Replication;
+using Reference.Replication.Groups;
+using Reference.Replication.Replicas;
+using Reference.Zab;
+using Service = Reference.Coordination;
+
+namespace Reference.Systematic.Worlds;
+
+/// <summary>State machines with one wrong rule each. The wrong rules destroy no data, but prevent progress.</summary>
+public static class StallingCores
+{
+    /// <summary>A server that enters a later round starts from its old vote, not from a vote for itself.</summary>
+    public sealed class KeepsOldVote(PeerSettings settings) : Peer(settings)
+    {
+        private Vote? _kept;
+
+        protected override Vote OwnVote(NodeState s) => _kept ?? base.OwnVote(s);
+
+        protected override Step<NodeState, Effect> OnNotification(NodeState s, NodeId from, Notification m)
+        {
+            _kept = s.Phase == Phase.Election ? s.Vote : null;
+            var step = base.OnNotification(s, from, m);
+            _kept = null;
+            return step;
+        }
+    }
+
+    public sealed class WaitsForDeadFollower(BrokerId me, long lagMs) : Replica(me, lagMs)
+    {
+        protected override bool IsLagging(ReplicaState s, Follower follower, long nowMs) => false;
+    }
+
+    /// <summary>The leader commits records only if the ISR is larger than min.insync.replicas.</summary>
+    public sealed class NeedsSpareReplica(BrokerId me, long lagMs) : Replica(me, lagMs)
+    {
+        protected override bool HasMinInSync(ReplicaState s) =>
+            base.HasMinInSync(s) && s.Partition!.Isr.Count > EffectiveMinInSync(s);
+    }
+
+    public sealed class NeverExpandsIsr(BrokerId me, long lagMs) : Replica(me, lagMs)
+    {
+        protected override bool MayJoin(ReplicaState s, Follower follower) => false;
+    }
+
+    public sealed class RefusesLatestZxid(Service.Settings settings) : Service.Server(settings)
+    {
+        protected override bool IsAhead(Service.ServerState s, long seen) => seen >= s.Committed.LastZxid;
+    }
+
+    public sealed class KeepsInheritedSessions(Service.Settings settings) : Service.Server(settings)
+    {
+        protected override long DeadlineOnActivation(Service.Session session, Service.Moment at) => long.MaxValue;
+    }
+
+    public sealed class DropsWrites(Service.Settings settings) : Service.Server(settings)
+    {
+        protected override Step<Service.ServerState, Service.Effect> OnForward(Service.ServerState s,
+            Service.ServerId from, Service.Forward m, Service.Moment at) =>
+            m.Request is Service.OpenSessionRequest ? base.OnForward(s, from, m, at) : new(s, []);
+    }
+
+    /// <summary>A new coordinator sets no alarms for the members that it finds in its log.</summary>
+    public sealed class KeepsInheritedMembers(GroupSettings settings) : Coordinator(settings)
+    {
+        protected override Step<CoordinatorState, GroupEffect> OnLogRead(CoordinatorState s, LogRead i) =>
+            base.OnLogRead(s, i) with { Effects = [] };
+    }
+
+    public sealed class NeverFinishesLoading(GroupSettings settings) : Coordinator(settings)
+    {
+        protected override Step<CoordinatorState, GroupEffect> OnLogRead(CoordinatorState s, LogRead i) => new(s, []);
+    }
+}
