@@ -10,7 +10,7 @@ internal static class Simulations
     private const int RunsPerRound = 8, FirstStates = 200;
 
     /// <summary>Random runs also use the explorer's simulations, because a short exploration doesn't get far.</summary>
-    private static IEnumerable<Stage> Stages => WorldCatalog.All
+    private static IEnumerable<Stage> Stages => WorldCatalog.All.Concat(ProgressChecks.Recoveries)
         .Select(world => world.Unguarded(new(Rules.True, [], Tells: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 

@@ -20,14 +20,14 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
     public bool IsLong { get; init; }
 
     /// <summary>Prints the run that breaks an invariant.</summary>
-    public void Tell(Violation violation, TextWriter to) =>
-        Story.Tell(Make(true), new Finding(Name, 0, violation.Moves, violation.Broken), to);
+    public void Tell(Violation violation, TextWriter to) => Story.Tell(Make(true), violation.In(Name), to);
 
     /// <summary>Describes the simulation of an ensemble, so that the command <c>explore</c> can visit its
     /// states.</summary>
     public static ExploredWorld Of(string name, string says, ZabSetup setup) => new(name, says,
         request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
-        _ => new Stage<ZabWorld>(() => ZabWorld.Start(setup)) { World = name, Nodes = setup.Servers });
+        // A setup keeps the state machines that it has created, so each run gets a copy of the setup.
+        _ => new Stage<ZabWorld>(() => ZabWorld.Start(setup with { })) { World = name, Nodes = setup.Servers });
 
     /// <summary>Describes the simulation of a partition. The simulation has no controller, and chooses the leaders
     /// itself.</summary>
@@ -237,6 +237,7 @@ public static class ExploredWorlds
         ExploredWorld.Of("start-3",
             "the start of a new ensemble, with recovery from every state: 3 servers",
             () => StandingEnsemble.Starting(3), world => Healing.Judge(world.Ensemble)) with { IsLong = true },
+        .. ProgressChecks.Explored,
         ExploredWorld.Of("timed-2",
             "ZAB with clocks: 2 servers, messages take up to a tick",
             () => LivenessWorlds.Timed3(servers: 2, crashes: 0, breaks: 0, proposals: 0,
