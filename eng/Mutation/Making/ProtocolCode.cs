@@ -29,7 +29,7 @@ internal static partial class ProtocolCode
         TypeDeclarationSyntax type => !Checker().IsMatch(type.Identifier.Text),
         FieldDeclarationSyntax { Declaration.Type: GenericNameSyntax { Identifier.Text: "Invariant" } } => false,
         MemberDeclarationSyntax member =>
-            NameOf(member) is not ("ToString" or "AddTo" or "GetHashCode" or "Fingerprint" or "Hash"),
+            NameOf(member) is not ("ToString" or "AddTo" or "GetHashCode" or "Fingerprint" or "Hash" or "HashOf"),
         _ => true,
     };
 
