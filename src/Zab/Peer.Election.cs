@@ -33,6 +33,11 @@ public partial class Peer
     protected virtual bool MayVoteFor(NodeState s, NodeId candidate) =>
         candidate == Self || (s.Connected.Contains(candidate) && !IsJoining(s, candidate));
 
+    /// <summary>Returns whether this server votes for a candidate that has since reported a possible loss of data. Such
+    /// a candidate can't win, so this server must begin the next round.</summary>
+    [Rule("ZAB-ELECT-7")]
+    protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
+
     private Vote BetterOf(NodeState s, Vote own, Vote heard) =>
         IsBetter(heard, own) && MayVoteFor(s, heard.Candidate) ? heard : own;
 
@@ -80,6 +85,7 @@ public partial class Peer
         if (s.Following is not null) return OnNotificationAsFollower(s, from, m);
 
         var heard = s with { Ballots = s.Ballots.SetItem(from, m) };
+        if (HasCandidateLostData(heard)) return Look(heard, s.Round + 1);
         if (m.Standing != Standing.Looking || !HasVote(s)) return Decide(heard);
         if (m.Round > s.Round) return Adopt(heard, m.Round, BetterOf(heard, OwnVote(s), m.Vote));
         if (m.Round == s.Round && BetterOf(heard, s.Vote, m.Vote) != s.Vote) return Adopt(heard, m.Round, m.Vote);

@@ -37,10 +37,10 @@ public class ProgressTests
         Assert.Contains("FAULTS STOP", Drawn(stage, stage.Shrink(found!)));
     }
 
-    [Fact, Trait("Rule", "ZAB-LIVE-2")]
-    public void Every_election_ends_after_one_crash()
+    [Fact, Trait("Rule", "ZAB-LIVE-2"), Trait("Rule", "ZAB-ELECT-7")]
+    public void Every_election_ends_after_two_crashes()
     {
-        var explored = ProgressChecks.ExploreElection(Rules.True, crashes: 1, seed: 0, new());
+        var explored = ProgressChecks.ExploreElection(Rules.True, crashes: 2, seed: 0, new());
         Assert.True(explored.Fixpoint, $"{explored}");
         Assert.NotEqual(0, explored.Reached["elected"]);
     }

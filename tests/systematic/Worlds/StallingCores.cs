@@ -6,11 +6,18 @@ using Service = Reference.Coordination;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>State machines with one wrong rule each. The wrong rules destroy no data, but prevent progress.</summary>
+/// <summary>State machines with wrong rules that destroy no data, but prevent progress.</summary>
 public static class StallingCores
 {
+    /// <summary>A server keeps voting for a candidate that has lost its disk.</summary>
+    public class KeepsLostCandidate(PeerSettings settings) : Peer(settings)
+    {
+        protected override bool HasCandidateLostData(NodeState s) => false;
+    }
+
     /// <summary>A server that enters a later round starts from its old vote, not from a vote for itself.</summary>
-    public sealed class KeepsOldVote(PeerSettings settings) : Peer(settings)
+    /// <remarks>This bug causes a livelock only together with the bug of the base class.</remarks>
+    public sealed class KeepsOldVote(PeerSettings settings) : KeepsLostCandidate(settings)
     {
         private Vote? _kept;
 
