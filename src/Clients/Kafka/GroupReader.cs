@@ -27,6 +27,9 @@ public sealed record GroupReaderSettings
 
     /// <summary>Called whenever the reader has committed an offset of a partition.</summary>
     public Action<TopicPartition, long>? Committed { get; init; }
+
+    /// <summary>Called after each rebalance, with the group's generation and all partitions of this member.</summary>
+    public Action<int, IEnumerable<TopicPartition>>? Assigned { get; init; }
 }
 
 /// <summary>Reads topics as a member of a consumer group. It sends heartbeats, takes part in rebalances, and commits
@@ -198,7 +201,10 @@ public sealed class GroupReader : IAsyncDisposable
                 [.. e.Assignments.Select(a =>
                     new SyncGroupAssignment { MemberId = a.Key, Assignment = OffsetsRecords.Unwrap(a.Value) })],
         }).ConfigureAwait(false);
-        return new SyncTold(e.Request, new((GroupError)r.Error, OffsetsRecords.Wrap(r.Assignment)), NowMs);
+        var assignment = OffsetsRecords.Wrap(r.Assignment);
+        if (r.Error == ErrorCode.None)
+            _settings.Assigned?.Invoke(e.Generation, ConsumerProtocol.ReadAssignment(assignment) ?? []);
+        return new SyncTold(e.Request, new((GroupError)r.Error, assignment), NowMs);
     }
 
     private async Task<ConsumerInput> BeatAsync(SendBeat e)

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Reference.Chaos;
 using Reference.Clients.Kafka;
-using Reference.Clients.ZooKeeper;
+using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -37,10 +37,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             Say("starting three ensemble servers and three brokers, each in its own process");
             injector.StartAll();
             await ClusterProbe.WaitUntilServing(cluster, cancellation);
-            await using (var work = new Workload(Connect, cluster.EnsembleAddresses, options.Acks, options.PerSecond,
-                options.Seed, _judge))
+            await using (var work = new Workload(Access, options.Acks, new(options.PerSecond), options.Seed, _judge))
             {
-                await CreateTopics();
                 await work.StartAsync();
                 Say($"five producers, three ZooKeeper clients, a consumer group of two and an administrator are "
                     + $"running: the faults now go on for {options.Lasts.TotalMinutes:0.#} minutes");
@@ -51,7 +49,10 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             Say("stopping all processes, to check the brokers' files");
             await cluster.StopAsync();
             foreach (var broker in cluster.Brokers)
-                Readback.Files(broker.Name, Path.Combine(broker.Folder, "data"), _judge);
+            {
+                using var disk = new FileDisk(Path.Combine(broker.Folder, "data"));
+                new Readback(Access, _judge).Files(broker.Name, disk);
+            }
         }
         finally
         {
@@ -60,16 +61,6 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         var conforms = !options.Traces || TraceCheck.Run(cluster, Say);
         Tell();
         return _judge.IsSatisfied && conforms;
-    }
-
-    /// <summary>Creates the topics. An existing topic is no error, because the client repeats a request if the response
-    /// gets lost.</summary>
-    private async Task CreateTopics()
-    {
-        using var client = Connect();
-        foreach (var topic in await new AdminClient(client).CreateTopicsAsync([.. Workload.Topics(options.Acks)]))
-            if (topic.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
-                throw new KafkaException(topic.Error, $"creating topic {topic.Name}");
     }
 
     private async Task Attack(FaultInjector injector, Workload work)
@@ -153,15 +144,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         {
             if (await ClusterProbe.Metadata(broker.Address, null, cancellation) is not { } metadata)
                 return [$"{broker.Name} doesn't respond"];
-            if (metadata.Brokers.Length < LocalCluster.Size)
-                return [$"{broker.Name} knows only {metadata.Brokers.Length} brokers"];
-            var troubled = from topic in metadata.Topics
-                           from partition in topic.Partitions
-                           where partition.LeaderId < 0 || partition.Isr.Length < partition.Replicas.Length
-                           select $"{topic.Name}-{partition.Index} has leader {partition.LeaderId} and in-sync "
-                               + $"replicas {string.Join(',', partition.Isr)} of "
-                               + $"{string.Join(',', partition.Replicas)}";
-            if (troubled.ToList() is { Count: > 0 } some) return some;
+            if (Readback.OutOfSync(broker.Name, metadata) is { Count: > 0 } some) return some;
         }
         return [];
     }
@@ -170,23 +153,10 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     {
         foreach (var writer in await work.StopAsync(Healing))
             _judge.NotHealed($"{writer} still waits for a response, {Healing.TotalSeconds} s after it stopped");
-        using var client = Connect();
+        using var client = Access.ToBrokers();
         if (options.Loses) await Lose(client);
         Say($"reading everything back: {_judge.Records.Acknowledged} records and {_judge.Znodes.Written.Count} znodes");
-        try
-        {
-            await Readback.RecordsAsync(client, _judge);
-            await Readback.OffsetsAsync(client, Workload.Group, _judge);
-            foreach (var server in cluster.Ensemble)
-                await Readback.ZnodesAsync(server.Name, server.Address, [.. work.Parents], _judge);
-            await work.CloseSessionsAsync();
-            await Readback.EphemeralsGoAsync(cluster.EnsembleAddresses, work.Znodes.Select(w => w.Ephemeral), _judge);
-        }
-        catch (Exception e) when (
-            e is KafkaException or ZooKeeperException or IOException or InvalidDataException or TimeoutException)
-        {
-            _judge.ClientFailed("the client that reads everything back", e.Message);
-        }
+        await new Readback(Access, _judge).AllAsync(work);
     }
 
     /// <summary>Deletes the older half of one partition's records on purpose. The final check must then report lost
@@ -210,7 +180,9 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         Screen.Line(_judge.Summary, _judge.IsSatisfied ? "bold green" : "bold red");
     }
 
-    private ClusterClient Connect() => ClusterProbe.Client(cluster.Bootstrap, "chaos");
+    private ClusterAccess Access => new(TcpNetwork.Instance, SystemClock.Instance,
+        [.. cluster.Ensemble.Select(server => (server.Name, server.Address))],
+        ClusterProbe.ParseAddresses(cluster.Bootstrap, "the brokers"));
 
     private void Say(string text, string style = "default") =>
         Screen.Line(string.Create(CultureInfo.InvariantCulture, $"{_clock.Elapsed.TotalSeconds,7:F1} s  {text}"),

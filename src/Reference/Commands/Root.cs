@@ -25,6 +25,7 @@ public static class Root
         ("dump-log", DumpLogCommand.Make),
         ("explore", ExploreCommand.Make),
         ("walk", WalkCommand.Make),
+        ("simulate", () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
         ("zoo", ZooCommand.Make),
         ("break", () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),
         ("replay", ReplayCommand.Make),
@@ -67,7 +68,7 @@ public static class Root
     /// to run the real command.</summary>
     private static Command NeedsCompiler(string name)
     {
-        var advice = $"The command {name} compiles wrong rules while it runs, and a native executable has no compiler. "
+        var advice = $"The command {name} compiles code while it runs, and a native executable has no compiler. "
             + $"Use: dotnet run -c Release --project src/Reference -- {name}";
         var command = new Command(name, advice) { new Argument<string[]>("arguments") { Hidden = true } };
         command.SetAction(int (_) => throw new UserError(advice));

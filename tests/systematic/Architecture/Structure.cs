@@ -11,7 +11,7 @@ public partial class Structure
     private static readonly string[] Projects =
     [
         "Kernel", "Zab", "Coordination", "Replication", "Checking", "Worlds", "Page", "Hosting", "Wire", "Clients",
-        "Ensemble", "Broker", "Simulation", "Reference",
+        "Ensemble", "Broker", "Chaos", "Deterministic", "Simulation", "Reference",
     ];
 
     private static readonly string[] Cores = ["Zab", "Coordination", "Replication"];

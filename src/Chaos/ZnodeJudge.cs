@@ -51,6 +51,27 @@ public sealed class ZnodeJudge(Findings findings)
         }
     }
 
+    /// <summary>Returns the latest acknowledged version of a znode.</summary>
+    public int VersionOf(string path)
+    {
+        lock (_gate) return _written.GetValueOrDefault(path).Version;
+    }
+
+    /// <summary>Checks the znode version that a client has read after a write of its own.</summary>
+    /// <param name="path">The path of the znode.</param>
+    /// <param name="version">The version that the client has read.</param>
+    /// <param name="acknowledged">The znode's latest acknowledged version when the client's write began.</param>
+    public void ReadAfterWrite(string path, int version, int acknowledged)
+    {
+        if (version < acknowledged)
+            findings.Add(Broken.WentBack, $"{path}: version {acknowledged} was acknowledged; later, another client "
+                + $"wrote a znode, and then still read version {version}");
+    }
+
+    /// <summary>Reports that a client has read a change of a znode, although its watch didn't fire.</summary>
+    public void MissedEvent(string path, int watched, int read) => findings.Add(Broken.Skipped,
+        $"{path}: a client watched version {watched} and later read version {read}, but got no watch event");
+
     /// <summary>Remembers that the ensemble has acknowledged the creation of a znode. Clients never create two znodes
     /// with the same name.</summary>
     public void Create(string path)

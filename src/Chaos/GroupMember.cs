@@ -1,13 +1,11 @@
 using Reference.Clients.Kafka;
-using Reference.Replication.Groups.Membership;
 using Reference.Wire.Protocol;
 
 namespace Reference.Chaos;
 
 /// <summary>Reads topics as a member of a consumer group. From time to time, the member leaves the group and joins
 /// again.</summary>
-public sealed class GroupMember(string group, string assignor, ImmutableArray<string> topics,
-    Func<ClusterClient> connect, int seed, Judge judge)
+public sealed class GroupMember(string name, string assignor, ClusterAccess access, Pace pace, int seed, Judge judge)
 {
     private const int CommitMs = 250, PauseMs = 500, LeastStayMs = 5000, MostStayMs = 30_000;
 
@@ -16,25 +14,28 @@ public sealed class GroupMember(string group, string assignor, ImmutableArray<st
     /// <summary>Reads until <paramref name="stop"/> is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        using var cluster = connect();
+        using var cluster = access.ToBrokers();
         while (!stop.IsCancellationRequested)
         {
             var reading = new GroupReaderSettings { FromEarliest = true, AutoCommitMs = CommitMs,
-                Committed = judge.Offsets.Acknowledge };
-            await using var reader =
-                new GroupReader(cluster, connect(), group, new ConsumerGroupSettings(topics, [assignor]), reading,
-                    _ => { });
+                Committed = judge.Offsets.Acknowledge,
+                Assigned = (generation, partitions) => judge.Owners.Assign(name, generation, partitions) };
+            await using var reader = new GroupReader(cluster, access.ToBrokers(), Workload.Group,
+                new([Workload.Keyed, Workload.Plain, Workload.Compacted], [assignor]), reading, _ => { });
             try
             {
-                var leaves = Environment.TickCount64 + _random.Next(LeastStayMs, MostStayMs);
-                while (!stop.IsCancellationRequested && Environment.TickCount64 < leaves)
+                var leaves = access.Clock.NowMs + _random.Next(LeastStayMs, MostStayMs);
+                while (!stop.IsCancellationRequested && access.Clock.NowMs < leaves)
+                {
                     foreach (var record in await reader.PollAsync())
                         judge.Records.Consume(record.Topic, record.Partition, record.Offset, record.Value);
+                    await access.Clock.Delay(pace.PollMs, CancellationToken.None);
+                }
                 await reader.CloseAsync();
             }
             catch (KafkaException e) when (e.Error != ErrorCode.OffsetOutOfRange)
             {
-                await Task.Delay(PauseMs, CancellationToken.None);      // then the member joins again
+                await access.Clock.Delay(PauseMs, CancellationToken.None);      // then the member joins again
             }
         }
     }

@@ -9,14 +9,12 @@ namespace Reference.Chaos;
 
 /// <summary>Runs the clients that use the cluster during the faults: producers, ZooKeeper clients, a consumer group,
 /// and a client that creates and deletes topics.</summary>
-/// <param name="connect">Creates a client of the brokers.</param>
-/// <param name="ensemble">The addresses of the ensemble servers.</param>
+/// <param name="access">Connects the clients to the cluster.</param>
 /// <param name="acks">Which replicas producers wait for: −1 for all in-sync replicas, 1 for the leader only.</param>
-/// <param name="perSecond">How many records all producers together send in a second.</param>
+/// <param name="pace">How busy the clients are.</param>
 /// <param name="seed">The seed of the clients' random choices.</param>
 /// <param name="judge">Checks what is acknowledged and consumed.</param>
-public sealed class Workload(Func<ClusterClient> connect, string ensemble, short acks, int perSecond, int seed,
-    Judge judge) : IAsyncDisposable
+public sealed class Workload(ClusterAccess access, short acks, Pace pace, int seed, Judge judge) : IAsyncDisposable
 {
     /// <summary>The name of the consumer group.</summary>
     public const string Group = "readers";
@@ -25,7 +23,8 @@ public sealed class Workload(Func<ClusterClient> connect, string ensemble, short
     /// the third is compacted.</summary>
     public const string Keyed = "keyed", Plain = "plain", Compacted = "latest";
 
-    private const int ZnodeWriters = 3, GroupMembers = 2;
+    internal const int ZnodeWriters = 3;
+    private const int GroupMembers = 2;
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(200);
 
     private readonly CancellationTokenSource _stopWriting = new(), _stopReading = new();
@@ -44,44 +43,46 @@ public sealed class Workload(Func<ClusterClient> connect, string ensemble, short
     ];
 
     /// <summary>Returns the topics to create. Each partition has three replicas.</summary>
-    public static ImmutableArray<CreatableTopic> Topics(short acks) =>
+    public static ImmutableArray<CreatableTopic> Topics(short acks, Pace pace) =>
     [
         Topic(Keyed, 4, acks), Topic(Plain, 4, acks),
-        Topic(Compacted, 2, acks, ("cleanup.policy", "compact"), ("segment.bytes", "300000"),
+        Topic(Compacted, 2, acks, ("cleanup.policy", "compact"), ("segment.bytes", $"{300 * pace.RecordsPerSecond}"),
             ("min.cleanable.dirty.ratio", "0.1")),
     ];
 
     /// <summary>The ZooKeeper clients that write znodes.</summary>
     public ImmutableArray<ZnodeWriter> Znodes { get; } =
-        [.. Enumerable.Range(1, ZnodeWriters).Select(id => new ZnodeWriter(id, ensemble, seed + id, judge.Znodes))];
+        [.. Enumerable.Range(1, ZnodeWriters).Select(id => new ZnodeWriter(id, access, pace, seed + id, judge.Znodes))];
 
     /// <summary>The paths of the znodes whose children the command <c>chaos</c> checks after it has injected the last
     /// fault.</summary>
     public IEnumerable<string> Parents =>
         Znodes.SelectMany(w => new[] { w.Sequential, w.Ephemeral }).Append(TopicChanger.Topics);
 
-    /// <summary>Creates the znodes that the test clients need, and starts all clients. The command <c>chaos</c> injects
-    /// faults only after this call.</summary>
+    /// <summary>Creates the topics and znodes that the test clients need, and starts all clients. Faults must begin
+    /// only after this call.</summary>
     public async Task StartAsync()
     {
+        await CreateTopics();
         foreach (var writer in Znodes) await writer.PrepareAsync();
         var profiles = judge.Records.Producers;
         foreach (var profile in profiles)
         {
-            _clients.Add(connect());
-            _records.Add(new(profile, _clients[^1], acks, perSecond / profiles.Length, judge.Records));
+            _clients.Add(access.ToBrokers());
+            _records.Add(new(profile, _clients[^1], acks, pace.RecordsPerSecond / profiles.Length, judge.Records));
         }
         foreach (var (profile, writer) in profiles.Zip(_records)) Write($"producer {profile.Id}", writer.RunAsync);
         foreach (var (writer, id) in Znodes.Select((writer, i) => (writer, i + 1)))
             Write($"znode writer {id}", writer.RunAsync);
-        _clients.Add(connect());
-        Write("the client that creates and deletes topics", new TopicChanger(_clients[^1], judge.Znodes).RunAsync);
+        _clients.Add(access.ToBrokers());
+        Write("the client that creates and deletes topics", new TopicChanger(_clients[^1], pace, judge.Znodes).RunAsync);
         var assignor = Assignor.All[seed % Assignor.All.Length];
         for (var id = 1; id <= GroupMembers; id++)
-            _reading.Add(
-                ($"consumer {id}",
-                    Guard($"consumer {id}", new GroupMember(Group, assignor, [Keyed, Plain, Compacted], connect, seed
-                        + id, judge).RunAsync, _stopReading.Token)));
+        {
+            var name = $"consumer {id}";
+            var member = new GroupMember(name, assignor, access, pace, seed + id, judge);
+            _reading.Add((name, Guard(name, member.RunAsync, _stopReading.Token)));
+        }
     }
 
     /// <summary>Waits until the cluster has acknowledged at least one new write of each producer and each ZooKeeper
@@ -94,7 +95,7 @@ public sealed class Workload(Func<ClusterClient> connect, string ensemble, short
         {
             if (Figures().Zip(before).All(figures => figures.First.Acknowledged > figures.Second.Acknowledged))
                 return [];
-            await Task.Delay(50, cancellation);
+            await access.Clock.Delay(50, cancellation);
         }
         return [.. Figures().Zip(before).Where(figures => figures.First.Acknowledged == figures.Second.Acknowledged)
             .Select(figures => figures.First.Writer)];
@@ -106,13 +107,13 @@ public sealed class Workload(Func<ClusterClient> connect, string ensemble, short
     public async Task<IReadOnlyList<string>> StopAsync(TimeSpan patience)
     {
         await _stopWriting.CancelAsync();
-        await Task.WhenAny(Task.WhenAll(_writing.Select(w => w.Run)), Task.Delay(patience));
+        await Task.WhenAny(Task.WhenAll(_writing.Select(w => w.Run)), Sleep(patience));
         foreach (var writer in Znodes) await writer.SettleAsync();
         for (var waited = TimeSpan.Zero; waited < patience
-            && judge.Records.Unconsumed().Count > 0; waited += BetweenLooks) await Task.Delay(BetweenLooks);
+            && judge.Records.Unconsumed().Count > 0; waited += BetweenLooks) await Sleep(BetweenLooks);
         judge.Records.EndConsuming();
         await _stopReading.CancelAsync();
-        await Task.WhenAny(Task.WhenAll(_reading.Select(r => r.Run)), Task.Delay(patience));
+        await Task.WhenAny(Task.WhenAll(_reading.Select(r => r.Run)), Sleep(patience));
         return [.. _writing.Concat(_reading).Where(r => !r.Run.IsCompleted).Select(r => r.Client)];
     }
 
@@ -131,6 +132,18 @@ public sealed class Workload(Func<ClusterClient> connect, string ensemble, short
         _stopWriting.Dispose();
         _stopReading.Dispose();
     }
+
+    /// <summary>Creates the topics. An existing topic is no error, because the client repeats a request if the response
+    /// gets lost.</summary>
+    private async Task CreateTopics()
+    {
+        using var client = access.ToBrokers();
+        foreach (var topic in await new AdminClient(client).CreateTopicsAsync([.. Topics(acks, pace)]))
+            if (topic.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
+                throw new KafkaException(topic.Error, $"creating topic {topic.Name}");
+    }
+
+    private Task Sleep(TimeSpan time) => access.Clock.Delay((long)time.TotalMilliseconds, default);
 
     private List<(string Writer, int Acknowledged)> Figures() =>
         [.. _records.Select((writer, i) => ($"producer {i}", writer.Acknowledged)),

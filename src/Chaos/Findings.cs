@@ -1,6 +1,7 @@
 namespace Reference.Chaos;
 
-/// <summary>The kinds of problems that the command <c>chaos</c> can find in a cluster.</summary>
+/// <summary>The kinds of problems that the commands <c>chaos</c> and <c>simulate</c> can find in a
+/// cluster.</summary>
 public enum Broken
 {
     /// <summary>Acknowledged data no longer exists.</summary>
@@ -24,8 +25,11 @@ public enum Broken
     /// <summary>A process ended although nobody killed it.</summary>
     EndedByItself,
 
-    /// <summary>The consumer group has skipped acknowledged records.</summary>
+    /// <summary>The consumer group has skipped acknowledged records, or a watch has missed a change.</summary>
     Skipped,
+
+    /// <summary>Two members of the consumer group got the same partition in the same generation.</summary>
+    OwnedTwice,
 
     /// <summary>A client got an error that the injected faults don't explain.</summary>
     ClientFailed,

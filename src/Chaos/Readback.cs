@@ -1,8 +1,7 @@
-using System.Diagnostics;
 using System.Text;
-using Reference.Broker.Storage;
 using Reference.Clients.Kafka;
 using Reference.Clients.ZooKeeper;
+using Reference.Hosting;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Wire.Batches;
@@ -12,14 +11,41 @@ using Reference.Wire.Protocol;
 namespace Reference.Chaos;
 
 /// <summary>Reads all records, znodes and committed offsets after the cluster has recovered, and checks them.</summary>
-public static class Readback
+public sealed class Readback(ClusterAccess access, Judge judge)
 {
     private const int LargestBatch = 16 * 1024 * 1024;
     private const long Start = -2, End = -1;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private const int PatienceMs = 60_000;
+
+    /// <summary>Returns the brokers and replicas that haven't recovered, according to one broker's metadata.</summary>
+    public static IReadOnlyList<string> OutOfSync(string broker, MetadataResponse metadata) =>
+        metadata.Brokers.Length < FaultPlan.PerKind ? [$"{broker} knows only {metadata.Brokers.Length} brokers"]
+        : [.. from topic in metadata.Topics
+              from partition in topic.Partitions
+              where partition.LeaderId < 0 || partition.Isr.Length < partition.Replicas.Length
+              select $"{topic.Name}-{partition.Index} has leader {partition.LeaderId} and in-sync replicas "
+                  + $"{string.Join(',', partition.Isr)} of {string.Join(',', partition.Replicas)}"];
+
+    /// <summary>Reads and checks everything that the stopped clients have written, and closes their sessions.</summary>
+    public async Task AllAsync(Workload work)
+    {
+        using var client = access.ToBrokers();
+        try
+        {
+            await RecordsAsync(client);
+            await OffsetsAsync(client, Workload.Group);
+            foreach (var (name, address) in access.Servers) await ZnodesAsync(name, address, [.. work.Parents]);
+            await work.CloseSessionsAsync();
+            await EphemeralsGoAsync(work.Znodes.Select(w => w.Ephemeral));
+        }
+        catch (Exception e) when (e is KafkaException or ZooKeeperException or IOException or InvalidDataException)
+        {
+            judge.ClientFailed("the client that reads everything back", e.Message);
+        }
+    }
 
     /// <summary>Reads all records of all topics with a consumer, and checks them.</summary>
-    public static async Task RecordsAsync(ClusterClient cluster, Judge judge)
+    private async Task RecordsAsync(ClusterClient cluster)
     {
         var (admin, consumer, ends) =
             (new AdminClient(cluster), new Consumer(cluster, new()), new Dictionary<(string, int), long>());
@@ -34,26 +60,29 @@ public static class Readback
             }
         var reading = judge.Records.BeginReading("read by a consumer");
         while (ends.Any(end => consumer.Positions[end.Key] < end.Value))
-            foreach (var record in await consumer.PollAsync().WaitAsync(Patience))
+            foreach (var record in await cluster.Within(consumer.PollAsync(), PatienceMs))
                 reading.Read(record.Topic, record.Partition, record.Offset, record.Key, record.Value);
         judge.ReadBack(reading);
     }
 
     /// <summary>Reads all records in the files of one broker, and checks them. The broker must not be
-    /// running.</summary>
-    public static void Files(string broker, string folder, Judge judge)
+    /// writing.</summary>
+    public void Files(string broker, IDisk disk)
     {
         var reading = judge.Records.BeginReading($"in the files of {broker}");
         foreach (var topic in judge.Records.Producers.Select(p => p.Topic).Distinct())
-            foreach (var partition in Directory.GetDirectories(folder, topic + "-*"))
-                foreach (var segment in Directory.GetFiles(partition, "*.log").Order(StringComparer.Ordinal))
-                    Segment(segment, topic, int.Parse(partition[(partition.LastIndexOf('-') + 1)..]), reading);
+            foreach (var folder in disk.List("").Where(name => name.StartsWith(topic + "-", StringComparison.Ordinal)))
+                foreach (var name in disk.List(folder).Where(name => name.EndsWith(".log", StringComparison.Ordinal)))
+                {
+                    using var segment = disk.Open($"{folder}/{name}", create: false);
+                    Segment(segment, topic, int.Parse(folder[(topic.Length + 1)..]), reading);
+                }
         judge.ReadBack(reading);
     }
 
     /// <summary>Asks one server of the ensemble for every znode that the test has written, and checks the
     /// results.</summary>
-    public static async Task ZnodesAsync(string server, string address, IReadOnlyList<string> parents, Judge judge)
+    private async Task ZnodesAsync(string server, string address, IReadOnlyList<string> parents)
     {
         var paths = judge.Znodes.Written;
         var (contents, children) = await Ask(address, async client =>
@@ -67,20 +96,20 @@ public static class Readback
     }
 
     /// <summary>Checks that the ensemble deletes the ephemeral znodes of closed sessions in time.</summary>
-    public static async Task EphemeralsGoAsync(string ensemble, IEnumerable<string> parents, Judge judge)
+    private async Task EphemeralsGoAsync(IEnumerable<string> parents)
     {
         foreach (var parent in parents)
         {
             ImmutableArray<string> left = [];
-            for (var waited = 0; waited < 2 * ZnodeWriter.SessionTimeoutMs; waited += 100)
+            for (var waited = 0; waited < 2 * ClusterAccess.SessionTimeoutMs; waited += 100)
             {
-                left = await Ask(ensemble, async client =>
+                left = await Ask(null, async client =>
                 {
                     await client.SyncAsync();
                     return await client.GetChildrenAsync(parent);
                 });
                 if (left.IsEmpty) break;
-                await Task.Delay(100);
+                await access.Clock.Delay(100, default);
             }
             if (!left.IsEmpty)
                 judge.NotHealed($"{parent} has the ephemeral children {string.Join(", ", left)}, although their "
@@ -89,16 +118,16 @@ public static class Readback
     }
 
     /// <summary>Reads the offsets that a consumer group has committed, and checks them.</summary>
-    public static async Task OffsetsAsync(ClusterClient cluster, string group, Judge judge)
+    private async Task OffsetsAsync(ClusterClient cluster, string group)
     {
-        for (var waited = TimeSpan.Zero; waited < Patience; waited += TimeSpan.FromMilliseconds(100))
+        for (var waited = 0; waited < PatienceMs; waited += 100)
         {
             if (await Committed(cluster, group) is { } offsets)
             {
                 judge.Offsets.Read(offsets);
                 return;
             }
-            await Task.Delay(100);
+            await access.Clock.Delay(100, default);
         }
         judge.NotHealed($"no coordinator reports the committed offsets of group {group}");
     }
@@ -128,17 +157,17 @@ public static class Readback
 
     /// <summary>Sends requests in a new ZooKeeper session. If the session is lost, the requests are repeated in another
     /// session.</summary>
-    private static async Task<T> Ask<T>(string servers, Func<ZooKeeperClient, Task<T>> ask)
+    private async Task<T> Ask<T>(string? servers, Func<ZooKeeperClient, Task<T>> ask)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
+        for (var end = access.Clock.NowMs + PatienceMs; ; await access.Clock.Delay(100, default))
         {
-            await using var client = ZnodeWriter.Connect(servers);
+            await using var client = access.ToEnsemble(servers);
             try
             {
                 return await ask(client);
             }
             catch (ZooKeeperException e) when (e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired
-                && clock.Elapsed < Patience)
+                && access.Clock.NowMs < end)
             {
                 // The next attempt uses a new session.
             }
@@ -158,9 +187,10 @@ public static class Readback
         }
     }
 
-    private static void Segment(string path, string topic, int partition, RecordReading reading)
+    private static void Segment(IFile file, string topic, int partition, RecordReading reading)
     {
-        var bytes = File.ReadAllBytes(path).AsSpan();
+        var bytes = new byte[file.Length].AsSpan();
+        file.Read(0, bytes);
         while (bytes.Length >= RecordBatch.HeaderSize && new RecordBatch(bytes) is var batch
             && batch.Size <= bytes.Length && BatchFraming.Check(bytes) == BatchFault.None)
         {

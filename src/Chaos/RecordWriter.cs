@@ -28,10 +28,11 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
             Compression = Codecs[profile.Id % Codecs.Length], DeliveryTimeoutMs = PatienceMs,
         });
         var perBurst = Math.Max(1, perSecond * BurstMs / 1000);
+        var pauseMs = Math.Max(BurstMs, 1000 / perSecond);
         for (var number = 0; !stop.IsCancellationRequested; number++)
         {
             await Write(producer, number);
-            if (number % perBurst == 0) await Task.Delay(BurstMs, CancellationToken.None);
+            if (number % perBurst == 0) await cluster.Clock.Delay(pauseMs, CancellationToken.None);
         }
         await producer.FlushAsync();
     }

@@ -1,11 +1,10 @@
-using Reference.Broker;
 using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
 using Reference.Wire.Traces;
 
-namespace Reference.Commands;
+namespace Reference.Broker;
 
 /// <summary>Records a broker's steps in a trace file, and checks the broker's invariants. The broker's settings turn
 /// each of these functions on or off.</summary>

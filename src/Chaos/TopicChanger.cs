@@ -5,12 +5,12 @@ using Reference.Wire.Protocol;
 namespace Reference.Chaos;
 
 /// <summary>Creates and deletes topics all the time. The controller is then often busy when a fault happens.</summary>
-public sealed class TopicChanger(ClusterClient cluster, ZnodeJudge judge)
+public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeJudge judge)
 {
     /// <summary>The znode whose children are the topics of the cluster.</summary>
     public const string Topics = "/brokers/topics";
 
-    private const int Kept = 3, BetweenMs = 1000, TimeoutMs = 10_000;
+    private const int Kept = 3, TimeoutMs = 10_000;
 
     private readonly AdminClient _admin = new(cluster, TimeoutMs);
 
@@ -27,7 +27,7 @@ public sealed class TopicChanger(ClusterClient cluster, ZnodeJudge judge)
                 made.Enqueue(name);
             }
             if (made.Count > Kept) await Delete(made.Dequeue());
-            await Task.Delay(BetweenMs, CancellationToken.None);
+            await cluster.Clock.Delay(pace.TopicMs, CancellationToken.None);
         }
     }
 

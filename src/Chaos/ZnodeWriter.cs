@@ -1,27 +1,25 @@
 using System.Globalization;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
-using Reference.Hosting;
 
 namespace Reference.Chaos;
 
 /// <summary>A ZooKeeper client that changes znodes, and remembers which changes were acknowledged. No other client
 /// changes these znodes.</summary>
 /// <remarks>It overwrites a few znodes, creates and deletes sequential znodes, and keeps some ephemeral
-/// znodes.</remarks>
-public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge judge) : IAsyncDisposable
+/// znodes. It also reads and watches a znode of another client.</remarks>
+public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int seed, ZnodeJudge judge) : IAsyncDisposable
 {
     public const string Root = "/chaos";
-    public const int SessionTimeoutMs = 10_000;
-    private const int Versioned = 10, MostSequential = 200, MostEphemeral = 5, BetweenMs = 5;
+    private const int Versioned = 10, MostSequential = 200, MostEphemeral = 5, EventMs = 5000;
 
     private readonly Random _random = new(seed);
     private readonly int[] _versions = new int[Versioned];
     private readonly Queue<string> _sequential = new(), _ephemeral = new();
-    private ZooKeeperClient _client = Connect(ensemble);
+    private ZooKeeperClient _client = access.ToEnsemble();
     private int _acknowledged, _attempts;
+    private (int Version, Task Fired)? _watch;
 
     /// <summary>The parent of this client's sequential znodes.</summary>
     public string Sequential => $"{Root}/{id}/sequential";
@@ -31,15 +29,6 @@ public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge ju
 
     /// <summary>The number of this client's requests that were acknowledged.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
-
-    /// <summary>Starts a ZooKeeper client that connects to one of the given servers.</summary>
-    public static ZooKeeperClient Connect(string servers)
-    {
-        var client = new ZooKeeperClient(new() { Connect = servers, SessionTimeoutMs = SessionTimeoutMs },
-            TcpNetwork.Instance, SystemClock.Instance, NullLogger.Instance);
-        client.Start();
-        return client;
-    }
 
     /// <summary>Creates the znodes that this client needs at the start of the test. The test injects no faults until
     /// these znodes exist.</summary>
@@ -68,7 +57,7 @@ public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge ju
             {
                 await BeginAnew();
             }
-            await Task.Delay(BetweenMs, CancellationToken.None);
+            await access.Clock.Delay(pace.ZnodeMs, CancellationToken.None);
         }
     }
 
@@ -85,7 +74,7 @@ public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge ju
             }
             catch (ZooKeeperException e) when (e.FateUnknown)
             {
-                await Task.Delay(BetweenMs, CancellationToken.None);
+                await access.Clock.Delay(pace.ZnodeMs, CancellationToken.None);
             }
             catch (ZooKeeperException e) when (e.Error == ZooKeeperError.SessionExpired)
             {
@@ -118,7 +107,7 @@ public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge ju
             }
             catch (ZooKeeperException e) when (e.FateUnknown)
             {
-                await Task.Delay(BetweenMs, CancellationToken.None);
+                await access.Clock.Delay(pace.ZnodeMs, CancellationToken.None);
             }
         }
     }
@@ -130,11 +119,30 @@ public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge ju
             case 0: await CreateSequential(); break;
             case 1: await CreateEphemeral(); break;
             case 2 or 3 or 4: await ReadVersion(_random.Next(Versioned)); break;
+            case 5 or 6 or 7: await ReadNeighbour(); break;
             default: await Overwrite(_random.Next(Versioned)); break;
         }
     }
 
-    private async Task Overwrite(int which)
+    /// <summary>Writes a znode, and then reads and watches a znode of another client. Writes are linearizable, so the
+    /// read must show every write that was acknowledged before this client's write began.</summary>
+    private async Task ReadNeighbour()
+    {
+        var path = $"{Root}/{id % Workload.ZnodeWriters + 1}/0";
+        var acknowledged = judge.VersionOf(path);
+        if (!await Overwrite(0)) return;
+        var fired = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var version = (await _client.GetDataAsync(path, _ => fired.TrySetResult())).Stat.Version;
+        judge.ReadAfterWrite(path, version, acknowledged);
+        judge.Read(_client.SessionId, path, version);
+        if (_watch is { Fired.IsCompleted: false } watch && watch.Version < version
+            && await Task.WhenAny(watch.Fired, access.Clock.Delay(EventMs, default)) != watch.Fired)
+            judge.MissedEvent(path, watch.Version, version);
+        _watch = (version, fired.Task);
+    }
+
+    /// <summary>Tries to write the next version of a znode. Returns whether the ensemble accepted the write.</summary>
+    private async Task<bool> Overwrite(int which)
     {
         var (path, data) =
             (PathOf(which),
@@ -144,12 +152,14 @@ public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge ju
             var stat = await _client.SetDataAsync(path, Data(data), _versions[which]);
             _versions[which] = stat.Version;
             judge.Write(_client.SessionId, path, stat.Version, data);
+            return true;
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion)
         {
             // An earlier write without a response was carried out.
             await _client.SyncAsync(path);
             await ReadVersion(which);
+            return false;
         }
     }
 
@@ -194,7 +204,7 @@ public sealed class ZnodeWriter(int id, string ensemble, int seed, ZnodeJudge ju
     {
         ForgetEphemeral();
         await _client.DisposeAsync();
-        _client = Connect(ensemble);
+        (_client, _watch) = (access.ToEnsemble(), null);
     }
 
     private void ForgetEphemeral()

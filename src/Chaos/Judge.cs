@@ -13,6 +13,7 @@ public sealed class Judge
         Records = new(producers, _findings);
         Znodes = new(_findings);
         Offsets = new(_findings);
+        Owners = new(_findings);
     }
 
     /// <summary>Checks the records.</summary>
@@ -23,6 +24,9 @@ public sealed class Judge
 
     /// <summary>Checks the committed offsets.</summary>
     public OffsetJudge Offsets { get; }
+
+    /// <summary>Checks which members of the consumer group own which partitions.</summary>
+    public OwnerJudge Owners { get; }
 
     /// <summary>Whether there are no problems.</summary>
     public bool IsSatisfied => _findings.AreNone;
@@ -60,6 +64,6 @@ public sealed class Judge
             + $"{Count(Broken.Lost)}, misplaced {Count(Broken.Misplaced)}, altered {Count(Broken.Altered)}, out of "
             + $"order {Count(Broken.OutOfOrder)}, duplicated {Count(Broken.Duplicated)}, gone back "
             + $"{Count(Broken.WentBack)}, ended by themselves {Count(Broken.EndedByItself)}"
-        + (Count(Broken.Skipped) + Count(Broken.ClientFailed) + Count(Broken.NotHealed) is > 0 and var others
-            ? $", other findings {others}" : "");
+        + (Count(Broken.Skipped) + Count(Broken.OwnedTwice) + Count(Broken.ClientFailed) + Count(Broken.NotHealed)
+            is > 0 and var others ? $", other findings {others}" : "");
 }

@@ -1,0 +1,30 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Reference.Clients.Kafka;
+using Reference.Clients.ZooKeeper;
+using Reference.Hosting;
+
+namespace Reference.Chaos;
+
+/// <summary>Connects test clients to a cluster, which may be real or simulated.</summary>
+/// <param name="Network">The network of the clients.</param>
+/// <param name="Clock">The clock of the clients.</param>
+/// <param name="Servers">The ensemble's servers, each with its address in the form <c>host:port</c>.</param>
+/// <param name="Brokers">The addresses of the brokers.</param>
+public sealed record ClusterAccess(INetwork Network, IClock Clock, IReadOnlyList<(string Name, string Address)> Servers,
+    IReadOnlyList<(string Host, int Port)> Brokers)
+{
+    public const int SessionTimeoutMs = 10_000;
+
+    /// <summary>Creates a Kafka client.</summary>
+    public ClusterClient ToBrokers() => new(Network, Clock, Brokers, "chaos");
+
+    /// <summary>Starts a ZooKeeper client. Without an address, the client connects to any server.</summary>
+    public ZooKeeperClient ToEnsemble(string? address = null)
+    {
+        address ??= string.Join(',', Servers.Select(server => server.Address));
+        var client = new ZooKeeperClient(new() { Connect = address, SessionTimeoutMs = SessionTimeoutMs }, Network,
+            Clock, NullLogger.Instance);
+        client.Start();
+        return client;
+    }
+}

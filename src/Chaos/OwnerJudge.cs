@@ -1,0 +1,19 @@
+using System.Collections.Concurrent;
+using Reference.Replication.Groups;
+
+namespace Reference.Chaos;
+
+/// <summary>Checks that a partition has at most one owner in each generation of the consumer group. This class is
+/// thread-safe.</summary>
+public sealed class OwnerJudge(Findings findings)
+{
+    private readonly ConcurrentDictionary<(int Generation, TopicPartition Partition), string> _owners = [];
+
+    /// <summary>Checks the partitions that a member has got from the group's coordinator.</summary>
+    public void Assign(string member, int generation, IEnumerable<TopicPartition> partitions)
+    {
+        foreach (var partition in partitions)
+            if (_owners.GetOrAdd((generation, partition), member) is var owner && owner != member)
+                findings.Add(Broken.OwnedTwice, $"{owner} and {member} both got {partition} in generation {generation}");
+    }
+}

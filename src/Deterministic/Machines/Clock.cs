@@ -1,0 +1,23 @@
+using Reference.Deterministic.Scheduling;
+using Reference.Hosting;
+
+namespace Reference.Deterministic.Machines;
+
+/// <summary>Simulates the clock of a machine. Each clock is up to 3 % too fast or too slow for the whole run.</summary>
+internal sealed class Clock(Scheduler scheduler) : IClock
+{
+    private readonly int _speedPercent = scheduler.Random.Next(97, 104);
+    private long _wallAtStartMs = 1_800_000_000_000;
+
+    public long NowUs => scheduler.NowUs * _speedPercent / 100;
+
+    public long NowMs => NowUs / 1000;
+
+    public long WallMs => _wallAtStartMs + NowMs;
+
+    /// <summary>Changes the date and time. The clock for timeouts doesn't jump.</summary>
+    public void Jump(long ms) => _wallAtStartMs += ms;
+
+    public Task Delay(long ms, CancellationToken cancellation) => ms <= 0 && !cancellation.IsCancellationRequested
+        ? Task.CompletedTask : Process.Running.Sleep(ms * 1000 * 100 / _speedPercent + 1, cancellation);
+}

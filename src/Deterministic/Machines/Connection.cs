@@ -1,0 +1,92 @@
+using System.Net;
+using Reference.Deterministic.Scheduling;
+using Reference.Hosting;
+
+namespace Reference.Deterministic.Machines;
+
+/// <summary>Simulates one end of a TCP connection. Bytes arrive in order, but a write may arrive in two parts. Buffers
+/// have no limit, so a write never waits.</summary>
+internal sealed class Connection(Network network, int machine, Process process, IPEndPoint remote) : IConnection
+{
+    private const int SplitOneIn = 16;
+
+    private readonly Queue<ReadOnlyMemory<byte>> _inFlight = [], _arrived = [];     // an empty packet ends the stream
+    private readonly Signal _news = new(process);
+    private ReadOnlyMemory<byte> _unread;
+    private bool _isBroken;
+
+    public int Machine => machine;
+
+    public IPEndPoint Remote => remote;
+
+    /// <summary>The other end of the connection.</summary>
+    public Connection Peer { get; set; } = null!;
+
+    public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    {
+        while (!_isBroken && _unread.IsEmpty && _arrived.Count == 0) await _news.WaitAsync(cancellation);
+        if (_isBroken) throw Broken();
+        var total = 0;
+        while (total < buffer.Length && HasUnread())
+        {
+            var count = Math.Min(_unread.Length, buffer.Length - total);
+            _unread[..count].CopyTo(buffer[total..]);
+            (_unread, total) = (_unread[count..], total + count);
+        }
+        return total;
+    }
+
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        if (_isBroken) return ValueTask.FromException(Broken());
+        var (copy, random) = (bytes.ToArray(), process.Scheduler.Random);
+        network.Sent(machine, copy);
+        var split = random.Next(SplitOneIn) == 0 ? random.Next(copy.Length) : 0;
+        if (split > 0) Send(copy.AsMemory(0, split));
+        if (split < copy.Length) Send(copy.AsMemory(split));
+        return ValueTask.CompletedTask;
+    }
+
+    public void Abort()
+    {
+        if (!_isBroken) SendReset();
+        Break();
+    }
+
+    public void Dispose()
+    {
+        if (!_isBroken) Send(default);
+        Break();
+    }
+
+    /// <summary>Closes this end without telling the other end.</summary>
+    public void Break()
+    {
+        if (!_isBroken) network.Forget(this);
+        _isBroken = true;
+        _news.Raise();
+    }
+
+    private bool HasUnread()
+    {
+        if (_unread.IsEmpty && _arrived.TryPeek(out var next) && !next.IsEmpty) _unread = _arrived.Dequeue();
+        return !_unread.IsEmpty;
+    }
+
+    private void Send(ReadOnlyMemory<byte> packet)
+    {
+        Peer._inFlight.Enqueue(packet);
+        network.Carry(machine, Peer.Machine, Peer.ReceiveOldest);
+    }
+
+    private void SendReset() => network.Carry(machine, Peer.Machine, Peer.Break);
+
+    private void ReceiveOldest()
+    {
+        _arrived.Enqueue(_inFlight.Dequeue());
+        if (_isBroken) SendReset();
+        else _news.Raise();
+    }
+
+    private IOException Broken() => new($"the connection with {remote} broke");
+}

@@ -1,0 +1,150 @@
+using Reference.Deterministic.Scheduling;
+using Reference.Hosting;
+using Names = System.Collections.Immutable.ImmutableSortedDictionary<
+    string, Reference.Deterministic.Machines.StoredFile?>;
+
+namespace Reference.Deterministic.Machines;
+
+/// <summary>Simulates a disk. A loss of power undoes some of the unflushed changes of each file.</summary>
+/// <remarks>Changes of names become durable in order, as in the journal of ext4. So the flush of one folder also makes
+/// the earlier changes in other folders durable.</remarks>
+internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
+{
+    private const int NoSpace = 28, LeastFlushUs = 100, MostFlushUs = 3000;
+    private static readonly Names Nothing = Names.Empty.WithComparers(StringComparer.Ordinal);
+
+    // Each version maps paths to files, or to null for folders. The first version is durable; processes see the last.
+    private List<Names> _versions = [Nothing];
+
+    public string Root => "data";
+
+    /// <summary>Whether writes fail if they make a file longer.</summary>
+    public bool IsFull { get; set; }
+
+    /// <summary>Before this simulated time, no asynchronous flush finishes.</summary>
+    public long StalledUntilUs { get; set; }
+
+    private Names Now => _versions[^1];
+
+    public void LosePower()
+    {
+        _versions = [_versions[scheduler.Random.Next(_versions.Count)]];
+        foreach (var file in Now.Values) file?.LosePower(scheduler.Random);
+    }
+
+    public void Empty() => _versions = [Nothing];
+
+    /// <summary>Flips one bit in one file of a folder, if the folder contains data.</summary>
+    public void Rot(string folder)
+    {
+        var files = Below(folder).Select(path => Now[path]).Where(file => file?.Used > 0).ToList();
+        if (files.Count > 0) files[scheduler.Random.Next(files.Count)]!.FlipBit(scheduler.Random);
+    }
+
+    public bool Exists(string path) => Now.GetValueOrDefault(path) is not null;
+
+    public IReadOnlyList<string> List(string folder) =>
+        [.. Now.Keys.Where(path => FolderOf(path) == folder).Select(path => Path.GetFileName(path))];
+
+    public void CreateFolder(string folder)
+    {
+        if (HasFolder(folder)) return;
+        CreateFolder(FolderOf(folder));
+        Change(Now.Add(folder, null));
+    }
+
+    public IFile Open(string path, bool create)
+    {
+        if (!HasFolder(FolderOf(path))) throw new DirectoryNotFoundException(path);
+        if (create && !Exists(path)) Change(Now.Add(path, new() { ModifiedMs = clock.WallMs }));
+        return new OpenFile(this, path, Find(path));
+    }
+
+    public void Rename(string from, string to) => Change(Now.Remove(from).SetItem(to, Find(from)));
+
+    public void RenameFolder(string from, string to) => Change(Now.RemoveRange(Below(from))
+        .AddRange(Below(from).Select(path => KeyValuePair.Create(to + path[from.Length..], Now[path]))));
+
+    public void Delete(string path) => Change(Now.Remove(path));
+
+    public void DeleteFolder(string folder) => Change(Now.RemoveRange(Below(folder)));
+
+    public void FlushFolder(string folder) => _versions = [Now];
+
+    /// <summary>Always succeeds, because a simulated machine runs one process at a time.</summary>
+    public IDisposable TryLock(string path) => Open(path, create: true);
+
+    public int? LockedBy(string path) => null;
+
+    private static string FolderOf(string path) => path[..Math.Max(0, path.LastIndexOf('/'))];
+
+    private bool HasFolder(string folder) => folder == "" || Now.ContainsKey(folder);
+
+    private StoredFile Find(string path) => Now.GetValueOrDefault(path) ?? throw new FileNotFoundException(path);
+
+    /// <summary>Returns the paths of a folder and of everything in it.</summary>
+    private IEnumerable<string> Below(string folder) =>
+        Now.Keys.Where(path => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal));
+
+    private void Change(Names names)
+    {
+        if (scheduler.IsOnOwnThread()) _versions.Add(names);
+    }
+
+    private void Write(string path, StoredFile file, int at, ReadOnlySpan<byte> bytes)
+    {
+        if (!scheduler.IsOnOwnThread()) return;
+        var fits = IsFull && at + bytes.Length > file.Length ? scheduler.Random.Next(bytes.Length) : bytes.Length;
+        file.Write(at, bytes[..fits]);
+        file.ModifiedMs = clock.WallMs;
+        if (fits < bytes.Length) throw DiskException.Of(path, new IOException("no space", NoSpace));
+    }
+
+    private async Task FlushAsync(StoredFile file)
+    {
+        var changes = file.Changes;
+        await Process.Running.Sleep(
+            Math.Max(0, StalledUntilUs - scheduler.NowUs) + scheduler.Random.Next(LeastFlushUs, MostFlushUs));
+        file.Flush(changes);
+    }
+
+    private sealed class OpenFile(Disk disk, string path, StoredFile file) : IFile
+    {
+        private bool _isClosed;
+
+        public string Path => path;
+
+        public long Length => File.Length;
+
+        public long ModifiedMs => File.ModifiedMs;
+
+        private StoredFile File => _isClosed ? throw new ObjectDisposedException(path) : file;
+
+        public int Read(long offset, Span<byte> buffer) => File.Read(offset, buffer);
+
+        public void Write(long offset, ReadOnlySpan<byte> bytes) => disk.Write(path, File, (int)offset, bytes);
+
+        public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> parts)
+        {
+            foreach (var part in parts)
+            {
+                Write(offset, part.Span);
+                offset += part.Length;
+            }
+        }
+
+        public void SetLength(long length) => File.SetLength((int)length);
+
+        public void Preallocate(long length)
+        {
+            if (Length < length) SetLength(length);
+            Flush();
+        }
+
+        public void Flush() => File.Flush(file.Changes);
+
+        public Task FlushAsync() => disk.FlushAsync(File);
+
+        public void Dispose() => _isClosed = true;
+    }
+}

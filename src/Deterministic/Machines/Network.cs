@@ -1,0 +1,147 @@
+using System.Net;
+using Reference.Deterministic.Scheduling;
+using Reference.Hosting;
+
+namespace Reference.Deterministic.Machines;
+
+/// <summary>Simulates the network between numbered machines. A packet that can't reach its machine arrives after the
+/// repair, because TCP repeats it.</summary>
+internal sealed class Network(Scheduler scheduler)
+{
+    private const int LeastDelayUs = 50, MostDelayUs = 1500;
+
+    private readonly List<(int From, int To)> _cuts = [];
+    private readonly HashSet<int> _withoutPower = [];
+    private readonly Dictionary<IPEndPoint, Listener> _listeners = [];
+    private readonly List<Connection> _open = [];
+    private List<(int From, int To, Action Arrive)> _held = [];
+    private int _connections;
+
+    /// <summary>Sees the bytes of each write to a connection, with the number of the sending machine.</summary>
+    public required Action<int, byte[]> Sent { get; init; }
+
+    public static string HostOf(int machine) => $"10.0.0.{machine}";
+
+    /// <summary>Returns the network as the processes of one machine see it.</summary>
+    public INetwork Of(int machine) => new Adapter(this, machine);
+
+    /// <summary>Stops the packets in one direction between two machines.</summary>
+    public void Cut(int from, int to) => _cuts.Add((from, to));
+
+    public void Repair(int from, int to)
+    {
+        _cuts.Remove((from, to));
+        RepeatHeld();
+    }
+
+    /// <summary>Closes the ports and connections of a machine's dead process. After a loss of power, other machines
+    /// notice this only when they send something to the restarted machine.</summary>
+    public void Close(int machine, bool losesPower)
+    {
+        foreach (var address in _listeners.Keys.Where(address => MachineOf(address) == machine).ToList())
+            _listeners.Remove(address);
+        foreach (var connection in _open.FindAll(c => c.Machine == machine))
+            if (losesPower) connection.Break();
+            else connection.Dispose();
+        if (losesPower) _withoutPower.Add(machine);
+    }
+
+    public void PowerOn(int machine)
+    {
+        if (_withoutPower.Remove(machine)) RepeatHeld();
+    }
+
+    /// <summary>Breaks all connections of a machine, whose process continues to run.</summary>
+    public void Reset(int machine) => _open.FindAll(c => c.Machine == machine).ForEach(c => c.Abort());
+
+    public void Forget(Connection closed) => _open.Remove(closed);
+
+    /// <summary>Sends a packet, and calls an action when the packet arrives.</summary>
+    public void Carry(int from, int to, Action arrive) =>
+        scheduler.After(scheduler.Random.Next(LeastDelayUs, MostDelayUs), () =>
+        {
+            if (_cuts.Contains((from, to)) || _withoutPower.Contains(to)) _held.Add((from, to, arrive));
+            else arrive();
+        });
+
+    private static int MachineOf(IPEndPoint address) => address.Address.GetAddressBytes()[^1];
+
+    private void RepeatHeld()
+    {
+        (var held, _held) = (_held, []);
+        foreach (var (from, to, arrive) in held) Carry(from, to, arrive);
+    }
+
+    private Task<IConnection> Connect(int from, IPEndPoint address, CancellationToken cancellation)
+    {
+        var (process, to, done) = (Process.Running, MachineOf(address), new TaskCompletionSource<IConnection>());
+        var registration = cancellation.Register(() => process.Post(() => done.TrySetCanceled(cancellation)));
+        Carry(from, to, () =>
+        {
+            if (done.Task.IsCompleted || process.IsDead) return;
+            var connection = _listeners.TryGetValue(address, out var listener) ? Pair(from, process, listener) : null;
+            Carry(to, from, () => process.Post(() =>
+            {
+                registration.Dispose();
+                if (connection is null) done.TrySetException(new ConnectionRefusedException(HostOf(to), address.Port));
+                else if (!done.TrySetResult(connection)) connection.Abort();
+            }));
+        });
+        return done.Task;
+    }
+
+    /// <summary>Creates both ends of a connection, and returns the end of the process that connects.</summary>
+    private Connection Pair(int from, Process process, Listener listener)
+    {
+        var source = new IPEndPoint(IPAddress.Parse(HostOf(from)), 10_000 + _connections++ % 50_000);
+        var near = new Connection(this, from, process, listener.Local);
+        var far = new Connection(this, MachineOf(listener.Local), listener.Process, source) { Peer = near };
+        near.Peer = far;
+        _open.AddRange(near, far);
+        listener.Add(far);
+        return near;
+    }
+
+    private sealed class Adapter(Network network, int machine) : INetwork
+    {
+        public IListener Listen(IPEndPoint endpoint)
+        {
+            var listener = new Listener(network, endpoint);
+            return network._listeners.TryAdd(endpoint, listener) ? listener : throw new AddressInUseException(endpoint);
+        }
+
+        public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+            network.Connect(machine, new(IPAddress.Parse(host), port), cancellation);
+    }
+
+    private sealed class Listener(Network network, IPEndPoint address) : IListener
+    {
+        private readonly Queue<Connection> _waiting = [];
+        private readonly Signal _news = new(Process.Running);
+        private bool _isClosed;
+
+        public Process Process { get; } = Process.Running;
+
+        public IPEndPoint Local => address;
+
+        public void Add(Connection connection)
+        {
+            _waiting.Enqueue(connection);
+            _news.Raise();
+        }
+
+        public async Task<IConnection?> AcceptAsync(CancellationToken cancellation)
+        {
+            while (!_isClosed && _waiting.Count == 0) await _news.WaitAsync(cancellation);
+            return _isClosed ? null : _waiting.Dequeue();
+        }
+
+        public void Dispose()
+        {
+            _isClosed = true;
+            network._listeners.Remove(address);
+            while (_waiting.TryDequeue(out var connection)) connection.Abort();
+            _news.Raise();
+        }
+    }
+}

@@ -1,0 +1,68 @@
+namespace Reference.Deterministic.Machines;
+
+/// <summary>Contains the bytes of a simulated file, and can undo the changes that weren't flushed. Zeros at the end of
+/// the file take no memory.</summary>
+internal sealed class StoredFile
+{
+    private readonly List<Change> _unflushed = [];
+    private byte[] _bytes = [];
+
+    public int Length { get; private set; }
+
+    public long ModifiedMs { get; set; }
+
+    /// <summary>The number of all changes so far.</summary>
+    public long Changes { get; private set; }
+
+    /// <summary>The length of the file without the zeros at its end.</summary>
+    public int Used => _bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
+
+    public int Read(long at, Span<byte> buffer)
+    {
+        var count = (int)Math.Clamp(Length - at, 0, buffer.Length);
+        buffer[..count].Clear();
+        Stored((int)at, count).CopyTo(buffer);
+        return count;
+    }
+
+    public void Write(int at, ReadOnlySpan<byte> bytes)
+    {
+        var end = at + bytes.Length;
+        if (_bytes.Length < end) Array.Resize(ref _bytes, Math.Max(end, 2 * _bytes.Length));
+        _unflushed.Add(new(++Changes, at, Stored(at, bytes.Length).ToArray(), Length, CanTear: true));
+        bytes.CopyTo(_bytes.AsSpan(at));
+        Length = Math.Max(Length, end);
+    }
+
+    public void SetLength(int length)
+    {
+        var removed = Stored(length, Math.Max(0, Length - length));
+        _unflushed.Add(new(++Changes, length, removed.ToArray(), Length, CanTear: false));
+        removed.Clear();
+        Length = length;
+    }
+
+    /// <summary>Makes the given number of changes durable, counted from the creation of the file.</summary>
+    public void Flush(long changes) => _unflushed.RemoveAll(change => change.Number <= changes);
+
+    /// <summary>Undoes some of the latest unflushed changes. The beginning of the first lost write may stay.</summary>
+    public void LosePower(Random random)
+    {
+        var kept = random.Next(_unflushed.Count + 1);
+        for (var i = _unflushed.Count - 1; i >= kept; i--)
+        {
+            var (_, at, old, length, canTear) = _unflushed[i];
+            var stays = i == kept && canTear && random.Next(2) == 0 ? random.Next(old.Length) : 0;
+            old.AsSpan(stays).CopyTo(Stored(at + stays, old.Length - stays));
+            Length = stays > 0 ? Math.Max(length, at + stays) : length;
+        }
+        _unflushed.Clear();
+    }
+
+    public void FlipBit(Random random) => _bytes[random.Next(Used)] ^= (byte)(1 << random.Next(8));
+
+    private Span<byte> Stored(int at, int count) =>
+        at < _bytes.Length ? _bytes.AsSpan(at, Math.Min(count, _bytes.Length - at)) : [];
+
+    private readonly record struct Change(long Number, int At, byte[] OldBytes, int OldLength, bool CanTear);
+}

@@ -1,0 +1,53 @@
+using System.Text.Json;
+using Reference.Deterministic.Runs;
+using Reference.Hosting;
+
+namespace Reference.Deterministic;
+
+/// <summary>Sums up the runs of one seed. The report contains no real times, so the same seed gives the same
+/// report.</summary>
+/// <remarks><see cref="Minute"/> and <see cref="Outcome"/> explain the numbers. The two that begin with "Fewest" are
+/// the lowest counts in a single minute.</remarks>
+public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int Faults, int FewestFaults, long Requests,
+    long FewestRequests, long Acknowledged, string Digest)
+{
+    private static readonly JsonSerializerOptions Format =
+        new(JsonSerializerDefaults.Web) { WriteIndented = true, RespectRequiredConstructorParameters = true };
+
+    /// <summary>The plan of the failed run, or null if no run failed.</summary>
+    public Plan? Failure { get; init; }
+
+    /// <summary>The problems of the failed run.</summary>
+    public IReadOnlyList<string> Findings { get; init; } = [];
+
+    public static Report Of(int seed, string? bug, IReadOnlyList<Outcome> runs)
+    {
+        var minutes = runs.SelectMany(run => run.Minutes).DefaultIfEmpty(new(0, 0, 0)).ToList();
+        return new(seed, bug, runs.Sum(run => run.Minutes.Count), runs.Sum(run => run.Steps),
+            minutes.Sum(m => m.Faults), minutes.Min(m => m.Faults), minutes.Sum(m => m.Requests),
+            minutes.Min(m => m.Requests), minutes.Sum(m => m.Acknowledged),
+            $"{runs.Aggregate(0ul, (digest, run) => digest ^ run.Digest):x16}");
+    }
+
+    /// <summary>Reads a report that contains a failed run.</summary>
+    /// <exception cref="UserError">The file contains something else.</exception>
+    public static Report LoadFailed(string path)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<Report>(File.ReadAllText(path), Format) is { Failure: not null } report
+                ? report : throw new UserError($"{path} contains no failed run");
+        }
+        catch (JsonException e)
+        {
+            throw new UserError($"{path} wasn't written by the command simulate: {e.Message}");
+        }
+    }
+
+    /// <summary>Writes the report as JSON, and creates the file's folder if necessary.</summary>
+    public void Save(string path)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        File.WriteAllText(path, JsonSerializer.Serialize(this, Format) + "\n");
+    }
+}

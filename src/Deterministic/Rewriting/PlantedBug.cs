@@ -1,0 +1,58 @@
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Reference.Hosting;
+
+namespace Reference.Deterministic.Rewriting;
+
+/// <summary>A bug that the simulation can put into a server on purpose, to show that the checks find it. The bug
+/// replaces a call in the server's compiled code by a call of a method in <see cref="Mistakes"/>.</summary>
+/// <param name="Name">The name of the bug on the command line.</param>
+/// <param name="Description">What the server does wrong.</param>
+/// <param name="Type">The beginning of the full name of the type that contains the call.</param>
+/// <param name="Call">The name of the called method.</param>
+public sealed record PlantedBug(string Name, string Description, string Type, string Call)
+{
+    public static ImmutableArray<PlantedBug> All { get; } =
+    [
+        new("early-ack", "An ensemble server acknowledges a transaction before the flush of its log has finished.",
+            "Reference.Ensemble.Storage.LogFile", nameof(Mistakes.FlushAsync)),
+        new("early-broker-ack", "A broker with flush.messages=1 acknowledges a record before the flush has finished.",
+            "Reference.Broker.Storage.PartitionLog", nameof(Mistakes.FlushAsync)),
+        new("lost-wake-up", "The end of a flush doesn't wake the event loop of a broker's partitions.",
+            "Reference.Broker.Partitions.HostedPartitions/<WhenDone>", nameof(Mistakes.Post)),
+    ];
+
+    /// <summary>Returns the bug with this name, or null if there is none.</summary>
+    public static PlantedBug? Named(string? name) => All.FirstOrDefault(bug => bug.Name == name);
+
+    internal void PlantIn(ModuleDefinition module)
+    {
+        if (!Type.StartsWith(module.Assembly.Name.Name + ".", StringComparison.Ordinal)) return;
+        var calls = module.GetTypes().Where(type => type.FullName.StartsWith(Type, StringComparison.Ordinal))
+            .SelectMany(type => type.Methods).Where(method => method.HasBody).SelectMany(m => m.Body.Instructions)
+            .Where(i => i.Operand is MethodReference { DeclaringType.Namespace: "Reference.Hosting" } called
+                && called.Name == Call).ToList();
+        if (calls.Count == 0) throw new InvalidOperationException($"{Type} no longer calls {Call}");
+        foreach (var call in calls)
+        {
+            var mistake = module.ImportReference(typeof(Mistakes).GetMethod(Call));
+            if (((MethodReference)call.Operand).DeclaringType is GenericInstanceType generic)
+                mistake = new GenericInstanceMethod(mistake) { GenericArguments = { generic.GenericArguments[0] } };
+            (call.OpCode, call.Operand) = (OpCodes.Call, mistake);
+        }
+    }
+
+    /// <summary>Contains wrong versions of methods that the servers call.</summary>
+    public static class Mistakes
+    {
+        /// <summary>Starts a flush, but doesn't wait for it.</summary>
+        public static Task FlushAsync(IFile file)
+        {
+            _ = file.FlushAsync();
+            return Task.CompletedTask;
+        }
+
+        /// <summary>Gives an event loop an item, but doesn't wake the loop.</summary>
+        public static bool Post<T>(MessageQueue<T> inbox, T item) => inbox.Add(item);
+    }
+}

@@ -1,0 +1,102 @@
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Mono.Cecil.Rocks;
+using Reference.Deterministic.Scheduling;
+
+namespace Reference.Deterministic.Rewriting;
+
+/// <summary>Changes a compiled assembly in memory, so that all its work runs on the simulation's scheduler. Real
+/// servers run the unchanged assembly, so the simulation costs them nothing.</summary>
+internal static class Rewriter
+{
+    private static readonly ILookup<string, System.Reflection.MethodInfo> Replacements = typeof(Substitutes)
+        .GetNestedTypes().SelectMany(type => type.GetMethods().Where(method => method.IsStatic))
+        .ToLookup(method => $"{method.DeclaringType!.Name["For".Length..].Replace("OfResult", "`1")}.{method.Name}");
+
+    /// <summary>Returns the changed assembly.</summary>
+    /// <param name="path">The file of the assembly.</param>
+    /// <param name="bug">A bug to put into the code, or null.</param>
+    public static MemoryStream Rewrite(string path, PlantedBug? bug)
+    {
+        using var resolver = new DefaultAssemblyResolver();
+        resolver.AddSearchDirectory(Path.GetDirectoryName(path));
+        using var module = ModuleDefinition.ReadModule(path, new() { AssemblyResolver = resolver });
+        bug?.PlantIn(module);
+        foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
+            foreach (var call in method.Body.Instructions.Where(i => i.Operand is MethodReference).ToList())
+                Rewrite(method, call, (MethodReference)call.Operand);
+        var bytes = new MemoryStream();
+        module.Write(bytes);
+        bytes.Position = 0;
+        return bytes;
+    }
+
+    private static void Rewrite(MethodDefinition caller, Instruction call, MethodReference called)
+    {
+        if (called.Name == nameof(Task.ConfigureAwait))
+        {
+            // Both true and ContinueOnCapturedContext have the value 1, which keeps the code in its simulated process.
+            Precede(caller, call, Instruction.Create(OpCodes.Or));
+            Precede(caller, call, Instruction.Create(OpCodes.Ldc_I4_1));
+        }
+        else if (ReplacementOf(called, caller.Module) is { } replacement)
+        {
+            if (call.OpCode == OpCodes.Callvirt) call.OpCode = OpCodes.Call;
+            call.Operand = replacement;
+        }
+        else if (IsUncontrolled(called))
+        {
+            var report = caller.Module.ImportReference(typeof(Substitutes).GetMethod(nameof(Substitutes.Uncontrolled)));
+            Precede(caller, call, Instruction.Create(OpCodes.Call, report));
+            Precede(caller, call, Instruction.Create(OpCodes.Ldstr, $"{caller.DeclaringType} calls {called}"));
+        }
+    }
+
+    /// <summary>Inserts an instruction before another one. Jumps to the old instruction then reach the new
+    /// one.</summary>
+    private static void Precede(MethodDefinition method, Instruction old, Instruction added)
+    {
+        method.Body.SimplifyMacros();       // short jumps may no longer reach their targets
+        (old.OpCode, old.Operand, added.OpCode, added.Operand) = (added.OpCode, added.Operand, old.OpCode, old.Operand);
+        method.Body.GetILProcessor().InsertAfter(old, added);
+    }
+
+    private static MethodReference? ReplacementOf(MethodReference called, ModuleDefinition module)
+    {
+        var types = (called as IGenericInstance ?? called.DeclaringType as IGenericInstance)?.GenericArguments ?? [];
+        var found = Replacements[NameOf(called)].FirstOrDefault(method =>
+            method.GetGenericArguments().Length == types.Count
+            && method.GetParameters().Skip(called.HasThis ? 1 : 0).Select(p => ShapeOf(module.ImportReference(
+                p.ParameterType, module.ImportReference(method))))
+                .SequenceEqual(called.Parameters.Select(p => ShapeOf(p.ParameterType))));
+        if (found is null) return null;
+        if (types.Count == 0) return module.ImportReference(found);
+        var generic = new GenericInstanceMethod(module.ImportReference(found));
+        foreach (var type in types) generic.GenericArguments.Add(type);
+        return generic;
+    }
+
+    /// <summary>Returns the name of a type, but leaves out the names of its type parameters.</summary>
+    private static string ShapeOf(TypeReference type) => type switch
+    {
+        GenericParameter => "",
+        GenericInstanceType generic => $"{type.Name}<{string.Join(',', generic.GenericArguments.Select(ShapeOf))}>",
+        _ => type.Name,
+    };
+
+    /// <summary>Returns whether a method that has no replacement uses other threads, real time or real
+    /// devices.</summary>
+    private static bool IsUncontrolled(MethodReference called) =>
+        Replacements.Contains(NameOf(called)) || (called.DeclaringType.Name, called.Name) switch
+        {
+            ("Thread" or "ThreadPool" or "TaskFactory" or "Parallel" or "Channel", _) => true,
+            ("Timer" or "PeriodicTimer" or "Stopwatch" or "TimeProvider", _) => true,
+            ("Socket" or "Dns" or "File" or "Directory" or "RandomNumberGenerator", _) => true,
+            ("Task", "Delay") or (_, "get_UtcNow" or "get_TickCount64" or "CancelAfter") => true,
+            ("CancellationTokenSource", ".ctor") => called.HasParameters,
+            ("Random", ".ctor") => !called.HasParameters,
+            _ => false,
+        };
+
+    private static string NameOf(MethodReference method) => $"{method.DeclaringType.Name}.{method.Name}";
+}

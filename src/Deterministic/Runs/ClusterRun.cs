@@ -1,0 +1,170 @@
+using System.Text.Json;
+using Reference.Chaos;
+using Reference.Clients.Kafka;
+using Reference.Deterministic.Machines;
+using Reference.Deterministic.Scheduling;
+using Reference.Hosting;
+
+namespace Reference.Deterministic.Runs;
+
+/// <summary>Runs one simulated cluster. Clients work while the plan's faults happen. Then the cluster must recover, and
+/// all data is read back and checked.</summary>
+internal sealed class ClusterRun
+{
+    private const short AllReplicas = -1;
+    private const int MostStepsOfMinute = 1_000_000, MinutesToFinish = 15, Probes = 9, PromptMs = 50;
+    private static readonly TimeSpan Healing = TimeSpan.FromSeconds(90);
+    private static readonly Pace Pace = new(RecordsPerSecond: 5, ZnodeMs: 1000, PollMs: 1000, TopicMs: 20_000);
+
+    private readonly List<LogLine> _log = [];
+    private readonly List<Minute> _minutes = [];
+    private readonly ClusterAccess _access;
+    private Fingerprint _digest = new(seed: 0);
+    private long _requests;
+    private bool _isOver;
+
+    private ClusterRun(Plan plan)
+    {
+        (Plan, Scheduler) = (plan, new(plan.Seed));
+        Network = new(Scheduler) { Sent = OnSent };
+        Servers = [.. Enumerable.Range(1, Plan.Servers).Select(machine => new Server(this, machine))];
+        _access = new(Network.Of(Plan.Clients), new Clock(Scheduler),
+            [.. Servers.Except(Brokers).Select(s => (s.Name, s.Address))], [.. Brokers.Select(b => b.Endpoint)]);
+    }
+
+    public Plan Plan { get; }
+
+    public Scheduler Scheduler { get; }
+
+    public Network Network { get; }
+
+    public ImmutableArray<Server> Servers { get; }
+
+    public Judge Judge { get; } = new(Workload.Producers(AllReplicas));
+
+    private IEnumerable<Server> Brokers => Servers.Where(server => server.IsBroker);
+
+    private long Acknowledged => Judge.Records.Acknowledged + Judge.Znodes.Acknowledged;
+
+    /// <summary>Takes a plan as JSON, runs it, and returns the outcome as JSON.</summary>
+    public static string RunJson(string plan) =>
+        JsonSerializer.Serialize(new ClusterRun(JsonSerializer.Deserialize<Plan>(plan)!).Run());
+
+    public void Log(int machine, string source, string text) =>
+        _log.Add(new(Scheduler.NowUs / 1000, machine, source, text));
+
+    /// <summary>Ends the run, because a server has crashed for a reason that no fault explains.</summary>
+    public void Crashed(Server server, Exception e)
+    {
+        Judge.EndedByItself(server.Name, exitCode: 1, [.. e.ToString().Split('\n').Take(8)]);
+        _isOver = true;
+    }
+
+    private Outcome Run()
+    {
+        new Process(Scheduler, "", e => Scheduler.Fail($"a client failed: {e}")).Start(async () =>
+        {
+            await RunAsync();
+            _isOver = true;
+        });
+        Scheduler.After((Plan.Minutes + MinutesToFinish) * 1000L * Plan.MinuteMs,
+            () => Scheduler.Fail($"a client still waits, {MinutesToFinish} minutes after the last fault"));
+        Scheduler.RunUntil(() => _isOver || Scheduler.Steps > (Plan.Minutes + 1L) * MostStepsOfMinute);
+        if (!_isOver) Scheduler.Fail($"a process seems to spin: the run has taken {Scheduler.Steps} steps");
+
+        var problem = Enum.GetValues<Broken>().Where(kind => Judge.Count(kind) > 0).Select(kind => $"{kind}")
+            .FirstOrDefault() ?? (Scheduler.Failure is null ? null : "Aborted");
+        return new(Plan, problem, [.. Judge.Findings.Append(Scheduler.Failure).OfType<string>()], _digest.Value,
+            Scheduler.Steps, _minutes, problem is null ? [] : _log);
+    }
+
+    private async Task RunAsync()
+    {
+        foreach (var server in Servers) server.Start();
+        if (!await Recovers()) return;
+        var (work, injector) = (new Workload(_access, AllReplicas, Pace, Plan.Seed, Judge), new Injector(this));
+        await work.StartAsync();
+        await work.AllGetOnAsync(Healing, default);
+        while (_minutes.Count < Plan.Minutes && Judge.IsSatisfied) await RunMinute(injector);
+        if (Judge.IsSatisfied && await Recovers()) await ReadBack(work);
+        if (Judge.IsSatisfied) await CheckPromptness();
+    }
+
+    private async Task RunMinute(Injector injector)
+    {
+        var (requests, acknowledged) = (_requests, Acknowledged);
+        var faults = Plan.Faults.Where(fault => fault.AtMs / Plan.MinuteMs == _minutes.Count).ToList();
+        await Substitutes.ForTask.WhenAll(
+            faults.Select(injector.InjectAsync).Append(Process.Running.Sleep(Plan.MinuteMs * 1000L)));
+        _minutes.Add(new(faults.Count, _requests - requests, Acknowledged - acknowledged));
+        if (injector.IsDataMissing && await Trouble() is null) injector.Recovered();
+    }
+
+    /// <summary>Waits until all servers serve and all replicas are in sync. Returns false if that takes too
+    /// long.</summary>
+    private async Task<bool> Recovers()
+    {
+        var end = _access.Clock.NowMs + Healing.TotalMilliseconds;
+        string? trouble;
+        while ((trouble = await Trouble()) is not null && _access.Clock.NowMs < end)
+            await _access.Clock.Delay(500, default);
+        if (trouble is not null) Judge.NotHealed($"after {Healing.TotalSeconds} s without faults, {trouble}");
+        return trouble is null;
+    }
+
+    /// <summary>Returns a reason why the cluster hasn't recovered, or null if it has.</summary>
+    private async Task<string?> Trouble()
+    {
+        if (Servers.FirstOrDefault(server => !server.Serves) is { } down) return $"{down.Name} doesn't serve";
+        foreach (var broker in Brokers)
+        {
+            using var client = (_access with { Brokers = [broker.Endpoint] }).ToBrokers();
+            try
+            {
+                if (Readback.OutOfSync(broker.Name, await client.RefreshAsync(null)) is [var first, ..]) return first;
+            }
+            catch (IOException e)
+            {
+                return e.Message;
+            }
+        }
+        return null;
+    }
+
+    private async Task ReadBack(Workload work)
+    {
+        Log(Plan.Clients, LogLine.OfRepair, "all replicas are in sync, so the clients read everything back");
+        foreach (var writer in await work.AllGetOnAsync(Healing, default))
+            Judge.NotHealed($"{writer} gets no acknowledgement, although all servers run");
+        foreach (var client in await work.StopAsync(Healing))
+            Judge.NotHealed($"{client} still waits for a response, {Healing.TotalSeconds} s after it stopped");
+        var readback = new Readback(_access, Judge);
+        await readback.AllAsync(work);
+        foreach (var broker in Brokers) readback.Files(broker.Name, broker.Disk);
+    }
+
+    /// <summary>Checks that the idle cluster acknowledges a record without waiting for a timer. This finds lost
+    /// wake-ups, which other requests hide in a busy cluster.</summary>
+    private async Task CheckPromptness()
+    {
+        using var client = _access.ToBrokers();
+        using var producer = new Producer(client, new() { Acks = AllReplicas, LingerMs = 0 });
+        List<long> times = [];
+        while (times.Count < Probes)
+        {
+            var began = _access.Clock.NowMs;
+            await producer.SendAsync(Workload.Plain, null, [], partition: 0);
+            times.Add(_access.Clock.NowMs - began);
+        }
+        if (times.Order().ElementAt(Probes / 2) is > PromptMs and var median)
+            Judge.NotHealed($"the idle cluster needs {median} ms to acknowledge a record, but the network and the "
+                + $"disks explain at most {PromptMs} ms: a server sleeps although it has work");
+    }
+
+    private void OnSent(int machine, byte[] bytes)
+    {
+        if (machine == Plan.Clients) _requests++;
+        _digest.Add(Scheduler.NowUs);
+        _digest.Add((long)Crc32C.Of(bytes));
+    }
+}

@@ -1,0 +1,132 @@
+using Reference.Deterministic.Scheduling;
+using Reference.Ensemble.Storage;
+
+namespace Reference.Deterministic.Runs;
+
+/// <summary>Carries out the faults of a plan.</summary>
+/// <remarks>No protocol keeps data if too many copies are destroyed. So only one ensemble server and one broker may
+/// lose acknowledged data before the cluster has recovered. A further fault of this kind only kills the
+/// process.</remarks>
+internal sealed class Injector(ClusterRun run)
+{
+    private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MostJumpMs = 3_600_000;
+
+    private readonly List<Server> _lostData = [];
+
+    /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
+    public bool IsDataMissing => _lostData.Count > 0;
+
+    /// <summary>Allows further losses of data, because the cluster has recovered.</summary>
+    public void Recovered() => _lostData.Clear();
+
+    /// <summary>Waits until a fault is due in the current minute, begins the fault, and later ends it.</summary>
+    public async Task InjectAsync(Fault fault)
+    {
+        await Sleep(fault.AtMs % Plan.MinuteMs);
+        var server = run.Servers[fault.Machine - 1];
+        await ((MayHit(server, fault.Kind) ? fault.Kind : FaultKind.Kill) switch
+        {
+            FaultKind.Kill => Kill(server, fault, "the process is killed"),
+            FaultKind.Shutdown => ShutDown(server, fault),
+            FaultKind.Pause => Pause(server, fault),
+            FaultKind.PowerLoss => LosePower(server, fault),
+            FaultKind.EmptyDisk => Kill(server, fault, "the process is killed", server.EmptyDisk),
+            FaultKind.RottenDisk => Kill(server, fault, "the process is killed, and a bit flips on disk", Rot),
+            FaultKind.FullDisk => Switch(server, fault, "the disk is full", on => server.Disk.IsFull = on),
+            FaultKind.StalledDisk => Stall(server, fault.LastsMs),
+            FaultKind.OneWayLink => Cut(server, fault, $"no packet reaches {Plan.NameOf(fault.Other)}",
+                [(fault.Machine, fault.Other)]),
+            FaultKind.Isolation => Cut(server, fault, "no packet arrives or leaves", LinksOf(fault.Machine)),
+            FaultKind.Reset => Reset(server),
+            FaultKind.ClockJump => Jump(server, fault, run.Scheduler.Random.Next(-MostJumpMs, MostJumpMs)),
+            _ => throw new ArgumentOutOfRangeException(nameof(fault)),
+        });
+
+        void Rot()
+        {
+            server.Disk.Rot(StorageNames.Folder);
+            server.IsRotten = true;
+        }
+    }
+
+    private bool MayHit(Server server, FaultKind kind)
+    {
+        var losesData = kind is FaultKind.EmptyDisk or FaultKind.RottenDisk
+            || (kind == FaultKind.PowerLoss && server.IsBroker && !run.Plan.BrokersFlush);
+        if (!losesData) return true;
+        if (_lostData.Any(other => other != server && other.IsBroker == server.IsBroker)) return false;
+        _lostData.Add(server);
+        return true;
+    }
+
+    private static async Task Kill(Server server, Fault fault, string what, Action? damage = null,
+        bool losesPower = false)
+    {
+        server.Log(LogLine.OfFault, what);
+        server.Kill(losesPower);
+        damage?.Invoke();
+        await Sleep(fault.LastsMs);
+        server.Start();
+    }
+
+    private static async Task ShutDown(Server server, Fault fault)
+    {
+        server.Log(LogLine.OfFault, "the process is asked to shut down");
+        server.Stop();
+        await Sleep(Math.Min(fault.LastsMs, ShutdownMs));
+        await Kill(server, fault, server.Process is null ? "the process has ended" : "the process is killed");
+    }
+
+    /// <summary>Stalls the disk before the power fails. Otherwise, the power would rarely fail during a
+    /// flush.</summary>
+    private async Task LosePower(Server server, Fault fault)
+    {
+        await Stall(server, StallBeforePowerLossMs);
+        await Kill(server, fault, "the machine loses power", losesPower: true);
+    }
+
+    private Task Stall(Server server, int ms)
+    {
+        server.Log(LogLine.OfFault, $"the disk finishes no flush for {ms} ms");
+        server.Disk.StalledUntilUs = run.Scheduler.NowUs + ms * 1000L;
+        return Sleep(ms);
+    }
+
+    private Task Reset(Server server)
+    {
+        server.Log(LogLine.OfFault, "all connections break");
+        run.Network.Reset(server.Machine);
+        return Task.CompletedTask;
+    }
+
+    private static Task Pause(Server server, Fault fault) => Switch(server, fault, "the process is paused", on =>
+    {
+        if (on) server.Process?.Pause();
+        else server.Process?.Resume();
+    });
+
+    private static Task Jump(Server server, Fault fault, int ms) =>
+        Switch(server, fault, $"the clock is wrong by {ms / 1000} s", on => server.Clock.Jump(on ? ms : -ms));
+
+    private Task Cut(Server server, Fault fault, string what, (int, int)[] links) => Switch(server, fault, what, on =>
+    {
+        foreach (var (from, to) in links)
+            if (on) run.Network.Cut(from, to);
+            else run.Network.Repair(from, to);
+    });
+
+    private static (int, int)[] LinksOf(int machine) => [.. Enumerable.Range(1, Plan.Clients).Except([machine])
+        .SelectMany(other => new[] { (machine, other), (other, machine) })];
+
+    /// <summary>Switches a fault on, and switches it off when its time is over.</summary>
+    private static async Task Switch(Server server, Fault fault, string what, Action<bool> set)
+    {
+        server.Log(LogLine.OfFault, what);
+        set(true);
+        await Sleep(fault.LastsMs);
+        server.Log(LogLine.OfRepair, $"this fault ends: {what}");
+        set(false);
+    }
+
+    private static Task Sleep(int ms) => Process.Running.Sleep(ms * 1000L);
+}

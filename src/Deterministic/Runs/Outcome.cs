@@ -1,0 +1,31 @@
+namespace Reference.Deterministic.Runs;
+
+/// <summary>The result of one run of a simulated cluster.</summary>
+/// <param name="Plan">The plan, with which the run can be repeated.</param>
+/// <param name="Problem">The kind of problem that the checks found, or null if they found none.</param>
+/// <param name="Findings">Descriptions of the problems.</param>
+/// <param name="Digest">A hash of all bytes on the network, and of the times when they were sent.</param>
+/// <param name="Steps">How many pieces of work the scheduler ran.</param>
+/// <param name="Minutes">What happened in each completed minute of the plan.</param>
+/// <param name="Events">The faults and the servers' log lines. Only a failed run keeps them.</param>
+public sealed record Outcome(Plan Plan, string? Problem, IReadOnlyList<string> Findings, ulong Digest, long Steps,
+    IReadOnlyList<Minute> Minutes, IReadOnlyList<LogLine> Events)
+{
+    public bool HasFailed => Problem is not null;
+}
+
+/// <summary>Counts what happened in one simulated minute.</summary>
+/// <param name="Faults">The faults that hit a machine.</param>
+/// <param name="Requests">How often clients sent something. Requests that are sent together count as one.</param>
+/// <param name="Acknowledged">The records and changes of znodes that the cluster acknowledged.</param>
+public sealed record Minute(int Faults, long Requests, long Acknowledged);
+
+/// <summary>Describes something that happened on a simulated machine.</summary>
+/// <param name="AtMs">The simulated time since the start of the run.</param>
+/// <param name="Machine">The number of the machine.</param>
+/// <param name="Source">The part of the server that wrote the line, or one of the constants of this type.</param>
+/// <param name="Text">What happened.</param>
+public sealed record LogLine(long AtMs, int Machine, string Source, string Text)
+{
+    public const string OfFault = "fault", OfRepair = "repair";
+}

@@ -1,0 +1,138 @@
+using System.Net;
+using Reference.Broker;
+using Reference.Broker.Settings;
+using Reference.Deterministic.Machines;
+using Reference.Deterministic.Scheduling;
+using Reference.Ensemble;
+using Reference.Ensemble.Settings;
+using Reference.Hosting;
+using static Reference.Deterministic.Scheduling.Substitutes.ForTask;
+
+namespace Reference.Deterministic.Runs;
+
+/// <summary>Simulates a machine that runs a real ensemble server or a real broker.</summary>
+/// <remarks>Snapshots, segments and the intervals of background tasks are small, so that a short run has many of them.
+/// All timeouts that detect failures have their default values.</remarks>
+internal sealed class Server
+{
+    private const int PeerPort = 2888, RestartUs = 2_000_000;
+
+    private readonly ClusterRun _run;
+    private TaskCompletionSource _stop = new();
+    private Func<bool> _serves = () => false;
+    private int _boots;
+
+    public Server(ClusterRun run, int machine)
+    {
+        (_run, Machine, Clock) = (run, machine, new(run.Scheduler));
+        Disk = new(run.Scheduler, Clock);
+    }
+
+    public int Machine { get; }
+
+    public Clock Clock { get; }
+
+    public Disk Disk { get; }
+
+    /// <summary>The running process, or null while the server is down.</summary>
+    public Process? Process { get; private set; }
+
+    /// <summary>Whether the simulation has damaged a file, so that the server may refuse to start.</summary>
+    public bool IsRotten { get; set; }
+
+    public bool IsBroker => Machine > Plan.PerKind;
+
+    public bool Serves => Process is not null && _serves();
+
+    public string Name => Plan.NameOf(Machine);
+
+    /// <summary>The host and port to which clients connect.</summary>
+    public (string Host, int Port) Endpoint => (Network.HostOf(Machine), IsBroker ? 9092 : 2181);
+
+    public string Address => $"{Endpoint.Host}:{Endpoint.Port}";
+
+    /// <summary>Starts a process, unless one is running.</summary>
+    public void Start()
+    {
+        if (Process is not null) return;
+        Log(LogLine.OfRepair, "the process starts");
+        _run.Network.PowerOn(Machine);
+        (_stop, _serves, Process) = (new(), () => false, new(_run.Scheduler, $"boot-{_boots}", OnCrash));
+        Process.Start(async () =>
+        {
+            await (IsBroker ? RunBroker() : RunEnsembleServer());
+            if (!_stop.Task.IsCompleted) throw new InvalidOperationException("nobody asked the server to stop");
+            Kill();
+        });
+    }
+
+    /// <summary>Asks the process to shut down, like SIGTERM.</summary>
+    public void Stop() => _stop.TrySetResult();
+
+    public void Kill(bool losesPower = false)
+    {
+        Process?.Kill();
+        Process = null;
+        _run.Network.Close(Machine, losesPower);
+        if (!losesPower) return;
+        Disk.LosePower();
+        _boots++;
+    }
+
+    public void EmptyDisk()
+    {
+        Log(LogLine.OfFault, "the disk is replaced by an empty one");
+        Disk.Empty();
+        IsRotten = false;
+    }
+
+    public void Log(string source, string text) => _run.Log(Machine, source, text);
+
+    /// <summary>Acts like an operator if a full or damaged disk has stopped the process. Any other exception is a
+    /// bug.</summary>
+    private void OnCrash(Exception e)
+    {
+        Log(LogLine.OfFault, $"the process ends: {e.Message}");
+        Kill();
+        if (e is CorruptFileException or UserError && IsRotten) EmptyDisk();
+        else if (e is not DiskException { IsFull: true }) _run.Crashed(this, e);
+        _run.Scheduler.After(RestartUs, Start);
+    }
+
+    private async Task RunEnsembleServer()
+    {
+        var settings = new EnsembleSettings
+        {
+            MyId = Machine, DataDir = Disk.Root, ClientAddress = IPEndPoint.Parse(Address), CheckInvariants = true,
+            Servers = Enumerable.Range(1, Plan.PerKind)
+                .ToImmutableSortedDictionary(id => id, id => (Network.HostOf(id), PeerPort)),
+            SnapCount = 200,
+        };
+        using var server = EnsembleServer.Open(settings, _run.Network.Of(Machine), Disk, Clock, new MachineLog(Log));
+        _serves = () => server.Status.IsServing;
+        var running = server.RunAsync();
+        await WhenAny(running, _stop.Task);
+        server.Stop();
+        await running;
+    }
+
+    private async Task RunBroker()
+    {
+        var settings = new BrokerSettings
+        {
+            BrokerId = Machine - Plan.PerKind, Listener = Endpoint, Advertised = Endpoint, LogDir = Disk.Root,
+            ZooKeeperConnect = string.Join(',', _run.Servers.Where(s => !s.IsBroker).Select(s => s.Address)),
+            ZooKeeperConnectionTimeoutMs = 10 * Plan.MinuteMs, CheckInvariants = true, MinInsyncReplicas = 2,
+            LogFlushIntervalMessages = _run.Plan.BrokersFlush ? 1 : long.MaxValue, LogSegmentBytes = 16 * 1024,
+            OffsetsTopicNumPartitions = 1, OffsetsTopicSegmentBytes = 16 * 1024,
+            LeaderImbalanceCheckIntervalSeconds = 45,
+        };
+        using var watch = new BrokerWatch(settings);
+        await using var broker =
+            new KafkaBroker(settings, _run.Network.Of(Machine), Disk, Clock, new MachineLog(Log), watch.Observers);
+        await await WhenAny(broker.StartAsync(), _stop.Task);
+        _serves = () => !_stop.Task.IsCompleted;
+        if (!_stop.Task.IsCompleted) await await WhenAny(broker.Failed, _stop.Task);
+        await broker.StopAsync();
+    }
+}

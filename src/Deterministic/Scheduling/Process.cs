@@ -1,0 +1,77 @@
+namespace Reference.Deterministic.Scheduling;
+
+/// <summary>Simulates a process. The code after each <c>await</c> of the process becomes work for the scheduler, so the
+/// simulation can pause or kill the process between any two pieces of work.</summary>
+/// <param name="scheduler">The scheduler of the run.</param>
+/// <param name="bootId">Changes each time that the process's machine loses power, like Linux's boot id.</param>
+/// <param name="crashed">Receives the exceptions that the process doesn't handle.</param>
+internal sealed class Process(Scheduler scheduler, string bootId, Action<Exception> crashed) : SynchronizationContext
+{
+    private const int UsualDelayUs = 50, RareDelayUs = 5000, RareOneIn = 100;
+
+    private List<Work>? _heldByPause;
+
+    /// <summary>The process whose code is running.</summary>
+    public static Process Running => Current as Process
+        ?? throw new InvalidOperationException("simulated code runs outside of a simulated process");
+
+    public Scheduler Scheduler => scheduler;
+
+    public string BootId => bootId;
+
+    public bool IsDead { get; private set; }
+
+    /// <summary>Schedules work after a short random delay, so that work runs in any order, as in a thread
+    /// pool.</summary>
+    public override void Post(SendOrPostCallback d, object? state) => Soon(new(this, d, state));
+
+    /// <inheritdoc cref="Post(SendOrPostCallback, object?)"/>
+    public void Post(Action action) => Soon(Work.Of(this, action));
+
+    public void After(long us, Action action) => scheduler.After(us, Work.Of(this, action));
+
+    /// <summary>Starts an asynchronous function in this process. If the function fails, the process crashes.</summary>
+    public void Start(Func<Task> main) => Post(async void () => await main());
+
+    /// <summary>Returns a task that completes after some microseconds of simulated time.</summary>
+    public Task Sleep(long us, CancellationToken cancellation = default)
+    {
+        if (cancellation.IsCancellationRequested) return Task.FromCanceled(cancellation);
+        var done = new TaskCompletionSource();
+        var registration = cancellation.Register(() => Post(() => done.TrySetCanceled(cancellation)));
+        After(us, () =>
+        {
+            registration.Dispose();
+            if (!cancellation.IsCancellationRequested) done.SetResult();
+        });
+        return done.Task;
+    }
+
+    public void Kill() => IsDead = true;
+
+    public void Pause() => _heldByPause ??= [];
+
+    public void Resume()
+    {
+        _heldByPause?.ForEach(Soon);
+        _heldByPause = null;
+    }
+
+    /// <summary>Runs work that is due. A paused process keeps the work for later, and a dead one drops it.</summary>
+    public void Run(Work work)
+    {
+        if (IsDead) return;
+        try
+        {
+            if (_heldByPause is null) work.Callback(work.State);
+            else _heldByPause.Add(work);
+        }
+        catch (Exception e)
+        {
+            crashed(e);
+        }
+    }
+
+    private void Soon(Work work) =>
+        scheduler.After(scheduler.Random.Next(scheduler.Random.Next(RareOneIn) == 0 ? RareDelayUs : UsualDelayUs), work);
+}

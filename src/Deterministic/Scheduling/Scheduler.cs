@@ -1,0 +1,70 @@
+namespace Reference.Deterministic.Scheduling;
+
+/// <summary>Runs all work of a simulated cluster on one thread, in an order that depends only on the seed. Simulated
+/// time jumps to the next piece of work, so waiting takes no real time.</summary>
+internal sealed class Scheduler(int seed)
+{
+    private readonly PriorityQueue<Work, (long AtUs, long Number)> _queue = new();
+    private readonly int _thread = Environment.CurrentManagedThreadId;
+    private volatile string? _failure;
+    private long _added;
+
+    /// <summary>The source of all random choices in the run.</summary>
+    public Random Random { get; } = new(seed);
+
+    /// <summary>The simulated time since the start of the run, in microseconds.</summary>
+    public long NowUs { get; private set; }
+
+    /// <summary>How many pieces of work have run.</summary>
+    public long Steps { get; private set; }
+
+    /// <summary>The reason why the run can't continue, or null.</summary>
+    public string? Failure => _failure;
+
+    /// <summary>Ends the run. Any thread may call this method.</summary>
+    public void Fail(string reason) => _failure ??= reason;
+
+    /// <summary>Schedules an action that belongs to no process, such as the arrival of a packet.</summary>
+    public void After(long us, Action action) => After(us, Work.Of(null, action));
+
+    public void After(long us, Work work)
+    {
+        if (IsOnOwnThread()) _queue.Enqueue(work, (NowUs + us, _added++));
+    }
+
+    /// <summary>Returns whether the caller runs on the scheduler's thread. If not, the run fails, because the seed
+    /// doesn't determine what other threads do.</summary>
+    public bool IsOnOwnThread()
+    {
+        if (Environment.CurrentManagedThreadId == _thread) return true;
+        Fail($"simulated code ran on a thread that the scheduler doesn't control:\n{Environment.StackTrace}");
+        return false;
+    }
+
+    /// <summary>Runs work until the condition holds, the run fails, or no work is left.</summary>
+    public void RunUntil(Func<bool> isOver)
+    {
+        var outer = SynchronizationContext.Current;
+        try
+        {
+            while (_failure is null && !isOver() && _queue.TryDequeue(out var work, out var due))
+            {
+                NowUs = due.AtUs;
+                Steps++;
+                SynchronizationContext.SetSynchronizationContext(work.Owner);
+                if (work.Owner is null) work.Callback(work.State);
+                else work.Owner.Run(work);
+            }
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(outer);
+        }
+    }
+}
+
+/// <summary>A piece of work that the scheduler runs without interruption.</summary>
+internal readonly record struct Work(Process? Owner, SendOrPostCallback Callback, object? State)
+{
+    public static Work Of(Process? owner, Action action) => new(owner, static state => ((Action)state!)(), action);
+}

@@ -1,0 +1,129 @@
+namespace Reference.Deterministic.Scheduling;
+
+/// <summary>Contains replacements for methods that use the thread pool, real random numbers or the real machine. Each
+/// nested class replaces methods of one type: <c>ForTask.Run</c> replaces <c>Task.Run</c>.</summary>
+/// <remarks>The replacement of an instance method takes the instance as its first parameter.</remarks>
+public static class Substitutes
+{
+    /// <summary>Ends the run, because the simulated code has called a method that has no replacement.</summary>
+    public static void Uncontrolled(string call) =>
+        Process.Running.Scheduler.Fail($"{call}, which the scheduler doesn't control: add it to Substitutes.cs");
+
+    public static class ForTask
+    {
+        private const ConfigureAwaitOptions Quietly =
+            ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing;
+
+        public static async Task<T> Run<T>(Func<T> function)
+        {
+            await Task.Yield();
+            return function();
+        }
+
+        public static async Task Run(Func<Task> function, CancellationToken cancellation)
+        {
+            await Task.Yield();
+            cancellation.ThrowIfCancellationRequested();
+            await function();
+        }
+
+        public static Task<Task> WhenAny(Task first, Task second) => First([first, second]);
+
+        public static Task<Task> WhenAny(Task[] tasks) => First<Task>(tasks);
+
+        public static Task<Task> WhenAny(ReadOnlySpan<Task> tasks) => First(tasks);
+
+        public static Task<Task> WhenAny(IEnumerable<Task> tasks) => First<Task>([.. tasks]);
+
+        public static Task<Task<T>> WhenAny<T>(ReadOnlySpan<Task<T>> tasks) => First(tasks);
+
+        public static async Task WhenAll(Task[] tasks)
+        {
+            foreach (var task in tasks) await task.ConfigureAwait(Quietly);
+            await Task.WhenAll(tasks);
+        }
+
+        public static Task WhenAll(ReadOnlySpan<Task> tasks) => WhenAll(tasks.ToArray());
+
+        public static Task WhenAll(IEnumerable<Task> tasks) => WhenAll(tasks.ToArray());
+
+        public static async Task<T[]> WhenAll<T>(Task<T>[] tasks)
+        {
+            await WhenAll((Task[])tasks);
+            return [.. tasks.Select(task => task.Result)];
+        }
+
+        public static Task<T[]> WhenAll<T>(ReadOnlySpan<Task<T>> tasks) => WhenAll(tasks.ToArray());
+
+        public static Task<T[]> WhenAll<T>(IEnumerable<Task<T>> tasks) => WhenAll(tasks.ToArray());
+
+        public static async Task WaitAsync(Task task, CancellationToken cancellation)
+        {
+            var cancelled = new TaskCompletionSource();
+            using var registration = cancellation.Register(() => cancelled.SetCanceled(cancellation));
+            await await WhenAny(task, cancelled.Task);
+        }
+
+        private static Task<T> First<T>(ReadOnlySpan<T> tasks) where T : Task
+        {
+            foreach (var task in tasks)
+                if (task.IsCompleted) return Task.FromResult(task);
+            var first = new TaskCompletionSource<T>();
+            foreach (var task in tasks) task.GetAwaiter().UnsafeOnCompleted(() => first.TrySetResult(task));
+            return first.Task;
+        }
+    }
+
+    public static class ForTaskOfResult
+    {
+        public static async Task<T> WaitAsync<T>(Task<T> task, CancellationToken cancellation)
+        {
+            await ForTask.WaitAsync(task, cancellation);
+            return task.Result;
+        }
+    }
+
+    public static class ForTaskExtensions
+    {
+        public static async Task Unwrap(Task<Task> task) => await await task;
+    }
+
+    public static class ForTaskScheduler
+    {
+        public static TaskScheduler Default => TaskScheduler.FromCurrentSynchronizationContext();
+    }
+
+    public static class ForCancellationTokenSource
+    {
+        public static async Task CancelAsync(CancellationTokenSource source)
+        {
+            source.Cancel();
+            await Task.Yield();
+        }
+    }
+
+    public static class ForRandom
+    {
+        public static Random Shared => Process.Running.Scheduler.Random;
+    }
+
+    public static class ForGuid
+    {
+        public static Guid NewGuid() => new(ForSecureRandom.Bytes(16));
+    }
+
+    public static class ForSecureRandom
+    {
+        public static byte[] Bytes(int count)
+        {
+            var bytes = new byte[count];
+            ForRandom.Shared.NextBytes(bytes);
+            return bytes;
+        }
+    }
+
+    public static class ForBootId
+    {
+        public static string Read() => Process.Running.BootId;
+    }
+}

@@ -1,0 +1,51 @@
+using System.Collections.Concurrent;
+using System.Runtime.Loader;
+using System.Text.Json;
+using Reference.Deterministic.Rewriting;
+using Reference.Deterministic.Runs;
+
+namespace Reference.Deterministic;
+
+/// <summary>Runs simulated clusters. Several threads may use one simulator, and each run stays on its thread.</summary>
+/// <remarks>The simulator loads rewritten copies of the servers and clients, and a second copy of this assembly that
+/// uses them. The copies have their own types, so plans and outcomes are passed as JSON.</remarks>
+public sealed class Simulator
+{
+    private static readonly string[] Rewritten = ["Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos"];
+
+    private readonly Func<string, string> _run;
+
+    /// <param name="bug">A bug to put into the servers, or null.</param>
+    public Simulator(PlantedBug? bug = null)
+    {
+        var copies = new AssemblyLoadContext("simulated cluster");
+        foreach (var project in Rewritten) copies.LoadFromStream(Rewriter.Rewrite(PathOf(project), bug));
+        _run = copies.LoadFromAssemblyPath(PathOf("Deterministic")).GetType(typeof(ClusterRun).FullName!)!
+            .GetMethod(nameof(ClusterRun.RunJson))!.CreateDelegate<Func<string, string>>();
+    }
+
+    /// <summary>Runs a new cluster with the faults of a plan. The same plan always has the same outcome.</summary>
+    public Outcome Run(Plan plan) => JsonSerializer.Deserialize<Outcome>(_run(JsonSerializer.Serialize(plan)))!;
+
+    /// <summary>Runs plans on all processors. Returns their outcomes in order, up to the first failure.</summary>
+    public List<Outcome> RunAll(IEnumerable<Plan> plans)
+    {
+        var outcomes = new ConcurrentDictionary<long, Outcome>();
+        var last = Parallel.ForEach(Partitioner.Create(plans, EnumerablePartitionerOptions.NoBuffering),
+            new() { MaxDegreeOfParallelism = Environment.ProcessorCount }, (plan, loop, index) =>
+            {
+                if ((outcomes[index] = Run(plan)).HasFailed) loop.Break();
+            }).LowestBreakIteration ?? long.MaxValue;
+        return [.. outcomes.Where(run => run.Key <= last).OrderBy(run => run.Key).Select(run => run.Value)];
+    }
+
+    /// <summary>Removes faults from a failed run, as long as the run still has the same kind of problem.</summary>
+    public Outcome Shrink(Outcome failed)
+    {
+        while (failed.Plan.Simpler().Select(Run).FirstOrDefault(run => run.Problem == failed.Problem) is { } simpler)
+            failed = simpler;
+        return failed;
+    }
+
+    private static string PathOf(string project) => Path.Combine(AppContext.BaseDirectory, $"Reference.{project}.dll");
+}

@@ -1,0 +1,31 @@
+using Reference.Deterministic.Runs;
+
+namespace Reference.Deterministic;
+
+/// <summary>Draws a failed run as text, with one column for each machine.</summary>
+public static class Timeline
+{
+    /// <summary>Returns the lines of the drawing.</summary>
+    /// <param name="failed">The failed run.</param>
+    /// <param name="withLogs">Whether to show the servers' log lines between the faults.</param>
+    public static IEnumerable<string> Of(Outcome failed, bool withLogs) =>
+    [
+        "  seconds  S1 S2 S3 B1 B2 B3 C   (S: ensemble server, B: broker, C: clients)",
+        .. failed.Events.Where(e => withLogs || (e.AtMs > 0 && e.Source is LogLine.OfFault or LogLine.OfRepair))
+            .Select(Row),
+        "",
+        .. failed.Findings.Select(finding => $"BROKEN  {finding}"),
+    ];
+
+    private static string Row(LogLine line)
+    {
+        var (mark, text) = line.Source switch
+        {
+            LogLine.OfFault => ('✗', line.Text),
+            LogLine.OfRepair => ('●', line.Text),
+            _ => ('·', $"[{line.Source}] {line.Text}"),
+        };
+        var columns = Enumerable.Range(1, Plan.Clients).Select(machine => machine == line.Machine ? mark : '│');
+        return $"{line.AtMs / 1000.0,9:F3}  {string.Join("  ", columns)}   {Plan.NameOf(line.Machine)}: {text}";
+    }
+}
