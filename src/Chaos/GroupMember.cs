@@ -29,7 +29,7 @@ public sealed class GroupMember(string name, string assignor, ClusterAccess acce
                 {
                     foreach (var record in await reader.PollAsync())
                         judge.Records.Consume(record.Topic, record.Partition, record.Offset, record.Value);
-                    await access.Clock.Delay(pace.PollMs, CancellationToken.None);
+                    await access.Clock.Delay(pace.Stretch(pace.PollMs), CancellationToken.None);
                 }
                 await reader.CloseAsync();
             }

@@ -14,6 +14,6 @@ public sealed class OwnerJudge(Findings findings)
     {
         foreach (var partition in partitions)
             if (_owners.GetOrAdd((generation, partition), member) is var owner && owner != member)
-                findings.Add(Broken.OwnedTwice, $"{owner} and {member} both got {partition} in generation {generation}");
+                findings.Add(Broken.OwnedTwice, $"{owner} and {member} got {partition} in generation {generation}");
     }
 }

@@ -5,7 +5,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Chaos;
 
 /// <summary>Sends numbered records at a steady rate, and remembers the partition and offset of each record.</summary>
-public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster, short acks, int perSecond,
+public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster, short acks, Pace pace,
     RecordJudge judge)
 {
     private const int BurstMs = 20;
@@ -27,12 +27,13 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
                 BufferBytes = 4 * 1024 * 1024,
             Compression = Codecs[profile.Id % Codecs.Length], DeliveryTimeoutMs = PatienceMs,
         });
+        var perSecond = pace.RecordsPerSecond / judge.Producers.Length;
         var perBurst = Math.Max(1, perSecond * BurstMs / 1000);
         var pauseMs = Math.Max(BurstMs, 1000 / perSecond);
         for (var number = 0; !stop.IsCancellationRequested; number++)
         {
             await Write(producer, number);
-            if (number % perBurst == 0) await cluster.Clock.Delay(pauseMs, CancellationToken.None);
+            if (number % perBurst == 0) await cluster.Clock.Delay(pace.Stretch(pauseMs), CancellationToken.None);
         }
         await producer.FlushAsync();
     }

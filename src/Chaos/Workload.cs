@@ -69,7 +69,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         foreach (var profile in profiles)
         {
             _clients.Add(access.ToBrokers());
-            _records.Add(new(profile, _clients[^1], acks, pace.RecordsPerSecond / profiles.Length, judge.Records));
+            _records.Add(new(profile, _clients[^1], acks, pace, judge.Records));
         }
         foreach (var (profile, writer) in profiles.Zip(_records)) Write($"producer {profile.Id}", writer.RunAsync);
         foreach (var (writer, id) in Znodes.Select((writer, i) => (writer, i + 1)))

@@ -57,7 +57,7 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
             {
                 await BeginAnew();
             }
-            await access.Clock.Delay(pace.ZnodeMs, CancellationToken.None);
+            await access.Clock.Delay(pace.Stretch(pace.ZnodeMs), CancellationToken.None);
         }
     }
 
@@ -74,7 +74,7 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
             }
             catch (ZooKeeperException e) when (e.FateUnknown)
             {
-                await access.Clock.Delay(pace.ZnodeMs, CancellationToken.None);
+                await access.Clock.Delay(pace.Stretch(pace.ZnodeMs), CancellationToken.None);
             }
             catch (ZooKeeperException e) when (e.Error == ZooKeeperError.SessionExpired)
             {
@@ -107,7 +107,7 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
             }
             catch (ZooKeeperException e) when (e.FateUnknown)
             {
-                await access.Clock.Delay(pace.ZnodeMs, CancellationToken.None);
+                await access.Clock.Delay(pace.Stretch(pace.ZnodeMs), CancellationToken.None);
             }
         }
     }

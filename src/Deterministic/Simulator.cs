@@ -11,15 +11,16 @@ namespace Reference.Deterministic;
 /// uses them. The copies have their own types, so plans and outcomes are passed as JSON.</remarks>
 public sealed class Simulator
 {
-    private static readonly string[] Rewritten = ["Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos"];
+    private static readonly string[] Rewritten =
+        ["Coordination", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos"];
 
     private readonly Func<string, string> _run;
 
-    /// <param name="bug">A bug to put into the servers, or null.</param>
-    public Simulator(PlantedBug? bug = null)
+    /// <param name="bugs">The bugs to put into the servers.</param>
+    public Simulator(params PlantedBug[] bugs)
     {
         var copies = new AssemblyLoadContext("simulated cluster");
-        foreach (var project in Rewritten) copies.LoadFromStream(Rewriter.Rewrite(PathOf(project), bug));
+        foreach (var project in Rewritten) copies.LoadFromStream(Rewriter.Rewrite(PathOf(project), bugs));
         _run = copies.LoadFromAssemblyPath(PathOf("Deterministic")).GetType(typeof(ClusterRun).FullName!)!
             .GetMethod(nameof(ClusterRun.RunJson))!.CreateDelegate<Func<string, string>>();
     }

@@ -58,6 +58,14 @@ public interface IConnection : IDisposable
         // Only connections of clients count towards the limit.
     }
 
+    /// <summary>Turns on TCP keepalive, which probes the other machine while the connection is idle. Otherwise, an idle
+    /// connection stays open for ever after the other machine has lost power.</summary>
+    /// <param name="seconds">The time between two probes.</param>
+    void KeepAlive(int seconds)
+    {
+        // A connection needs no probes if it always learns of the other side's end.
+    }
+
     /// <summary>Closes the connection immediately. Reads and writes that are still in progress fail.</summary>
     void Abort();
 }

@@ -166,6 +166,20 @@ public sealed class TcpNetwork : INetwork
             }
         }
 
+        public void KeepAlive(int seconds)
+        {
+            try
+            {
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
+                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            }
+            catch (SocketException)
+            {
+                // Some systems refuse options for a broken connection. The next read reports the break.
+            }
+        }
+
         public void Abort() => socket.Close(timeout: 0);
 
         public void Dispose() => socket.Dispose();

@@ -71,7 +71,7 @@ public sealed class TopicConfigs(BrokerSettings settings,
     }
 
     /// <summary>The topics whose settings this broker has read from ZooKeeper.</summary>
-    public IEnumerable<string> Known => Volatile.Read(ref _known).Keys;
+    public IEnumerable<string> Known => Volatile.Read(ref _known).Keys.Order(StringComparer.Ordinal);
 
     /// <summary>Removes the cached settings of a deleted topic, because a new topic with the same name can have
     /// different settings.</summary>

@@ -14,7 +14,8 @@ public sealed class FollowerSession
     private int _id, _epoch;
 
     /// <summary>Creates a fetch request for all partitions that the follower currently needs from the leader.</summary>
-    public FetchRequest Next(BrokerSettings settings, BrokerEpoch self, Dictionary<PartitionId, FetchOrder> wanted)
+    public FetchRequest Next(BrokerSettings settings, BrokerEpoch self, Dictionary<PartitionId, FetchOrder> wanted,
+        int mostWaitMs = int.MaxValue)
     {
         var isWhole = _epoch == 0;
         IEnumerable<KeyValuePair<PartitionId, FetchOrder>> changed = isWhole ? wanted
@@ -23,7 +24,7 @@ public sealed class FollowerSession
         var request = new FetchRequest
         {
             ReplicaId = settings.BrokerId,
-            MaxWaitMs = settings.ReplicaFetchWaitMaxMs,
+            MaxWaitMs = Math.Min(settings.ReplicaFetchWaitMaxMs, mostWaitMs),
             MinBytes = 1,
             MaxBytes = settings.ReplicaFetchResponseMaxBytes,
             SessionId = _id,

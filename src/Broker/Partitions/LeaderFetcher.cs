@@ -32,11 +32,13 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // A new fetch request waits this long for the response to the current request. Then the fetcher closes the
     // connection and sends the new request.
     private const int PatienceMs = 20;
+    private const int ShortWaitMs = 2, LongestFlushMs = 50;
 
     private readonly object _gate = new();
     private readonly Dictionary<PartitionId, FetchOrder> _fetches = [];
     private readonly Dictionary<PartitionId, EpochQuestion> _questions = [];
     private readonly Dictionary<PartitionId, FetchOrder> _asked = [];
+    private readonly Dictionary<PartitionId, long> _flushingSinceMs = [];
     private readonly FollowerSession _session = new();
     private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile KafkaConnection? _connection;      // the event loop may close it at any time
@@ -192,7 +194,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         if (_asked.Count == 0) return;
 
         Volatile.Write(ref _sinceMs, host.Clock.NowMs);
-        var answer = connection.Send(Apis.Fetch, _session.Next(host.Settings, cluster.SelfEpoch, _asked));
+        var answer = connection.Send(Apis.Fetch, _session.Next(host.Settings, cluster.SelfEpoch, _asked, MostWaitMs()));
         if (!await IsWorthWaitingAsync(answer, news).ConfigureAwait(false))
         {
             Disconnect();
@@ -206,6 +208,15 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         _isLost = false;
         if (FetchedBatches.In(response, _asked) is { Count: > 0 } answers)
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns how long the leader may hold the next request. The time is short while a partition flushes its
+    /// fetched records, because the partition's next fetch request will acknowledge these records.</summary>
+    private int MostWaitMs()
+    {
+        foreach (var (id, sinceMs) in _flushingSinceMs)
+            if (_asked.ContainsKey(id) || host.Clock.NowMs - sinceMs > LongestFlushMs) _flushingSinceMs.Remove(id);
+        return _flushingSinceMs.Count > 0 ? ShortWaitMs : int.MaxValue;
     }
 
     /// <summary>Waits for the leader's response. If another request must be sent meanwhile, this method waits only a
@@ -239,6 +250,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
                 log.LogError("broker {Leader} sent a batch for {Partition} that can't be appended: {Fault}", leader,
                     fetched.Order.Partition.Id, fault);
             if (Complete(fetched.Order)) fetched.Order.Partition.Receive(fetched.Answer, fetched.Bytes);
+            if (!fetched.Bytes.IsEmpty) _flushingSinceMs[fetched.Order.Partition.Id] = host.Clock.NowMs;
         }
     }
 

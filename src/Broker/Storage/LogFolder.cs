@@ -76,7 +76,7 @@ public sealed class LogFolder
             if (TryParse(name) is not { } partition) continue;
             folder._logs[partition] =
                 PartitionLog.Open(disk, clock, name, settingsOf(partition.Topic), folder.StoppedInOrder,
-                recoveryPoints.GetValueOrDefault(partition), startOffsets.GetValueOrDefault(partition), log);
+                recoveryPoints.GetValueOrDefault(partition), startOffsets.GetValueOrDefault(partition), log, !tailKept);
         }
         folder.FindLost(knowsItsLogs ? [] : assigned ?? []);
         if (tailKept) folder.MarkTailKept();

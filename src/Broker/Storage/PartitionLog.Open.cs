@@ -11,10 +11,11 @@ public sealed partial class PartitionLog
     /// all records at or after <paramref name="recoveryPoint"/>, and cuts off a torn tail.</param>
     /// <param name="recoveryPoint">The offset up to which the log is known to be on disk.</param>
     /// <param name="startOffset">The first offset that can be read, if it lies after the log's first record.</param>
+    /// <param name="lostPower">Whether the machine may have lost unflushed writes since the log was last open.</param>
     /// <exception cref="CorruptFileException">A file has a fault that no interrupted write explains.</exception>
     [Rule("LOG-RECOVER-3")]
     public static PartitionLog Open(IDisk disk, IClock clock, string folder, LogSettings settings, bool stoppedInOrder,
-        long recoveryPoint, long startOffset, ILogger log)
+        long recoveryPoint, long startOffset, ILogger log, bool lostPower = false)
     {
         disk.CreateFolder(folder);
         var bases = BaseOffsets(disk, folder);
@@ -47,6 +48,7 @@ public sealed partial class PartitionLog
             segments.RemoveAt(segments.Count - 1);
         }
         if (segments.Count == 0) segments.Add(Segment.Create(disk, folder, startOffset));
+        isCut |= lostPower && HasHole(segments, recoveryPoint);
 
         var opened = new PartitionLog(disk, clock, folder, settings, segments, epochs, startOffset,
             stoppedInOrder ? long.MaxValue : recoveryPoint, log) { IsCut = isCut };
@@ -59,6 +61,12 @@ public sealed partial class PartitionLog
             if (epoch > (found.Count == 0 ? -1 : found[^1].Epoch)) found.Add((epoch, baseOffset));
         }
     }
+
+    /// <summary>Returns whether unflushed records are missing between two segments. A power failure can destroy the
+    /// last batches of one segment, and spare the next segment.</summary>
+    [Rule("LOG-RECOVER-1")]
+    private static bool HasHole(List<Segment> segments, long recoveryPoint) => segments.Zip(segments.Skip(1))
+        .Any(pair => recoveryPoint <= pair.First.NextOffset && pair.First.NextOffset < pair.Second.BaseOffset);
 
     private static List<long> BaseOffsets(IDisk disk, string folder)
     {

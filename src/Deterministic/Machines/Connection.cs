@@ -47,6 +47,13 @@ internal sealed class Connection(Network network, int machine, Process process, 
         return ValueTask.CompletedTask;
     }
 
+    public void KeepAlive(int seconds) => process.Scheduler.After(seconds * 1_000_000L, () =>
+    {
+        if (_isBroken) return;
+        network.Carry(machine, Peer.Machine, Peer.ResetIfBroken);
+        KeepAlive(seconds);
+    });
+
     public void Abort()
     {
         if (!_isBroken) SendReset();
@@ -84,8 +91,13 @@ internal sealed class Connection(Network network, int machine, Process process, 
     private void ReceiveOldest()
     {
         _arrived.Enqueue(_inFlight.Dequeue());
+        _news.Raise();
+        ResetIfBroken();
+    }
+
+    private void ResetIfBroken()
+    {
         if (_isBroken) SendReset();
-        else _news.Raise();
     }
 
     private IOException Broken() => new($"the connection with {remote} broke");

@@ -22,8 +22,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Reference.Broker.Partitions.HostedPartitions/<WhenDone>", nameof(Mistakes.Post)),
     ];
 
-    /// <summary>Returns the bug with this name, or null if there is none.</summary>
-    public static PlantedBug? Named(string? name) => All.FirstOrDefault(bug => bug.Name == name);
+    /// <summary>Returns the bugs that have one of these names.</summary>
+    public static PlantedBug[] Named(params string?[] names) => [.. All.Where(bug => names.Contains(bug.Name))];
 
     internal void PlantIn(ModuleDefinition module)
     {

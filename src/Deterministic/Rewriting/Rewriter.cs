@@ -15,21 +15,26 @@ internal static class Rewriter
 
     /// <summary>Returns the changed assembly.</summary>
     /// <param name="path">The file of the assembly.</param>
-    /// <param name="bug">A bug to put into the code, or null.</param>
-    public static MemoryStream Rewrite(string path, PlantedBug? bug)
+    /// <param name="bugs">The bugs to put into the code.</param>
+    public static MemoryStream Rewrite(string path, PlantedBug[] bugs)
     {
         using var resolver = new DefaultAssemblyResolver();
         resolver.AddSearchDirectory(Path.GetDirectoryName(path));
         using var module = ModuleDefinition.ReadModule(path, new() { AssemblyResolver = resolver });
-        bug?.PlantIn(module);
+        foreach (var bug in bugs) bug.PlantIn(module);
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
-            foreach (var call in method.Body.Instructions.Where(i => i.Operand is MethodReference).ToList())
+            foreach (var call in method.Body.Instructions.Where(IsOrdinaryCall).ToList())
                 Rewrite(method, call, (MethodReference)call.Operand);
         var bytes = new MemoryStream();
         module.Write(bytes);
         bytes.Position = 0;
         return bytes;
     }
+
+    /// <summary>Returns whether an instruction names a method, except for virtual calls on structs and on values of
+    /// type parameters, which need no replacement.</summary>
+    private static bool IsOrdinaryCall(Instruction i) =>
+        i.Operand is MethodReference && i.Previous?.OpCode != OpCodes.Constrained;
 
     private static void Rewrite(MethodDefinition caller, Instruction call, MethodReference called)
     {

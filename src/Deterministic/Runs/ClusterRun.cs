@@ -12,9 +12,8 @@ namespace Reference.Deterministic.Runs;
 internal sealed class ClusterRun
 {
     private const short AllReplicas = -1;
-    private const int MostStepsOfMinute = 1_000_000, MinutesToFinish = 15, Probes = 9, PromptMs = 50;
+    private const int MostStepsOfMinute = 1_000_000, MinutesToFinish = 15, Probes = 9, PromptMs = 20;
     private static readonly TimeSpan Healing = TimeSpan.FromSeconds(90);
-    private static readonly Pace Pace = new(RecordsPerSecond: 5, ZnodeMs: 1000, PollMs: 1000, TopicMs: 20_000);
 
     private readonly List<LogLine> _log = [];
     private readonly List<Minute> _minutes = [];
@@ -82,7 +81,13 @@ internal sealed class ClusterRun
     {
         foreach (var server in Servers) server.Start();
         if (!await Recovers()) return;
-        var (work, injector) = (new Workload(_access, AllReplicas, Pace, Plan.Seed, Judge), new Injector(this));
+        var injector = new Injector(this);
+        var pace = new Pace(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 60_000)
+        {
+            // Most bugs need a request in flight during a fault, so the clients are busiest when a fault begins.
+            Stretch = ms => _minutes.Count < Plan.Minutes ? Math.Clamp(injector.CalmMs, ms, 20 * ms) : ms,
+        };
+        var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Judge);
         await work.StartAsync();
         await work.AllGetOnAsync(Healing, default);
         while (_minutes.Count < Plan.Minutes && Judge.IsSatisfied) await RunMinute(injector);

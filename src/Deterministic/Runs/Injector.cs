@@ -9,9 +9,15 @@ namespace Reference.Deterministic.Runs;
 /// process.</remarks>
 internal sealed class Injector(ClusterRun run)
 {
-    private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MostJumpMs = 3_600_000;
+    private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MostJumpMs = 3_600_000, NearMs = 1000;
 
     private readonly List<Server> _lostData = [];
+    private readonly List<long> _beginningsMs = [];
+
+    /// <summary>The time until one second before the next fault. The time is negative from then on, until one second
+    /// after the fault has begun.</summary>
+    public long CalmMs => _beginningsMs.Select(at => at - run.Scheduler.NowUs / 1000).Where(left => left > -NearMs)
+        .DefaultIfEmpty(Plan.MinuteMs).Min() - NearMs;
 
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
     public bool IsDataMissing => _lostData.Count > 0;
@@ -22,6 +28,7 @@ internal sealed class Injector(ClusterRun run)
     /// <summary>Waits until a fault is due in the current minute, begins the fault, and later ends it.</summary>
     public async Task InjectAsync(Fault fault)
     {
+        _beginningsMs.Add(run.Scheduler.NowUs / 1000 + fault.AtMs % Plan.MinuteMs);
         await Sleep(fault.AtMs % Plan.MinuteMs);
         var server = run.Servers[fault.Machine - 1];
         await ((MayHit(server, fault.Kind) ? fault.Kind : FaultKind.Kill) switch

@@ -65,7 +65,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     /// faults follow each other closely, so that they hit a cluster that is still recovering.</summary>
     private static IEnumerable<Fault> FaultsOf(int minute, Random random)
     {
-        var at = minute * MinuteMs + random.Next(5000);
+        var at = minute * MinuteMs + random.Next(11_000, 14_000);
         if (random.Next(6) > 0)
             return Enumerable.Range(0, random.Next(1, 5)).Select(_ =>
                 One(at += Time(6000), Any(Enum.GetValues<FaultKind>()), random.Next(1, Servers + 1)));
@@ -74,8 +74,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         return Enumerable.Range(first, count).Select(machine => One(at, kind, machine));
 
         T Any<T>(T[] choices) => choices[random.Next(choices.Length)];
-        int Time(int mostMs) => random.Next(Any([mostMs / 50, mostMs / 5, mostMs]));
-        Fault One(int atMs, FaultKind what, int machine) => new(atMs, Time(20_000), what,
+        int Time(int mostMs) => random.Next(Any([mostMs / 50, mostMs / 15, mostMs / 5, mostMs]));
+        Fault One(int atMs, FaultKind what, int machine) => new(atMs, Time(15_000), what,
             what == FaultKind.RottenDisk ? machine % PerKind + 1 : machine,
             what == FaultKind.OneWayLink ? (machine + random.Next(Servers)) % Clients + 1 : 0);
     }

@@ -11,8 +11,8 @@ using static Reference.Deterministic.Scheduling.Substitutes.ForTask;
 namespace Reference.Deterministic.Runs;
 
 /// <summary>Simulates a machine that runs a real ensemble server or a real broker.</summary>
-/// <remarks>Snapshots, segments and the intervals of background tasks are small, so that a short run has many of them.
-/// All timeouts that detect failures have their default values.</remarks>
+/// <remarks>Segments are small and snapshots are frequent, so that a short run has many of them. Idle followers fetch
+/// rarely, which saves real time. All timeouts that detect failures have their default values.</remarks>
 internal sealed class Server
 {
     private const int PeerPort = 2888, RestartUs = 2_000_000;
@@ -106,7 +106,7 @@ internal sealed class Server
             MyId = Machine, DataDir = Disk.Root, ClientAddress = IPEndPoint.Parse(Address), CheckInvariants = true,
             Servers = Enumerable.Range(1, Plan.PerKind)
                 .ToImmutableSortedDictionary(id => id, id => (Network.HostOf(id), PeerPort)),
-            SnapCount = 200,
+            SnapCount = 300,
         };
         using var server = EnsembleServer.Open(settings, _run.Network.Of(Machine), Disk, Clock, new MachineLog(Log));
         _serves = () => server.Status.IsServing;
@@ -123,9 +123,10 @@ internal sealed class Server
             BrokerId = Machine - Plan.PerKind, Listener = Endpoint, Advertised = Endpoint, LogDir = Disk.Root,
             ZooKeeperConnect = string.Join(',', _run.Servers.Where(s => !s.IsBroker).Select(s => s.Address)),
             ZooKeeperConnectionTimeoutMs = 10 * Plan.MinuteMs, CheckInvariants = true, MinInsyncReplicas = 2,
-            LogFlushIntervalMessages = _run.Plan.BrokersFlush ? 1 : long.MaxValue, LogSegmentBytes = 16 * 1024,
-            OffsetsTopicNumPartitions = 1, OffsetsTopicSegmentBytes = 16 * 1024,
-            LeaderImbalanceCheckIntervalSeconds = 45,
+            LogFlushIntervalMessages = _run.Plan.BrokersFlush ? 1 : long.MaxValue, LogSegmentBytes = 8 * 1024,
+            OffsetsTopicNumPartitions = 1, OffsetsTopicSegmentBytes = 8 * 1024,
+            LeaderImbalanceCheckIntervalSeconds = 45, ReplicaFetchWaitMaxMs = 4000,
+            HighWatermarkCheckpointIntervalMs = 15_000,
         };
         using var watch = new BrokerWatch(settings);
         await using var broker =

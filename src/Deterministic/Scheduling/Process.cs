@@ -72,6 +72,6 @@ internal sealed class Process(Scheduler scheduler, string bootId, Action<Excepti
         }
     }
 
-    private void Soon(Work work) =>
-        scheduler.After(scheduler.Random.Next(scheduler.Random.Next(RareOneIn) == 0 ? RareDelayUs : UsualDelayUs), work);
+    private void Soon(Work work) => scheduler.After(
+        scheduler.Random.Next(scheduler.Random.Next(RareOneIn) == 0 ? RareDelayUs : UsualDelayUs), work);
 }

@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Reference.Hosting;
+
 namespace Reference.Deterministic.Scheduling;
 
 /// <summary>Contains replacements for methods that use the thread pool, real random numbers or the real machine. Each
@@ -120,6 +123,14 @@ public static class Substitutes
             ForRandom.Shared.NextBytes(bytes);
             return bytes;
         }
+    }
+
+    public static class ForObject
+    {
+        /// <summary>Gives a string the same hash in every process. The hashes of paths determine the order of the
+        /// znodes in a snapshot.</summary>
+        public static int GetHashCode(object value) =>
+            value is string text ? (int)Crc32C.Of(MemoryMarshal.AsBytes(text.AsSpan())) : value.GetHashCode();
     }
 
     public static class ForBootId

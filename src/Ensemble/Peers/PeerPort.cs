@@ -12,6 +12,7 @@ public sealed class PeerPort : IDisposable
 {
     private const long FirstPauseMs = 10, LongestPauseMs = 100;
     private const int ReadAhead = 64 * 1024;
+    private const int ProbeSeconds = 2;
 
     private readonly NodeId _self;
     private readonly EnsembleSettings _settings;
@@ -78,6 +79,7 @@ public sealed class PeerPort : IDisposable
             try
             {
                 using var connection = await ConnectAsync(host, port).ConfigureAwait(false);
+                connection.KeepAlive(ProbeSeconds);     // two followers send each other nothing
                 using var end = EndWithPort(connection);
                 var link = await GreetAsync(peer, connection).ConfigureAwait(false);
                 _opened(link);

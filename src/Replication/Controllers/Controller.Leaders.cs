@@ -58,13 +58,15 @@ public partial class Controller
         view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
 
     /// <summary>Returns the first state of a new partition, or null if none of its brokers is live. The log is still
-    /// empty, so all live replicas are in sync.</summary>
+    /// empty, so all live replicas are in sync. A broker that must still leave its ISRs joins no new one.</summary>
     [Rule("CTRL-LEAD-2")]
     protected virtual PartitionState? FirstState(ControllerState s, PartitionView view)
     {
         var live = view.Replicas.Where(r => IsLive(s, r)).ToImmutableArray();
         var staying = live.RemoveAll(s.Leaving.Contains);
         if (!staying.IsEmpty) live = staying;
+        var settled = live.RemoveAll(r => MustLeave(s.Brokers[r]));
+        live = settled.IsEmpty ? [.. live.Take(1)] : settled;
         return live.IsEmpty ? null : new(live[0], LeaderEpoch.First, BrokerSet.Of(live), BrokerSet.Empty, s.Epoch, 0);
     }
 

@@ -143,19 +143,19 @@ public partial class Replica
         return true;
     }
 
+    /// <summary>Appends fetched batches. A new leader epoch starts directly after the previous batch, because
+    /// compaction may have removed the epoch's first records.</summary>
     private static Step Receive(ReplicaState s, ImmutableArray<Batch> batches)
     {
         if (batches.IsEmpty) return new(s, []);
 
-        var epochs = s.Log.Epochs;
+        var (epochs, end) = (s.Log.Epochs, s.Log.End);
         var effects = ImmutableArray.CreateBuilder<ReplicaEffect>();
         foreach (var batch in batches)
         {
-            if (batch.Epoch == epochs.Last) continue;
-            epochs = epochs.Enter(batch.Epoch, batch.BaseOffset);
-            effects.Add(new WriteEpoch(batch.Epoch, batch.BaseOffset));
+            if (batch.Epoch != epochs.Last) effects.Add(new WriteEpoch(batch.Epoch, end));
+            (epochs, end) = (epochs.Enter(batch.Epoch, end), batch.LastOffset + 1);
         }
-        var end = batches[^1].LastOffset + 1;
         effects.Add(new AppendFetched(s.Log.End, end));
         return new(s with { Log = s.Log with { Epochs = epochs, End = end } }, effects.DrainToImmutable());
     }

@@ -34,8 +34,12 @@ public abstract class Decompression(long maxBytes) : IDisposable
     {
         if (batch.Compression == Compression.None) return batch.Records.ToArray();
         using var pieces = Of(batch.Compression, batch.Records.ToArray(), maxBytes);
-        var all = new ArrayBufferWriter<byte>(Math.Min(maxBytes, PieceBytes));
-        while (pieces.Next(unread: 0) is { Length: > 0 } piece) all.Write(piece);
+        var all = new ArrayBufferWriter<byte>();
+        while (pieces.Next(unread: 0) is { Length: > 0 } piece)
+        {
+            piece.CopyTo(all.GetSpan(piece.Length));
+            all.Advance(piece.Length);
+        }
         return all.WrittenSpan.ToArray();
     }
 

@@ -194,6 +194,15 @@ public class PartitionLogTests : LogOnDisk
     }
 
     [Fact, Trait("Rule", "LOG-RECOVER-1")]
+    public void A_gap_between_unflushed_segments_counts_as_lost_records()
+    {
+        using (var log = Open()) Fill(log, 100);
+        File.WriteAllBytes(Full("t-0/00000000000000000000.log"), []);
+        using var found = PartitionLog.Open(Disk, Clock, "t-0", Small, false, 0, 0, Said, lostPower: true);
+        Assert.True(found.IsCut);
+    }
+
+    [Fact, Trait("Rule", "LOG-RECOVER-1")]
     public void A_log_with_a_torn_tail_keeps_all_whole_batches()
     {
         var settings = new LogSettings { IndexIntervalBytes = 100 };

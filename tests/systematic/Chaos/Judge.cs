@@ -14,6 +14,16 @@ public class JudgeTests
             new(Compacted, "latest", Keys: 2, IsIdempotent: false, IsCompacted: true)]);
 
     [Fact]
+    public void A_partition_may_change_its_owner_only_with_the_generation()
+    {
+        _judge.Owners.Assign("a", 1, [new("plain", 0)]);
+        _judge.Owners.Assign("b", 2, [new("plain", 0)]);
+        Assert.True(_judge.IsSatisfied);
+        _judge.Owners.Assign("a", 2, [new("plain", 0)]);
+        Assert.False(_judge.IsSatisfied);
+    }
+
+    [Fact]
     public void A_log_with_all_acknowledged_records_is_accepted()
     {
         Acknowledge(Idempotent, 0, 1, 2);

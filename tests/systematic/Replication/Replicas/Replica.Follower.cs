@@ -108,6 +108,14 @@ public class ReplicaFollowerTests
     }
 
     [Fact, Trait("Rule", "REPL-FETCH-2")]
+    public void A_gap_from_compaction_belongs_to_the_later_epoch()
+    {
+        var step = Follower().Take(Fetched(5, 6, new Batch(new(3), 9, 9)));
+        Assert.Equal(new WriteEpoch(new(3), 5), step.Effects[0]);
+        Assert.Equal(LeaderEpochs.Of(At(1, 0), At(3, 5)), step.State.Log.Epochs);
+    }
+
+    [Fact, Trait("Rule", "REPL-FETCH-2")]
     public void A_follower_refuses_batches_that_do_not_continue_its_log()
     {
         foreach (var odd in new Batch[] { new(new(3), 4, 5), new(new(0), 5, 5), new(new(4), 5, 5), new(new(3), 5, 4) })

@@ -1,0 +1,56 @@
+using Reference.Deterministic;
+using Reference.Deterministic.Rewriting;
+using Reference.Deterministic.Runs;
+using Reference.Deterministic.Scheduling;
+using Plan = Reference.Deterministic.Runs.Plan;
+
+namespace Reference.Systematic.Deterministic;
+
+/// <summary>Tests whole simulated clusters. The tests share two simulators, because each simulator needs seconds to
+/// compile its servers.</summary>
+public class SimulatorTests
+{
+    private static readonly Simulator Correct = new(), Wrong = new(PlantedBug.Named("early-ack", "lost-wake-up"));
+
+    [Fact]
+    public void Ten_runs_of_one_plan_are_identical_and_correct()
+    {
+        var plan = new Plan(1, 1, BrokersFlush: true,
+            [new(0, 100, FaultKind.EmptyDisk, 1), new(500, 100, FaultKind.PowerLoss, 4)]);
+        var runs = Correct.RunAll(Enumerable.Repeat(plan, 10));
+        Assert.Empty(runs[^1].Findings);
+        Assert.Single(runs.DistinctBy(run => (run.Digest, run.Steps)));
+        Assert.NotEqual(runs[0].Digest, Correct.Run(plan with { Seed = 2 }).Digest);
+    }
+
+    [Fact]
+    public void A_server_rejoins_after_a_power_failure() =>
+        Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.PowerLoss, 1)])).Findings);
+
+    [Fact]
+    public void An_acknowledgement_before_the_flush_is_found()
+    {
+        var failed = Enumerable.Range(1, 20).Select(seed => Wrong.Run(new(seed, 1, BrokersFlush: false,
+            [.. Enumerable.Range(1, 3).Select(server => new Fault(12_000, 100, FaultKind.PowerLoss, server))])))
+            .First(run => run.HasFailed);
+        Assert.Contains("server 1: the machine loses power", string.Concat(Timeline.Of(failed, withLogs: false)));
+    }
+
+    [Fact]
+    public void A_lost_wake_up_is_found_and_shrunk_to_a_run_without_faults()
+    {
+        var shrunk = Wrong.Shrink(Wrong.Run(new(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.ClockJump, 4)])));
+        Assert.Contains("a server sleeps although it has work", Assert.Single(shrunk.Findings));
+        Assert.Empty(shrunk.Plan.Faults);
+    }
+
+    [Fact]
+    public void Work_from_another_thread_ends_the_run()
+    {
+        var scheduler = new Scheduler(seed: 1);
+        var other = new Thread(() => scheduler.After(0, () => { }));
+        other.Start();
+        other.Join();
+        Assert.Contains("a thread that the scheduler doesn't control", scheduler.Failure);
+    }
+}
