@@ -1,12 +1,12 @@
-// Connects the C# code with the browser: the address, the keys, the clipboard and the web worker.
-// Interop/Browser.cs describes each function of the object "page". No protocol is implemented here.
+// Gives the C# code access to the browser's URL, the keyboard, the clipboard and the web worker.
+// Interop/Browser.cs describes the functions of the global object "page".
 import { loadBootResource } from './runtime.js';
 
 const root = document.documentElement;
 const files = {};
-let handleKey, pendingAddress, addressTimer, markedStep, worker, job, jobs = 0;
+let handleKey, pendingAddress, addressTimer, markedStep, followsRun, worker, job, jobs = 0;
 
-// Browsers limit how often a page may change its address, so quick steps change it only once.
+// Writes the pending URL. URL changes are batched, because browsers limit how often a page may change its URL.
 function flushAddress() {
   if (pendingAddress) history.replaceState(history.state, '', pendingAddress);
   pendingAddress = null;
@@ -21,13 +21,11 @@ function startWorker() {
 function stopWorker() {
   worker?.terminate();
   worker = null;
-  delete root.dataset.worker;
 }
 
 function receive({ id, kind, text }) {
-  if (kind === 'ready') root.dataset.worker = kind;
-  if (kind === 'failed') stopWorker();
   if (!job || job.id !== id) return;
+  if (kind === 'failed') stopWorker();
   const { report } = job;
   if (kind !== 'progress') job = null;
   report(kind, text);
@@ -36,10 +34,11 @@ function receive({ id, kind, text }) {
 function scrollToStep(step) {
   const cards = document.querySelector('.stage .cards'), bar = document.querySelector('.bar');
   const isPhone = getComputedStyle(bar).position === 'sticky';
-  // The cards never shrink during a run, because the run below them would jump up and down.
+  // Don't let the servers' boxes shrink, because the diagram below them would jump up and down.
   cards.style.minHeight = `${cards.offsetHeight}px`;
-  // On a phone, the reader may be looking at the text above the run, or at the choices below it.
-  if (isPhone && Math.abs(cards.getBoundingClientRect().top) > 1) return;
+  // On a phone, don't scroll while the user is reading the text above or below the diagram.
+  if (isPhone && document.querySelector('.asked')) return scrollTo(0, 0);
+  if (isPhone && !followsRun && Math.abs(cards.getBoundingClientRect().top) > 1) return;
   step.style.scrollMargin = `${cards.offsetHeight + 70}px 0 ${(isPhone ? bar.offsetHeight : 0) + 20}px`;
   step.scrollIntoView({ block: 'nearest' });
 }
@@ -52,7 +51,7 @@ globalThis.page = {
 
   onAddress(changed) {
     addEventListener('hashchange', event => {
-      pendingAddress = markedStep = null;
+      pendingAddress = markedStep = followsRun = null;
       if (job) page.rest();
       changed();
       if (!(event.oldURL.includes('#play') && history.state?.canUndo)) scrollTo(0, 0);
@@ -98,7 +97,7 @@ globalThis.page = {
   },
 
   rest() {
-    // A search never pauses to read a message, so only the end of its worker stops it.
+    // A searching worker can't receive messages, so the only way to cancel a search is to terminate the worker.
     if (job?.name === 'search') stopWorker();
     job = null;
     if (worker) worker.postMessage({});
@@ -106,6 +105,7 @@ globalThis.page = {
   },
 };
 
+addEventListener('pointerdown', ({ target }) => followsRun = target.closest('.bar, .tale + .buttons button'));
 addEventListener('resize', () => document.querySelector('.stage .cards')?.style.removeProperty('min-height'));
 
 addEventListener('keydown', event => {
@@ -142,7 +142,7 @@ try {
   script.setAttribute('autostart', 'false');
   await Promise.all([...data, new Promise((onload, onerror) =>
     document.head.append(Object.assign(script, { onload, onerror })))]);
-  // Compiling hot loops would delay the start. Only the worker runs long enough to gain from it.
+  // JIT compilation is off here, because it delays the start. Only the web worker runs long enough to benefit.
   const options = ['--no-jiterpreter-traces-enabled', '--jiterpreter-table-size=16'];
   await Blazor.start({ loadBootResource, configureRuntime: runtime => runtime.withRuntimeOptions(options) });
 } catch (error) {
