@@ -75,7 +75,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         foreach (var (writer, id) in Znodes.Select((writer, i) => (writer, i + 1)))
             Write($"znode writer {id}", writer.RunAsync);
         _clients.Add(access.ToBrokers());
-        Write("the client that creates and deletes topics", new TopicChanger(_clients[^1], pace, judge.Znodes).RunAsync);
+        Write("the client that creates and deletes topics",
+            new TopicChanger(_clients[^1], pace, judge.Znodes).RunAsync);
         var assignor = Assignor.All[seed % Assignor.All.Length];
         for (var id = 1; id <= GroupMembers; id++)
         {

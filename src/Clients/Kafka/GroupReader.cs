@@ -330,7 +330,7 @@ public sealed class GroupReader : IAsyncDisposable
     {
         _say(partitions.IsEmpty ? "this member got no further partitions" : $"this member reads {Names(partitions)}");
         if (partitions.IsEmpty) return;
-        var committed = await CommittedAsync(partitions).ConfigureAwait(false);
+        if (await CommittedAsync(partitions).ConfigureAwait(false) is not { } committed) return;
         foreach (var p in partitions)
             _reader.Assign(p.Topic, p.Partition, committed.GetValueOrDefault(p, -1) is >= 0 and var at ? at
                 : await StartOf(p).ConfigureAwait(false));
@@ -355,7 +355,14 @@ public sealed class GroupReader : IAsyncDisposable
         }
     }
 
-    private async Task<Dictionary<TopicPartition, long>> CommittedAsync(ImmutableSortedSet<TopicPartition> partitions)
+    private bool OwnsAny(ImmutableSortedSet<TopicPartition> partitions)
+    {
+        lock (_gate) return _state.Owned.Overlaps(partitions);
+    }
+
+    /// <summary>Asks the coordinator for the committed offsets. Returns null if the member loses the partitions first,
+    /// because only the next poll then looks for the current coordinator.</summary>
+    private async Task<Dictionary<TopicPartition, long>?> CommittedAsync(ImmutableSortedSet<TopicPartition> partitions)
     {
         var request =
             new OffsetFetchRequest { GroupId = _group,
@@ -363,7 +370,7 @@ public sealed class GroupReader : IAsyncDisposable
                 [.. partitions.GroupBy(p => p.Topic)
                     .Select(t =>
                         new OffsetFetchTopic { Name = t.Key, Partitions = [.. t.Select(p => p.Partition)] })] };
-        while (true)
+        while (OwnsAny(partitions))
         {
             try
             {
@@ -382,6 +389,7 @@ public sealed class GroupReader : IAsyncDisposable
             }
             await _cluster.Clock.Delay(RetryMs, _ended.Token).ConfigureAwait(false);
         }
+        return null;
     }
 
     /// <summary>Commits offsets for the group. If the coordinator refuses some offsets, the next commit includes them

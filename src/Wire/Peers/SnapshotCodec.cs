@@ -15,7 +15,7 @@ public static class SnapshotCodec
     /// <summary>Encodes a snapshot in several parts. The memory of each part is reused for the next part.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> Parts(ServiceState state)
     {
-        var buffer = new ArrayBufferWriter<byte>(2 * PartBytes);
+        var buffer = new ArrayBufferWriter<byte>(PartBytes);
         WriteHead(buffer, state);
         foreach (var (path, node) in state.Tree.Nodes)
         {
