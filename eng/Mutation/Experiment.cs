@@ -9,10 +9,12 @@ namespace Reference.Mutation;
 /// <summary>The folder of the repository, and the options of the command <c>mutate</c>.</summary>
 internal sealed record Options(string Root, string Core, ulong Seed, int Count, double Seconds, string[] Only);
 
-/// <summary>Chooses mutants, compiles all of them at once, and tries to find each of them.</summary>
+/// <summary>Chooses small changes to the protocols' code (mutants), compiles them into one build, and tests whether the
+/// simulations or unit tests detect each change.</summary>
 internal sealed class Experiment(Options options) : IDisposable
 {
-    /// <summary>The control run gets as much time as this many mutants, so that it reaches rare code.</summary>
+    /// <summary>The simulations first run on the unchanged code. Their time limit is then multiplied by this factor, so
+    /// that they also reach code that rarely runs.</summary>
     private const int ControlFactor = 10;
 
     private readonly Dictionary<string, string> _equivalents =
@@ -49,7 +51,8 @@ internal sealed class Experiment(Options options) : IDisposable
         return chosen;
     }
 
-    /// <summary>Makes a copy of this program in which the protocols contain the mutants.</summary>
+    /// <summary>Copies this program to a temporary folder, and compiles the mutated protocols and their unit tests into
+    /// that folder.</summary>
     private void Build(Dictionary<string, Compilation> projects, Mutant[] mutants)
     {
         foreach (var file in Directory.EnumerateFiles(AppContext.BaseDirectory))

@@ -12,7 +12,7 @@ internal static class Program
             return Fail(2, "Use: dotnet run -c Release --project src/Reference -- mutate");
         try
         {
-            // A wrong path must be reported before the long run, not after it.
+            // Create the output file first, so that the user learns of a wrong path without a long wait.
             using var file = json == "-" ? TextWriter.Null : File.CreateText(json);
             using var experiment =
                 new Experiment(new(root, core, ulong.Parse(seed), int.Parse(count), double.Parse(seconds), only));

@@ -1,13 +1,13 @@
 namespace Reference.Chaos;
 
-/// <summary>Says how busy the test clients are.</summary>
+/// <summary>Sets how often the test clients send requests.</summary>
 /// <param name="RecordsPerSecond">How many records all producers together send in a second.</param>
 /// <param name="ZnodeMs">How long a ZooKeeper client pauses between two operations.</param>
 /// <param name="PollMs">How long a consumer pauses between two polls.</param>
-/// <param name="TopicMs">How long the administrator pauses before it creates the next topic.</param>
+/// <param name="TopicMs">How long the client that creates topics pauses between two topics.</param>
 public sealed record Pace(int RecordsPerSecond, int ZnodeMs = 5, int PollMs = 0, int TopicMs = 1000)
 {
-    /// <summary>Can lengthen the pauses of producers, consumers and ZooKeeper clients. The function takes the usual
-    /// pause in milliseconds, and returns the pause to make now.</summary>
+    /// <summary>A function that adjusts how long a test client pauses between requests. The function takes the usual
+    /// pause and returns the actual pause, both in milliseconds.</summary>
     public Func<long, long> Stretch { get; init; } = ms => ms;
 }

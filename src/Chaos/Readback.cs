@@ -17,7 +17,8 @@ public sealed class Readback(ClusterAccess access, Judge judge)
     private const long Start = -2, End = -1;
     private const int PatienceMs = 60_000;
 
-    /// <summary>Returns the brokers and replicas that haven't recovered, according to one broker's metadata.</summary>
+    /// <summary>Returns a message for each problem in one broker's metadata: missing brokers, a partition without a
+    /// leader, or replicas that aren't in sync.</summary>
     public static IReadOnlyList<string> OutOfSync(string broker, MetadataResponse metadata) =>
         metadata.Brokers.Length < FaultPlan.PerKind ? [$"{broker} knows only {metadata.Brokers.Length} brokers"]
         : [.. from topic in metadata.Topics
@@ -26,7 +27,8 @@ public sealed class Readback(ClusterAccess access, Judge judge)
               select $"{topic.Name}-{partition.Index} has leader {partition.LeaderId} and in-sync replicas "
                   + $"{string.Join(',', partition.Isr)} of {string.Join(',', partition.Replicas)}"];
 
-    /// <summary>Reads and checks everything that the stopped clients have written, and closes their sessions.</summary>
+    /// <summary>Reads back and checks everything that the test clients have written, and closes their ZooKeeper
+    /// sessions. The clients must already have stopped writing.</summary>
     public async Task AllAsync(Workload work)
     {
         using var client = access.ToBrokers();

@@ -11,7 +11,7 @@ namespace Reference.Chaos;
 /// and a client that creates and deletes topics.</summary>
 /// <param name="access">Connects the clients to the cluster.</param>
 /// <param name="acks">Which replicas producers wait for: −1 for all in-sync replicas, 1 for the leader only.</param>
-/// <param name="pace">How busy the clients are.</param>
+/// <param name="pace">How often the clients send requests.</param>
 /// <param name="seed">The seed of the clients' random choices.</param>
 /// <param name="judge">Checks what is acknowledged and consumed.</param>
 public sealed class Workload(ClusterAccess access, short acks, Pace pace, int seed, Judge judge) : IAsyncDisposable
@@ -59,8 +59,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     public IEnumerable<string> Parents =>
         Znodes.SelectMany(w => new[] { w.Sequential, w.Ephemeral }).Append(TopicChanger.Topics);
 
-    /// <summary>Creates the topics and znodes that the test clients need, and starts all clients. Faults must begin
-    /// only after this call.</summary>
+    /// <summary>Creates the topics and znodes that the test clients need, and starts all clients. The caller must
+    /// inject no faults until this method has finished.</summary>
     public async Task StartAsync()
     {
         await CreateTopics();
@@ -134,8 +134,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         _stopReading.Dispose();
     }
 
-    /// <summary>Creates the topics. An existing topic is no error, because the client repeats a request if the response
-    /// gets lost.</summary>
+    /// <summary>Creates the topics for the test clients. The error <c>TopicAlreadyExists</c> is ignored, because the
+    /// admin client repeats its request if a response gets lost.</summary>
     private async Task CreateTopics()
     {
         using var client = access.ToBrokers();

@@ -57,7 +57,8 @@ public sealed class ZnodeJudge(Findings findings)
         lock (_gate) return _written.GetValueOrDefault(path).Version;
     }
 
-    /// <summary>Checks the znode version that a client has read after a write of its own.</summary>
+    /// <summary>Checks that a read isn't stale. After a client has written any znode, the client must see all writes
+    /// that were acknowledged before its own write began.</summary>
     /// <param name="path">The path of the znode.</param>
     /// <param name="version">The version that the client has read.</param>
     /// <param name="acknowledged">The znode's latest acknowledged version when the client's write began.</param>
@@ -68,7 +69,8 @@ public sealed class ZnodeJudge(Findings findings)
                 + $"wrote a znode, and then still read version {version}");
     }
 
-    /// <summary>Reports that a client has read a change of a znode, although its watch didn't fire.</summary>
+    /// <summary>Reports a missing watch event: a client has read a newer version of a watched znode, but was never
+    /// notified of the change.</summary>
     public void MissedEvent(string path, int watched, int read) => findings.Add(Broken.Skipped,
         $"{path}: a client watched version {watched} and later read version {read}, but got no watch event");
 

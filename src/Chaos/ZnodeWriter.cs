@@ -7,8 +7,8 @@ namespace Reference.Chaos;
 
 /// <summary>A ZooKeeper client that changes znodes, and remembers which changes were acknowledged. No other client
 /// changes these znodes.</summary>
-/// <remarks>It overwrites a few znodes, creates and deletes sequential znodes, and keeps some ephemeral
-/// znodes. It also reads and watches a znode of another client.</remarks>
+/// <remarks>The client overwrites a few znodes, creates and deletes sequential znodes, and keeps some ephemeral znodes.
+/// The client also reads and watches a znode that another client writes.</remarks>
 public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int seed, ZnodeJudge judge) : IAsyncDisposable
 {
     public const string Root = "/chaos";

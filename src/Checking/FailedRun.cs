@@ -4,10 +4,11 @@ namespace Reference.Checking;
 /// run.</summary>
 public abstract record FailedRun(ImmutableArray<Move> Moves, Broken Broken)
 {
-    /// <summary>The names of the kinds of event in the run's simulation.</summary>
+    /// <summary>The names of the simulation's event types, indexed by <see cref="Move.Kind"/>.</summary>
     public IReadOnlyList<string> Kinds { get; init; } = [];
 
-    /// <summary>The number of events at the end of the run that can repeat forever. 0 if the run simply ends.</summary>
+    /// <summary>If the run ends in a cycle that can repeat forever, the number of events in the cycle. Otherwise
+    /// 0.</summary>
     public int CycleLength { get; init; }
 
     public IEnumerable<string> MoveNames => Moves.Select(move => move.Name(Kinds));
@@ -16,7 +17,8 @@ public abstract record FailedRun(ImmutableArray<Move> Moves, Broken Broken)
     public sealed override string ToString() => $"{Broken} after: {string.Join("; ", MoveNames)}";
 }
 
-/// <summary>A failed run of a named simulation. <c>Seed</c> made the random choices of this run.</summary>
+/// <summary>A failed run of the simulation whose name is <c>World</c>. <c>Seed</c> is the seed of the run's random
+/// choices.</summary>
 public sealed record Finding(string World, ulong Seed, ImmutableArray<Move> Moves, Broken Broken)
     : FailedRun(Moves, Broken)
 {

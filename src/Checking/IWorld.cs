@@ -10,8 +10,8 @@ namespace Reference.Checking;
 /// <param name="Detail">A third number that each simulation defines.</param>
 public readonly record struct Move(int Kind, int Owner, int Other = 0, int Detail = 0)
 {
-    /// <summary>Returns a name for this event, such as "deliver at node 2 (1, 0)". Names count nodes from 1, like
-    /// diagrams. The parentheses contain <c>Other</c> and <c>Detail</c>, unless both are 0.</summary>
+    /// <summary>Returns a name for this event, such as "deliver at node 2 (1, 0)". Node numbers in the name start at 1.
+    /// The parentheses contain <c>Other</c> and <c>Detail</c>, and are omitted if both are 0.</summary>
     public string Name(IReadOnlyList<string> kinds) =>
         $"{kinds.ElementAtOrDefault(Kind)?.TrimStart('!') ?? $"event {Kind}"} at node {Owner + 1}"
         + (Other == 0 && Detail == 0 ? "" : $" ({Other}, {Detail})");

@@ -156,7 +156,8 @@ public static class SimulatedRuns
         throw new ArgumentOutOfRangeException(nameof(at), "must be less than the sum of the weights");
     }
 
-    /// <summary>Carries out an event. If a state machine throws, the simulation stays as it was.</summary>
+    /// <summary>Returns the state of the simulation after an event. If the protocol's code throws, the method returns
+    /// the unchanged state, and sets <paramref name="thrown"/>.</summary>
     private static TWorld? Take<TWorld>(TWorld world, Move move, out Exception? thrown)
         where TWorld : class, IWorld<TWorld>
     {

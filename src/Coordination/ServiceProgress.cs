@@ -1,9 +1,10 @@
 namespace Reference.Coordination;
 
-/// <summary>The results that the coordination service must reach after all faults have stopped.</summary>
+/// <summary>The conditions that the coordination service must eventually meet after all faults have stopped.</summary>
 public static class ServiceProgress
 {
-    /// <summary>The value <c>Confirmed</c> is the session that the server has confirmed to the client.</summary>
+    /// <summary>A client that keeps trying eventually gets a session. <c>Confirmed</c> is the session id that the
+    /// client has received from the server.</summary>
     [Rule("COORD-LIVE-1")]
     public static readonly ProgressProperty<(ServerState Server, SessionId Confirmed)> ClientsGetIn =
         new("COORD-LIVE-1", "a client that keeps trying gets a session at any server that has a leader",

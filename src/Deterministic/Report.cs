@@ -4,20 +4,20 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic;
 
-/// <summary>Sums up the runs of one seed. The report contains no real times, so the same seed gives the same
-/// report.</summary>
-/// <remarks><see cref="Minute"/> and <see cref="Outcome"/> explain the numbers. The two that begin with "Fewest" are
-/// the lowest counts in a single minute.</remarks>
+/// <summary>Summarizes the runs that the command <c>simulate</c> has made from one seed. The report contains no
+/// wall-clock measurements, so the same seed always gives the same report.</summary>
+/// <remarks>The counters are documented in <see cref="Minute"/> and <see cref="Outcome"/>. <c>FewestFaults</c> and
+/// <c>FewestRequests</c> are the lowest counts in any simulated minute.</remarks>
 public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int Faults, int FewestFaults, long Requests,
     long FewestRequests, long Acknowledged, string Digest)
 {
     private static readonly JsonSerializerOptions Format =
         new(JsonSerializerDefaults.Web) { WriteIndented = true, RespectRequiredConstructorParameters = true };
 
-    /// <summary>The plan of the failed run, or null if no run failed.</summary>
+    /// <summary>The seed and faults that reproduce a failed run, or null if no run failed.</summary>
     public Plan? Failure { get; init; }
 
-    /// <summary>The problems of the failed run.</summary>
+    /// <summary>Descriptions of the problems that the checks found. Empty if no run failed.</summary>
     public IReadOnlyList<string> Findings { get; init; } = [];
 
     public static Report Of(int seed, string? bug, IReadOnlyList<Outcome> runs)
@@ -30,7 +30,7 @@ public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int 
     }
 
     /// <summary>Reads a report that contains a failed run.</summary>
-    /// <exception cref="UserError">The file contains something else.</exception>
+    /// <exception cref="UserError">The file isn't a report, or contains no failed run.</exception>
     public static Report LoadFailed(string path)
     {
         try

@@ -7,8 +7,9 @@ using Reference.Deterministic.Runs;
 namespace Reference.Deterministic;
 
 /// <summary>Runs simulated clusters. Several threads may use one simulator, and each run stays on its thread.</summary>
-/// <remarks>The simulator loads rewritten copies of the servers and clients, and a second copy of this assembly that
-/// uses them. The copies have their own types, so plans and outcomes are passed as JSON.</remarks>
+/// <remarks>The simulator loads the rewritten servers and clients, and a copy of this assembly, into a separate
+/// <c>AssemblyLoadContext</c>. The types in that context differ from the caller's types, so arguments and results are
+/// passed as JSON.</remarks>
 public sealed class Simulator
 {
     private static readonly string[] Rewritten =
@@ -28,7 +29,8 @@ public sealed class Simulator
     /// <summary>Runs a new cluster with the faults of a plan. The same plan always has the same outcome.</summary>
     public Outcome Run(Plan plan) => JsonSerializer.Deserialize<Outcome>(_run(JsonSerializer.Serialize(plan)))!;
 
-    /// <summary>Runs plans on all processors. Returns their outcomes in order, up to the first failure.</summary>
+    /// <summary>Simulates the given plans in parallel. Returns the outcomes in the order of the plans, up to and
+    /// including the first failure.</summary>
     public List<Outcome> RunAll(IEnumerable<Plan> plans)
     {
         var outcomes = new ConcurrentDictionary<long, Outcome>();

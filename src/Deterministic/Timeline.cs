@@ -5,7 +5,8 @@ namespace Reference.Deterministic;
 /// <summary>Draws a failed run as text, with one column for each machine.</summary>
 public static class Timeline
 {
-    /// <summary>Returns the lines of the drawing.</summary>
+    /// <summary>Returns lines of text that show the faults of a failed run in order, followed by the problems
+    /// found.</summary>
     /// <param name="failed">The failed run.</param>
     /// <param name="withLogs">Whether to show the servers' log lines between the faults.</param>
     public static IEnumerable<string> Of(Outcome failed, bool withLogs) =>

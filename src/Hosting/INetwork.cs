@@ -63,7 +63,7 @@ public interface IConnection : IDisposable
     /// <param name="seconds">The time between two probes.</param>
     void KeepAlive(int seconds)
     {
-        // A connection needs no probes if it always learns of the other side's end.
+        // The default does nothing, which suits connections that always notice when their peer is gone.
     }
 
     /// <summary>Closes the connection immediately. Reads and writes that are still in progress fail.</summary>

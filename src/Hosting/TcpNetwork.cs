@@ -176,7 +176,7 @@ public sealed class TcpNetwork : INetwork
             }
             catch (SocketException)
             {
-                // Some systems refuse options for a broken connection. The next read reports the break.
+                // Setting a socket option can fail if the connection is broken. The next read then reports the error.
             }
         }
 

@@ -2,18 +2,18 @@ namespace Reference.Kernel;
 
 /// <summary>A statement that must become true after all faults have stopped, for example that a leader is elected.
 /// Unlike an invariant, a progress property may be false for a while.</summary>
-/// <param name="rule">The number of the property in spec/invariants.md.</param>
-/// <param name="claim">The promise in words. A run that makes no progress prints these words.</param>
-/// <param name="holds">Returns whether the promised result has been reached.</param>
+/// <param name="rule">The id of the property in spec/invariants.md.</param>
+/// <param name="claim">A description of the property, which is printed if the property never becomes true.</param>
+/// <param name="holds">Returns whether the property is true in a given state.</param>
 public sealed class ProgressProperty<T>(string rule, string claim, Func<T, bool> holds)
 {
-    /// <summary>The number of the property in spec/invariants.md, for example <c>ZAB-LIVE-1</c>.</summary>
+    /// <summary>The id of the property in spec/invariants.md, for example <c>ZAB-LIVE-1</c>.</summary>
     public string Rule { get; } = rule;
 
-    /// <summary>The promise in words.</summary>
+    /// <summary>A sentence that describes what must eventually become true.</summary>
     public string Claim { get; } = claim;
 
-    /// <summary>Returns whether the promised result has been reached.</summary>
+    /// <summary>Returns whether this property is true in the given state.</summary>
     public bool Holds(T value) => holds(value);
 
     /// <summary>Returns the same property for a larger state, such as a whole simulation. The given function selects

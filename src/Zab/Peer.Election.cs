@@ -33,8 +33,8 @@ public partial class Peer
     protected virtual bool MayVoteFor(NodeState s, NodeId candidate) =>
         candidate == Self || (s.Connected.Contains(candidate) && !IsJoining(s, candidate));
 
-    /// <summary>Returns whether this server votes for a candidate that has since reported a possible loss of data. Such
-    /// a candidate can't win, so this server must begin the next round.</summary>
+    /// <summary>Returns whether the candidate that this server votes for has reported that it may have lost data. Such
+    /// a candidate can't win, so this server must begin the next election round.</summary>
     [Rule("ZAB-ELECT-7")]
     protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
 

@@ -5,7 +5,8 @@ using static Microsoft.CodeAnalysis.CSharp.SyntaxFactory;
 
 namespace Reference.Mutation.Making;
 
-/// <summary>Finds all possible mutants of one source file. Some of these mutants don't compile.</summary>
+/// <summary>Lists the small code changes (mutants) that can be made to one source file. Some of these changes don't
+/// compile.</summary>
 internal sealed class Changes(SemanticModel model)
 {
     private static readonly Dictionary<SyntaxKind, string> Shifted = new()
@@ -62,8 +63,8 @@ internal sealed class Changes(SemanticModel model)
         return drops.Select(d => new Mutant(ChangeKind.DroppedEffect, node, d.Left, $"drop {Quote(d.Dropped)}"));
     }
 
-    /// <summary>Returns whether a statement passes an effect to a method, or has the form <c>s = Post(s, …)</c>. With
-    /// the second form, a protocol queues a message in its state, for example.</summary>
+    /// <summary>Returns whether a statement may produce an effect, such as sending a message. Such a statement either
+    /// passes an effect object to a method, or updates a state in the form <c>s = Post(s, …)</c>.</summary>
     private bool Emits(ExpressionSyntax statement) => statement switch
     {
         InvocationExpressionSyntax call => call.ArgumentList.Arguments.Any(HasEffects),
@@ -81,7 +82,7 @@ internal sealed class Changes(SemanticModel model)
     private IEnumerable<Mutant> Swap(SyntaxNode node)
     {
         if (node is not ArgumentListSyntax { Parent: ExpressionSyntax call, Arguments.Count: > 1 } list) return [];
-        // The order of the arguments doesn't matter to these methods.
+        // Swapping the arguments of a symmetric method, such as Min, would change nothing.
         if (MethodOf(call)?.Name is "Min" or "Max" or "Equals" or "ReferenceEquals") return [];
 
         var values = list.Arguments.Select(argument => argument.Expression).ToArray();
@@ -99,7 +100,8 @@ internal sealed class Changes(SemanticModel model)
     {
         var isValue = node.Parent switch
         {
-            ArgumentSyntax { Parent.Parent: { } call } => MethodOf(call)?.Name != "CreateBuilder", // only a capacity
+            // The argument of CreateBuilder is only an initial capacity, so it isn't worth mutating.
+            ArgumentSyntax { Parent.Parent: { } call } => MethodOf(call)?.Name != "CreateBuilder",
             AssignmentExpressionSyntax assignment => assignment.Right == node,
             BinaryExpressionSyntax { OperatorToken.Text: "==" or "!=" } comparison => comparison.Right == node,
             var parent => parent is EqualsValueClauseSyntax or ArrowExpressionClauseSyntax or ReturnStatementSyntax,

@@ -1,9 +1,10 @@
 namespace Reference.Mutation.Making;
 
-/// <summary>The code of one protocol, which gets its own sample of mutants.</summary>
-/// <param name="Name">The name on the command line.</param>
+/// <summary>Describes where the code of one protocol is. The command <c>mutate</c> tests each protocol
+/// separately.</summary>
+/// <param name="Name">The name of the protocol on the command line.</param>
 /// <param name="Folder">The folder of the code in <c>src</c>, and of its tests in <c>tests/systematic</c>.</param>
-/// <param name="WorldFolders">The folders in <c>src/Worlds</c> whose simulations run this code.</param>
+/// <param name="WorldFolders">The folders in <c>src/Worlds</c> whose simulations run the protocol.</param>
 internal sealed record Core(string Name, string Folder, params string[] WorldFolders)
 {
     public static ImmutableArray<Core> All { get; } =
@@ -17,15 +18,18 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
 
     public string Project => Folder.Split('/')[0];
 
-    /// <summary>Returns the core with this name, or all cores of the project with this name.</summary>
+    /// <summary>Returns the protocols that a name selects. The name is that of a protocol, that of a project, or
+    /// "all".</summary>
     public static ImmutableArray<Core> Named(string name) =>
         [.. All.Where(core => name == "all" || name == core.Name || name == core.Project.ToLowerInvariant())];
 
-    /// <summary>Returns whether a source file belongs to this core, and not to a core in a subfolder.</summary>
+    /// <summary>Returns whether a source file belongs to this protocol, and not to another protocol in a
+    /// subfolder.</summary>
     public bool Owns(string file) =>
         this == All.LastOrDefault(core => file.StartsWith($"src/{core.Folder}/", StringComparison.Ordinal));
 
-    /// <summary>Returns false if a folder of <c>src/Worlds</c> is known to simulate only other cores.</summary>
+    /// <summary>Returns whether the simulations in the given subfolder of <c>src/Worlds</c> may run this protocol. The
+    /// result is also true if no protocol lists the subfolder in <c>WorldFolders</c>.</summary>
     public bool MayRunIn(string folder) =>
         WorldFolders.Contains(folder) || !All.Any(core => core.WorldFolders.Contains(folder));
 }

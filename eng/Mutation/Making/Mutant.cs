@@ -13,11 +13,12 @@ internal enum ChangeKind
 /// <summary>One small change to the code of a protocol.</summary>
 /// <param name="Kind">The kind of change.</param>
 /// <param name="Original">The expression or statement that changes.</param>
-/// <param name="Replacement">The code that runs instead.</param>
-/// <param name="Change">The change in words.</param>
+/// <param name="Replacement">The code that runs instead of the original code.</param>
+/// <param name="Change">A description of the change, for the report.</param>
 internal sealed record Mutant(ChangeKind Kind, SyntaxNode Original, SyntaxNode Replacement, string Change)
 {
-    /// <summary>A name that stays the same until somebody edits the method that contains the mutant.</summary>
+    /// <summary>A hash that identifies this mutant. The hash stays the same until somebody edits the mutated
+    /// method.</summary>
     public string Id => field ??= Hash($"{File} {Member} {Original.SpanStart - Member.SpanStart} {Replacement}");
 
     public string File => Original.SyntaxTree.FilePath;

@@ -1,7 +1,7 @@
 namespace Reference.Mutation.Making;
 
-/// <summary>Selects the one mutant that is active in this process, and counts how often each mutant's place in the code
-/// is reached.</summary>
+/// <summary>Selects which of the compiled code changes (mutants) is active in this process. Also counts how often
+/// execution reaches the location of each mutant.</summary>
 public static class MutantSwitch
 {
     internal const int None = -1;

@@ -4,10 +4,11 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Reference.Mutation.Making;
 
-/// <summary>Tells the code of a protocol from the code that checks, hashes or prints the protocol's states.</summary>
+/// <summary>Selects the code that may be mutated. Code that only checks, hashes or prints a protocol's states is
+/// excluded.</summary>
 internal static partial class ProtocolCode
 {
-    /// <summary>Returns all pieces of a file that a mutant may change.</summary>
+    /// <summary>Returns all syntax nodes of a file that may be mutated.</summary>
     public static IEnumerable<SyntaxNode> In(SyntaxTree file) =>
         Checker().IsMatch(Path.GetFileName(file.FilePath).Split('.')[0]) ? []
             : file.GetRoot().DescendantNodes(IsProtocol).Where(IsProtocol);

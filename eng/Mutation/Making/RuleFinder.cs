@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Reference.Mutation.Making;
 
-/// <summary>Finds the rules of the specification that a mutant changes.</summary>
+/// <summary>Finds out which rules of the specification a piece of mutated code implements.</summary>
 internal sealed class RuleFinder(Compilation project)
 {
     private readonly Dictionary<SyntaxTree, SemanticModel> _models =
@@ -12,8 +12,8 @@ internal sealed class RuleFinder(Compilation project)
     private readonly ILookup<string, IdentifierNameSyntax> _uses =
         project.SyntaxTrees.SelectMany(ProtocolCode.In).OfType<IdentifierNameSyntax>().ToLookup(n => n.Identifier.Text);
 
-    /// <summary>Returns the rules that the changed method cites. If the method cites no rule, returns the rules of its
-    /// nearest callers that do, or else the rules of the nearest methods that it calls.</summary>
+    /// <summary>Returns the rule ids in the <c>[Rule]</c> attributes of the mutated method. If the method has no such
+    /// attribute, the search continues in its callers, and then in the methods that it calls.</summary>
     public ImmutableArray<string> Of(Mutant mutant) =>
         Nearest(mutant, Callers) is { IsEmpty: false } rules ? rules : Nearest(mutant, Callees);
 

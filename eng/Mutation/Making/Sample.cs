@@ -3,8 +3,8 @@ namespace Reference.Mutation.Making;
 /// <summary>Draws a random sample of mutants that covers all kinds of change and all files.</summary>
 internal static class Sample
 {
-    /// <summary>Returns the mutants in an order that depends on the seed. The kinds of change take turns, and prefer
-    /// files that have no mutant yet. A larger sample begins with the mutants of a smaller one.</summary>
+    /// <summary>Shuffles the mutants with the given seed, and then picks one mutant of each <see cref="ChangeKind"/> in
+    /// turn. Each pick prefers a file from which no mutant has been picked yet.</summary>
     public static IEnumerable<Mutant> Draw(IEnumerable<Mutant> all, ulong seed, Func<Mutant, bool> compiles)
     {
         var kinds = new Queue<List<Mutant>>(all.OrderBy(m => Mutant.Hash($"{seed} {m.Id}"), StringComparer.Ordinal)

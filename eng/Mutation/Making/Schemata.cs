@@ -4,11 +4,13 @@ using static Microsoft.CodeAnalysis.CSharp.SyntaxFactory;
 
 namespace Reference.Mutation.Making;
 
-/// <summary>Puts many mutants into one build. Each mutant becomes <c>IsOn(7) ? changed : original</c>.</summary>
+/// <summary>Compiles many code changes (mutants) into one build, each behind a run-time switch. For example, mutant 7
+/// becomes <c>IsOn(7) ? changed : original</c>.</summary>
 /// <remarks>Source: Untch, Offutt and Harrold, "Mutation analysis using mutant schemata" (1993).</remarks>
 internal static class Schemata
 {
-    /// <summary>Inserts those mutants that belong to a project. A mutant's number is its index in the list.</summary>
+    /// <summary>Returns a copy of the project that contains the given mutants, except for those of other projects. Each
+    /// mutant is numbered by its index in <paramref name="mutants"/>.</summary>
     public static Compilation Insert(Compilation project, IEnumerable<Mutant> mutants)
     {
         foreach (var file in mutants.Index().GroupBy(m => m.Item.Original.SyntaxTree))
@@ -37,7 +39,7 @@ internal static class Schemata
         var isOn = $"global::{typeof(MutantSwitch).FullName}.{nameof(MutantSwitch.IsOn)}({number})";
         if (original is StatementSyntax)
             return ParseStatement($"{{ if ({isOn}) {mutant.Replacement} else {original} }}");
-        // A condition may declare variables, so it must not be written twice.
+        // A condition may declare variables, so the generated code must contain the condition only once.
         return ParseExpression(mutant.Kind == ChangeKind.NegatedCondition ? $"({isOn} ^ ({original}))"
             : $"({isOn} ? ({mutant.Replacement}) : ({original}))");
     }

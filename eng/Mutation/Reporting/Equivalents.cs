@@ -5,8 +5,9 @@ internal static class Equivalents
 {
     public const string File = "eng/Mutation/equivalent.txt";
 
-    /// <summary>Returns the written reason for each mutant's id.</summary>
-    /// <exception cref="InvalidDataException">A mutant has no reason.</exception>
+    /// <summary>Returns a map from the id of each listed mutant to the reason why the mutant behaves like the original
+    /// code.</summary>
+    /// <exception cref="InvalidDataException">A line contains an id, but no explanation.</exception>
     public static Dictionary<string, string> Parse(IEnumerable<string> lines) =>
         lines.Select(line => line.Trim()).Where(line => line is not ("" or ['#', ..]))
             .Select(line => line.Split(' ', 2))

@@ -6,7 +6,8 @@ using Reference.Mutation.Running;
 
 namespace Reference.Mutation.Reporting;
 
-/// <summary>A mutant and its fate. <c>Equivalent</c> is the written reason why no check can find it, or null.</summary>
+/// <summary>The result of testing one code change (mutant). If the change is known to be harmless, <c>Equivalent</c>
+/// explains why; otherwise, <c>Equivalent</c> is null.</summary>
 internal sealed record Result(string Id, string Core, string File, int Line, string Member,
     ImmutableArray<string> Rules, ChangeKind Kind, string Change, Verdict Verdict, string? Equivalent);
 

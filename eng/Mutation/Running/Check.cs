@@ -2,20 +2,24 @@ namespace Reference.Mutation.Running;
 
 internal enum Method
 {
-    /// <summary>Initializes all static fields. Each worker process begins with this check.</summary>
+    /// <summary>Initializes the static fields of the protocols and simulations. Each worker process does so before any
+    /// other work.</summary>
     Start,
     Walk,
     Explore,
     UnitTest,
 }
 
-/// <summary>A small piece of work that can find a mutant: some random runs, an exploration, or a unit test.</summary>
-/// <param name="Method">The kind of work.</param>
+/// <summary>One short attempt to detect a mutant: a few random runs of a simulation, a search through a simulation's
+/// states, or a unit test.</summary>
+/// <param name="Method">Whether the check makes random runs, searches states or runs a unit test.</param>
 /// <param name="Name">The name of the simulation or of the test.</param>
-/// <param name="Round">Each further round makes other random runs, or explores more states.</param>
+/// <param name="Round">Numbers the checks of one simulation. A higher number selects different random runs, or a search
+/// through more states.</param>
 internal sealed record Check(Method Method, string Name, int Round = 0)
 {
-    /// <summary>Each round of an exploration visits this many times more states than the round before.</summary>
+    /// <summary>The factor by which the limit on visited states grows each time that a simulation is explored
+    /// again.</summary>
     public const int Growth = 4;
 
     public static Check Start { get; } = new(Method.Start, "");
@@ -29,12 +33,12 @@ internal sealed record Check(Method Method, string Name, int Round = 0)
     };
 }
 
-/// <summary>Says how a mutant was found, or that it wasn't found.</summary>
+/// <summary>The way in which a mutant was detected, or <c>Survived</c> if nothing detected the mutant.</summary>
 internal enum Fate { Invariant, Exception, Hang, LostGoal, UnitTestOnly, Survived }
 
 internal sealed record Failure(Fate Fate, string Details);
 
-/// <summary>The result of one check.</summary>
+/// <summary>The result of running one simulation or unit test in a worker process.</summary>
 internal sealed record Outcome(Failure? Failure = null)
 {
     /// <summary>The CPU time of the check.</summary>
@@ -46,16 +50,17 @@ internal sealed record Outcome(Failure? Failure = null)
     /// <summary>How often the simulation reached each of its goals, such as "a leader is elected".</summary>
     public IReadOnlyDictionary<string, long> Goals { get; init; } = ImmutableDictionary<string, long>.Empty;
 
-    /// <summary>For each mutant's number, how often the check reached the mutant's place in the code.</summary>
+    /// <summary>How often execution reached the location of each mutant. The index is the mutant's number.</summary>
     public long[] Visits { get; init; } = [];
 }
 
-/// <summary>Runs checks with one mutant at a time.</summary>
+/// <summary>Runs simulations and unit tests, with at most one code change (mutant) switched on.</summary>
 internal interface IWorker
 {
     /// <summary>Runs a check. A check that needs more than the given CPU time counts as a hang.</summary>
     Outcome Run(Check check, int mutant, double limitSeconds);
 
-    /// <summary>Discards all static fields. The next check initializes these fields with its own mutant.</summary>
+    /// <summary>Discards the values of all static fields, so that the next call of <c>Run</c> initializes the fields
+    /// again.</summary>
     void Reset();
 }

@@ -2,17 +2,19 @@ using Reference.Mutation.Making;
 
 namespace Reference.Mutation.Running;
 
-/// <summary>A check, and its outcome without any mutant.</summary>
+/// <summary>A simulation or unit test, and its outcome on the unchanged code.</summary>
 internal sealed record Baseline(Check Check, Outcome Outcome)
 {
     public bool Reaches(int mutant) => Outcome.Visits[mutant] > 0;
 }
 
-/// <summary>The outcomes of all checks without any mutant. They say which checks reach which mutants.</summary>
+/// <summary>The outcomes of all simulations and unit tests on the unchanged code. Each outcome records which of the
+/// places to be mutated were executed.</summary>
 internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
 {
     /// <summary>Runs all tests once, and shares the given CPU time equally among the simulations.</summary>
-    /// <exception cref="InvalidDataException">A check fails, or a simulation can't be repeated.</exception>
+    /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
+    /// differently when it is repeated.</exception>
     public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,
         double seconds)
     {
@@ -27,7 +29,9 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
         }
     }
 
-    /// <summary>Always continues the simulation that will have used the least time after its next round.</summary>
+    /// <summary>Runs the simulations in short rounds until the given time is used up. To share the time equally, the
+    /// method always picks the simulation with the lowest total time, including an estimate for its next
+    /// round.</summary>
     private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, double seconds)
     {
         var waiting = new PriorityQueue<(Check Check, double Used), double>();
@@ -47,8 +51,8 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
         }
     }
 
-    /// <summary>Runs a check twice to detect caches. A cache that outlives a check would hide mutants, or carry the
-    /// results of one mutant over to the next.</summary>
+    /// <summary>Runs a simulation twice, and throws if the two runs execute different code. A difference suggests a
+    /// static cache, which could carry results from one mutant over to the next.</summary>
     private static Baseline Repeat(Check check, Func<Check, Baseline> run)
     {
         var (first, second) = (run(check), run(check));

@@ -4,17 +4,20 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Mutation.Running;
 
-/// <summary>Runs the simulations of the commands <c>walk</c> and <c>explore --short</c> in small pieces.</summary>
+/// <summary>Runs the same simulations as the commands <c>walk</c> and <c>explore --short</c>. Each call makes only a
+/// few random runs, or visits a limited number of states.</summary>
 internal static class Simulations
 {
     private const int RunsPerRound = 8, FirstStates = 200;
 
-    /// <summary>Random runs also use the explorer's simulations, because a short exploration doesn't get far.</summary>
+    /// <summary>The simulations in which random runs are made. The simulations of the command <c>explore</c> are
+    /// included, because random runs reach deeper states than a short exhaustive search.</summary>
     private static IEnumerable<Stage> Stages => WorldCatalog.All.Concat(ProgressChecks.Recoveries)
         .Select(world => world.Unguarded(new(Rules.True, [], Tells: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 
-    /// <summary>Returns the first round of each simulation that may run a core.</summary>
+    /// <summary>Returns the first checks to run for a protocol: random runs and state searches of the simulations that
+    /// may use the protocol.</summary>
     public static IEnumerable<Check> Of(Core core) =>
     [
         .. Stages.Where(stage => Runs(stage, core)).Select(stage => new Check(Method.Walk, stage.World)),

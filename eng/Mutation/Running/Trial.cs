@@ -2,23 +2,25 @@ using Reference.Mutation.Making;
 
 namespace Reference.Mutation.Running;
 
-/// <summary>Says how a mutant was found. <c>IsReached</c> is false if no simulation runs the mutant's code.</summary>
+/// <summary>Says whether and how a mutant was detected. <c>IsReached</c> is false if no simulation runs the mutated
+/// code.</summary>
 internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
 
-/// <summary>Tries to find one mutant, first with simulations and then with unit tests. The simulations get the given
-/// CPU time, and so do the tests.</summary>
+/// <summary>Tries to detect one code change (mutant), first with simulations and then with unit tests. Each of the two
+/// phases may use <c>seconds</c> of CPU time.</summary>
 internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
 {
-    /// <summary>Random runs can miss a rare goal by chance. So a goal counts as lost only if at least this many runs
-    /// reach the goal without the mutant.</summary>
+    /// <summary>A mutant counts as detected if it prevents a situation, such as "a leader is elected". To rule out
+    /// chance, at least this many random runs of the unchanged code must reach the situation.</summary>
     private const int FrequentGoal = 20;
 
-    /// <summary>The time that a new process may need to compile its code.</summary>
+    /// <summary>The extra time that a new worker process gets for JIT compilation.</summary>
     private const double WarmUpSeconds = 5;
 
     private readonly Dictionary<Check, Outcome> _outcomes = [];
 
-    /// <summary>Whether the mutant can change a static field. Any check may read that field.</summary>
+    /// <summary>Whether the mutated code runs while static fields are initialized. Such a mutant can affect every
+    /// simulation and test.</summary>
     private bool IsStatic => control.Start.Reaches(mutant);
 
     public Verdict Run()
@@ -40,7 +42,7 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, doub
         {
             var outcome = _outcomes[check] = worker.Run(check, mutant, WarmUpSeconds + 20 * usual.Seconds);
             if (outcome.Failure is { } failure) return failure with { Details = $"{check}: {failure.Details}" };
-            // A new process is slow at first, and that must not shorten the search.
+            // Count at most twice the check's usual time, so that JIT compilation doesn't use up the time limit.
             left -= Math.Min(outcome.Seconds, 2 * usual.Seconds);
             if (left <= 0) break;
         }

@@ -5,13 +5,14 @@ using Xunit.Sdk;
 
 namespace Reference.Mutation.Running;
 
-/// <summary>Runs single unit tests of the protocols, from the compiled tests in the given folder.</summary>
+/// <summary>Loads the protocols' test assembly from the given folder, and runs one unit test at a time.</summary>
 internal sealed class UnitTests(string folder)
 {
     private readonly Assembly _tests =
         Assembly.Load(File.ReadAllBytes(Path.Combine(folder, $"{Sources.TestAssembly}.dll")));
 
-    /// <summary>Returns the tests of a core, without the tests that make wrong rules of their own.</summary>
+    /// <summary>Returns the unit tests of a protocol, except for tests that put their own bugs into the
+    /// protocol.</summary>
     public IEnumerable<Check> Of(Core core) =>
         from type in _tests.ExportedTypes
         where core.Owns($"src{type.FullName![Sources.TestAssembly.Length..].Replace('.', '/')}")

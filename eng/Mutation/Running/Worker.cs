@@ -8,8 +8,8 @@ namespace Reference.Mutation.Running;
 /// <summary>Asks a worker process to run a check with one mutant switched on.</summary>
 internal sealed record Order(Check Check, int Mutant);
 
-/// <summary>The process in which mutants run. It reads one order from each line of its standard input, and prints the
-/// outcome.</summary>
+/// <summary>The child process that runs mutated code. The process reads one <see cref="Order"/> from each line of its
+/// standard input, and prints one <see cref="Outcome"/> for each.</summary>
 internal static class Worker
 {
     public const string Argument = "worker";
@@ -30,7 +30,8 @@ internal static class Worker
         return 0;
     }
 
-    /// <summary>Each mutant gets its own copy of the tests, because tests keep states in static fields.</summary>
+    /// <summary>Loads a fresh copy of the test assembly, so that the tests' static fields keep no values from the
+    /// previous mutant.</summary>
     private static Lazy<UnitTests> LoadTests() => new(() => new(AppContext.BaseDirectory));
 
     private static Outcome Run(Check check, Lazy<UnitTests> tests)
@@ -52,8 +53,8 @@ internal static class Worker
         }
     }
 
-    /// <summary>Runs all static constructors now, so that no later mutant can leave a wrong value in a static
-    /// field.</summary>
+    /// <summary>Runs the static constructors of the protocols and simulations now. Otherwise, a constructor could run
+    /// later under some mutant, and leave a wrong value in a static field.</summary>
     private static Outcome InitializeStaticFields()
     {
         var types = Core.All.Select(core => core.Project).Append("Worlds").Distinct()

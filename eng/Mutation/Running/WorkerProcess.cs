@@ -58,7 +58,7 @@ internal sealed class WorkerProcess(string program, params string[] arguments) :
         }
         catch (Exception e) when (e is InvalidOperationException or System.ComponentModel.Win32Exception)
         {
-            return 0; // The process has just crashed. The end of its output reports the crash.
+            return 0; // The worker process has crashed. Run reports the crash when the worker's output closes.
         }
     }
 }

@@ -210,8 +210,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns how long the leader may hold the next request. The time is short while a partition flushes its
-    /// fetched records, because the partition's next fetch request will acknowledge these records.</summary>
+    /// <summary>Returns how long the leader may wait for new records before it answers the next fetch request. The wait
+    /// is short while this follower flushes fetched records, because the follower needs another request to acknowledge
+    /// them.</summary>
     private int MostWaitMs()
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)

@@ -2,10 +2,11 @@ namespace Reference.Checking.Fairness;
 
 /// <summary>Divides states into strongly connected components. In such a component, every state can reach every other
 /// state. Each cycle lies within one component.</summary>
-/// <remarks>This is the algorithm of Kosaraju and Sharir (1981), without recursion.</remarks>
+/// <remarks>The class uses the algorithm of Kosaraju and Sharir (1981), without recursion.</remarks>
 internal static class Components
 {
-    /// <summary>Returns the components of the given states. Steps that lead to other states are ignored.</summary>
+    /// <summary>Returns the strongly connected components of the given states. Edges to states outside
+    /// <paramref name="states"/> are ignored.</summary>
     public static IEnumerable<HashSet<Vertex>> Of(List<Vertex> states)
     {
         var sources = states.ToDictionary(state => state, _ => new List<Vertex>());
@@ -21,7 +22,8 @@ internal static class Components
             yield return [.. PostOrder(root, state => state.Edges.Select(edge => edge.To), unvisited)];
     }
 
-    /// <summary>Searches the unvisited states depth first, and returns each state when the search leaves it.</summary>
+    /// <summary>Searches depth first from <paramref name="root"/>, and returns the newly visited states in
+    /// post-order.</summary>
     private static IEnumerable<Vertex> PostOrder(Vertex root, Func<Vertex, IEnumerable<Vertex>> neighbours,
         HashSet<Vertex> unvisited)
     {

@@ -1,15 +1,16 @@
 namespace Reference.Checking.Fairness;
 
-/// <summary>Checks that a model can't run forever, or stop, without making progress.</summary>
-/// <remarks>Only fair runs count. In a fair run, the faults stop at some time, and every other event that stays
-/// possible happens sooner or later. This is weak fairness for each <see cref="Move"/> (Lamport, "Specifying Systems",
-/// chapter 8). So the model must give an event the same <c>Move</c> in every state.</remarks>
+/// <summary>Searches a model of a protocol for livelocks and deadlocks.</summary>
+/// <remarks>The search considers only fair runs. In a fair run, faults eventually stop, and every other event that
+/// stays possible eventually happens (weak fairness; Lamport, "Specifying Systems", chapter 8). The search recognizes
+/// an event by its <see cref="Move"/>, so the model must use the same <c>Move</c> for the event in every
+/// state.</remarks>
 public static class FairCycles
 {
-    /// <summary>Explores a model like <see cref="Explorer"/>. If no invariant is broken, the method then looks for a
-    /// fair cycle or a dead end in which the progress property never holds.</summary>
-    /// <remarks>The method uses one thread, and keeps all steps in memory. If it stops at a bound, a reported run is
-    /// still a real failure, but other failures may be missed.</remarks>
+    /// <summary>Visits the states of a model, and checks the invariants. If all invariants hold, the method looks for a
+    /// livelock or deadlock in which <paramref name="property"/> never becomes true.</summary>
+    /// <remarks>The search uses one thread, and keeps all transitions in memory. If <paramref name="bounds"/> ends the
+    /// search early, the search may miss failures, but never reports a false one.</remarks>
     public static Exploration Explore<TState>(IModel<TState> model, ProgressProperty<TState> property,
         Bounds? bounds = null)
     {
@@ -30,12 +31,13 @@ public static class FairCycles
         return explored with { Fixpoint = false, Stopped = null, Violation = run };
     }
 
-    /// <summary>Returns whether a fair run can stay in the given states forever. Each event must either lead from one
-    /// of these states to another, or be impossible in one of them.</summary>
+    /// <summary>Returns whether a run can stay in the given states forever without starving an event. An event is
+    /// starved if it is possible in all of these states, but always leads out of them.</summary>
     private static bool IsFair(HashSet<Vertex> states) => states.First().Edges.All(due =>
         states.Any(s => !s.Allows(due.Move) || s.Edges.Any(e => e.Move == due.Move && states.Contains(e.To))));
 
-    /// <summary>Returns a fair cycle that begins and ends at <c>entry</c>. At a dead end, the cycle is empty.</summary>
+    /// <summary>Returns a cycle from <c>entry</c> back to <c>entry</c> that includes every event that stays possible
+    /// throughout the cycle. The result is empty if <c>entry</c> has no outgoing edge.</summary>
     private static List<Edge> CycleThrough(Vertex entry, HashSet<Vertex> states)
     {
         List<Edge> cycle = [];

@@ -2,16 +2,18 @@ namespace Reference.Checking.Fairness;
 
 /// <summary>Adds the event "faults stop" to a simulation. This event checks that the system would recover from its
 /// present state. After a successful check, the run continues from the state before the check.</summary>
-/// <param name="world">The simulation with its faults.</param>
-/// <param name="recover">Lets the system work without random faults, and waits for its progress properties.</param>
-/// <param name="variants">The number of different recoveries that can start from each state.</param>
+/// <param name="world">The simulation to wrap.</param>
+/// <param name="recover">Runs the simulation without random faults, and checks that the simulated system
+/// recovers.</param>
+/// <param name="variants">The number of recovery scenarios that can be tried from each state.</param>
 public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>> recover, int variants)
     : IWorld<Recovering<TWorld>>, INarrator<Recovering<TWorld>> where TWorld : class, IWorld<TWorld>
 {
     private static readonly int FaultsStop = TWorld.Kinds.Count;
 
     /// <inheritdoc/>
-    /// <remarks>A recovery takes many steps. The mark '!' makes random runs choose it as rarely as a fault.</remarks>
+    /// <remarks>Checking recovery is slow. The prefix '!' marks the event "faults stop" as a fault, so that random runs
+    /// rarely choose this event.</remarks>
     public static IReadOnlyList<string> Kinds { get; } = [.. TWorld.Kinds, "!faults stop"];
 
     /// <inheritdoc/>
@@ -32,7 +34,8 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
 
     private TWorld World => world;
 
-    /// <summary>The recovery that the last event has checked, or null.</summary>
+    /// <summary>If the last event was "faults stop", the run that tested whether the system recovers. Otherwise
+    /// null.</summary>
     private RecoveryRun<TWorld>? Recovery { get; init; }
 
     private bool HasRecovered { get; init; }

@@ -1,7 +1,7 @@
 namespace Reference.Checking.Fairness;
 
-/// <summary>Continues a simulated run after its random faults have stopped, and waits for progress properties.
-/// Time passes in rounds. After the first failure, the run ignores all further commands.</summary>
+/// <summary>Continues a simulated run without random faults, and checks that the simulated system recovers within a
+/// limited number of time steps (rounds). Once a check has failed, further calls don't change the simulation.</summary>
 /// <param name="start">The simulation at the moment when the random faults stop.</param>
 /// <param name="variant">The seed for the order of events and for the speed of each node's timers.</param>
 public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld : class, IWorld<TWorld>
@@ -15,14 +15,17 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
 
     public TWorld World { get; private set; } = start;
 
-    /// <summary>Tells the recoveries from one state apart. For example, each variant can stop another node.</summary>
+    /// <summary>The number of the recovery scenario that this run tests. For example, the number can select which node
+    /// is stopped.</summary>
     public int Variant => variant;
 
     /// <summary>The invariant or the progress property that has failed, or null.</summary>
     public Broken? Broken => World.Broken ?? _late;
 
-    /// <summary>Returns whether a node's timers expire in this round. They expire every 3, 4 or 5 rounds.</summary>
-    /// <remarks>Each node keeps its speed. Otherwise, a lucky order of timeouts could end a livelock.</remarks>
+    /// <summary>Returns whether a node's timers expire in the current time step. Depending on the node, timers expire
+    /// every 3, 4 or 5 time steps.</summary>
+    /// <remarks>The period of a node's timers never changes. With random periods, a lucky order of timeouts could end a
+    /// livelock and so hide a bug.</remarks>
     public bool IsTimerDue(int node) => _round % (ShortestTimerRounds + (node + variant) % TimerSpeeds) == 0;
 
     /// <summary>Changes the simulation directly, for example to raise a limit or to advance a clock.</summary>
@@ -31,7 +34,8 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
         if (Broken is null) World = change(World);
     }
 
-    /// <summary>Adds a remark to the diagram of the run. The node is counted from 0.</summary>
+    /// <summary>Adds a remark to the diagram of the run. <paramref name="node"/> is the zero-based index of the node
+    /// that the remark is about.</summary>
     public void Note(int node, string text)
     {
         if (Broken is null) _story.Add(number => RunEvent.OfTrail([text], node + 1, number));
@@ -60,13 +64,15 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
         }
     }
 
-    /// <summary>Lets a fixed number of rounds pass.</summary>
+    /// <summary>Advances the simulation by the given number of time steps, and calls <paramref name="round"/> in
+    /// each.</summary>
     public void Repeat(int rounds, Action round)
     {
         for (var last = _round + rounds; _round < last; _round++) round();
     }
 
-    /// <summary>Repeats a round until a progress property holds. The run fails if this takes too many rounds.</summary>
+    /// <summary>Calls <paramref name="round"/> until <paramref name="property"/> is true. The run fails if the property
+    /// is still false after <paramref name="rounds"/> calls.</summary>
     /// <param name="property">The result to wait for.</param>
     /// <param name="rounds">The greatest number of rounds that is allowed.</param>
     /// <param name="round">Carries out the events of one round.</param>
@@ -84,8 +90,8 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
         _reached = _story.Count;
     }
 
-    /// <summary>Describes the run. Steps that led to progress are summarized, and repeated events appear only
-    /// once.</summary>
+    /// <summary>Returns the events for a diagram of the run. One remark replaces the steps of each successful call of
+    /// <c>Await</c>, and repeated events appear only once.</summary>
     internal IEnumerable<RunEvent> Tell(int number) =>
         _story.SelectMany(tell => tell(number)).DistinctBy(e => $"{e.From} {e.Node} {e.Text}");
 }

@@ -3,8 +3,9 @@ namespace Reference.Checking.Fairness;
 /// <summary>A step from one explored state to another.</summary>
 internal sealed record Edge(Move Move, Vertex To);
 
-/// <summary>An explored state, of which only the steps are kept.</summary>
-/// <param name="number">Counts the states in the order in which the explorer has found them.</param>
+/// <summary>Represents one state in the graph of explored states. A vertex stores the state's transitions, but not the
+/// state's data.</summary>
+/// <param name="number">The position of this state in the order in which the search has found the states.</param>
 internal sealed class Vertex(int number)
 {
     public int Number => number;
@@ -12,10 +13,11 @@ internal sealed class Vertex(int number)
     /// <summary>For an initial state, its index in the model's list of initial states.</summary>
     public int Initial { get; init; }
 
-    /// <summary>The step by which the explorer first came here. Null for an initial state.</summary>
+    /// <summary>The previous state and the event through which the search first reached this state. Null for an initial
+    /// state.</summary>
     public (Vertex From, Move Move)? Origin { get; init; }
 
-    /// <summary>All steps from this state, except faults.</summary>
+    /// <summary>The transitions that leave this state, except for those that inject a fault.</summary>
     public List<Edge> Edges { get; } = [];
 
     public bool Allows(Move move) => Edges.Exists(edge => edge.Move == move);
@@ -29,7 +31,8 @@ internal sealed class Vertex(int number)
     }
 }
 
-/// <summary>Wraps a model, and records every step that the explorer takes in it. Only one thread may use it.</summary>
+/// <summary>Wraps a model, and records the graph of its states and transitions during a search. This class isn't
+/// thread-safe.</summary>
 internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<TState> property)
     : Successors<TState>, IModel<StateGraph<TState>.Visit>
 {
@@ -40,8 +43,8 @@ internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<
 
     internal sealed record Visit(TState State, ulong Fingerprint);
 
-    /// <summary>The states in which the progress property doesn't hold yet. A state is left out if a bound or a limit
-    /// has hidden some of its steps, because these steps might lead to progress.</summary>
+    /// <summary>The states in which the awaited progress property is false. A state is left out if the search has
+    /// skipped some of its transitions, because a skipped transition might make the property true.</summary>
     public List<Vertex> Waiting { get; } = [];
 
     public IReadOnlyList<string> Kinds => model.Kinds;

@@ -1,8 +1,8 @@
 namespace Reference.Checking.Messaging;
 
 /// <summary>Simulates the nodes of a protocol, and the messages that are in flight between them.</summary>
-/// <remarks>No event loses a message, because a lost message looks like a message that hasn't arrived yet. All states
-/// of a simulation share a table of the values seen so far, so only one thread may use them.</remarks>
+/// <remarks>The simulation never drops a message, because nodes can't tell a lost message from a delayed one. All
+/// states of one simulation share a mutable dictionary, so only one thread may use these states.</remarks>
 internal sealed class Network<TState, TMessage>
     : IWorld<Network<TState, TMessage>>, INarrator<Network<TState, TMessage>>
     where TState : notnull where TMessage : notnull

@@ -21,11 +21,12 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     /// <summary>Returns the first state of a node, and the first messages that the node sends.</summary>
     public abstract Step<TState, Send> Start(int node);
 
-    /// <summary>Returns the state of a node after a message has arrived, and the messages that it then sends.</summary>
+    /// <summary>Handles a message at a node. Returns the node's new state, and the messages that the node sends in
+    /// response.</summary>
     public abstract Step<TState, Send> Receive(int node, TState state, int from, TMessage message);
 
     /// <summary>Visits every state of the protocol, and prints the result. If an invariant is broken or a node throws
-    /// an exception, the method draws a shortest run that leads there.</summary>
+    /// an exception, the method draws a shortest run that ends in this failure.</summary>
     public Exploration Explore(TextWriter output, Bounds? bounds = null)
     {
         var (name, start) = (GetType().Name, new Guarded<Network<TState, TMessage>>(new(this)));

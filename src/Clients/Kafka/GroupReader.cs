@@ -360,8 +360,9 @@ public sealed class GroupReader : IAsyncDisposable
         lock (_gate) return _state.Owned.Overlaps(partitions);
     }
 
-    /// <summary>Asks the coordinator for the committed offsets. Returns null if the member loses the partitions first,
-    /// because only the next poll then looks for the current coordinator.</summary>
+    /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
+    /// Returns null once this consumer owns none of these partitions, so that the next poll can look for a new
+    /// coordinator.</summary>
     private async Task<Dictionary<TopicPartition, long>?> CommittedAsync(ImmutableSortedSet<TopicPartition> partitions)
     {
         var request =

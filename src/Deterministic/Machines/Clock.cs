@@ -15,7 +15,8 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     public long WallMs => _wallAtStartMs + NowMs;
 
-    /// <summary>Changes the date and time. The clock for timeouts doesn't jump.</summary>
+    /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't
+    /// change.</summary>
     public void Jump(long ms) => _wallAtStartMs += ms;
 
     public Task Delay(long ms, CancellationToken cancellation) => ms <= 0 && !cancellation.IsCancellationRequested

@@ -66,7 +66,7 @@ internal sealed class Connection(Network network, int machine, Process process, 
         Break();
     }
 
-    /// <summary>Closes this end without telling the other end.</summary>
+    /// <summary>Closes this end of the connection without notifying the other end.</summary>
     public void Break()
     {
         if (!_isBroken) network.Forget(this);

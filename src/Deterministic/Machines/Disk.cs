@@ -6,19 +6,20 @@ using Names = System.Collections.Immutable.ImmutableSortedDictionary<
 namespace Reference.Deterministic.Machines;
 
 /// <summary>Simulates a disk. A loss of power undoes some of the unflushed changes of each file.</summary>
-/// <remarks>Changes of names become durable in order, as in the journal of ext4. So the flush of one folder also makes
-/// the earlier changes in other folders durable.</remarks>
+/// <remarks>Creations, renames and deletions of files become durable in the order in which they happened, as in ext4.
+/// Flushing one folder therefore also makes such changes in all other folders durable.</remarks>
 internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
 {
     private const int NoSpace = 28, LeastFlushUs = 100, MostFlushUs = 3000;
     private static readonly Names Nothing = Names.Empty.WithComparers(StringComparer.Ordinal);
 
-    // Each version maps paths to files, or to null for folders. The first version is durable; processes see the last.
+    // Snapshots of the directory tree, from the last flushed snapshot to the current one.
+    // Each snapshot maps a file's path to the file, and a folder's path to null.
     private List<Names> _versions = [Nothing];
 
     public string Root => "data";
 
-    /// <summary>Whether writes fail if they make a file longer.</summary>
+    /// <summary>Whether the disk is full. On a full disk, every write that would make a file longer fails.</summary>
     public bool IsFull { get; set; }
 
     /// <summary>Before this simulated time, no asynchronous flush finishes.</summary>
@@ -71,7 +72,8 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
 
     public void FlushFolder(string folder) => _versions = [Now];
 
-    /// <summary>Always succeeds, because a simulated machine runs one process at a time.</summary>
+    /// <summary>Pretends to lock a file. Locking always succeeds, because a simulated machine runs one process at a
+    /// time.</summary>
     public IDisposable TryLock(string path) => Open(path, create: true);
 
     public int? LockedBy(string path) => null;

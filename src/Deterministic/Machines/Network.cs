@@ -4,8 +4,8 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Machines;
 
-/// <summary>Simulates the network between numbered machines. A packet that can't reach its machine arrives after the
-/// repair, because TCP repeats it.</summary>
+/// <summary>Simulates the network between machines. While a link or the receiving machine is down, packets are held
+/// back and delivered later, as if TCP had retransmitted them.</summary>
 internal sealed class Network(Scheduler scheduler)
 {
     private const int LeastDelayUs = 50, MostDelayUs = 1500;
@@ -17,7 +17,8 @@ internal sealed class Network(Scheduler scheduler)
     private List<(int From, int To, Action Arrive)> _held = [];
     private int _connections;
 
-    /// <summary>Sees the bytes of each write to a connection, with the number of the sending machine.</summary>
+    /// <summary>Called for each write to a connection, with the number of the sending machine and the written
+    /// bytes.</summary>
     public required Action<int, byte[]> Sent { get; init; }
 
     public static string HostOf(int machine) => $"10.0.0.{machine}";
@@ -34,8 +35,8 @@ internal sealed class Network(Scheduler scheduler)
         RepeatHeld();
     }
 
-    /// <summary>Closes the ports and connections of a machine's dead process. After a loss of power, other machines
-    /// notice this only when they send something to the restarted machine.</summary>
+    /// <summary>Closes the ports and connections of a machine whose process has ended. If the machine has lost power,
+    /// its peers aren't notified until they send a packet to the restarted machine.</summary>
     public void Close(int machine, bool losesPower)
     {
         foreach (var address in _listeners.Keys.Where(address => MachineOf(address) == machine).ToList())
@@ -51,7 +52,7 @@ internal sealed class Network(Scheduler scheduler)
         if (_withoutPower.Remove(machine)) RepeatHeld();
     }
 
-    /// <summary>Breaks all connections of a machine, whose process continues to run.</summary>
+    /// <summary>Aborts all connections of a machine, but leaves the machine's process running.</summary>
     public void Reset(int machine) => _open.FindAll(c => c.Machine == machine).ForEach(c => c.Abort());
 
     public void Forget(Connection closed) => _open.Remove(closed);
@@ -90,7 +91,7 @@ internal sealed class Network(Scheduler scheduler)
         return done.Task;
     }
 
-    /// <summary>Creates both ends of a connection, and returns the end of the process that connects.</summary>
+    /// <summary>Creates both ends of a connection, and returns the client's end.</summary>
     private Connection Pair(int from, Process process, Listener listener)
     {
         var source = new IPEndPoint(IPAddress.Parse(HostOf(from)), 10_000 + _connections++ % 50_000);

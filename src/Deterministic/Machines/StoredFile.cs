@@ -11,7 +11,7 @@ internal sealed class StoredFile
 
     public long ModifiedMs { get; set; }
 
-    /// <summary>The number of all changes so far.</summary>
+    /// <summary>How often the file has been written or resized since its creation.</summary>
     public long Changes { get; private set; }
 
     /// <summary>The length of the file without the zeros at its end.</summary>
@@ -42,10 +42,11 @@ internal sealed class StoredFile
         Length = length;
     }
 
-    /// <summary>Makes the given number of changes durable, counted from the creation of the file.</summary>
+    /// <summary>Makes the file durable up to the moment when <see cref="Changes"/> had the given value.</summary>
     public void Flush(long changes) => _unflushed.RemoveAll(change => change.Number <= changes);
 
-    /// <summary>Undoes some of the latest unflushed changes. The beginning of the first lost write may stay.</summary>
+    /// <summary>Simulates a power failure, which undoes a random number of the latest unflushed changes. The oldest
+    /// affected write may be torn, so that only its first bytes survive.</summary>
     public void LosePower(Random random)
     {
         var kept = random.Next(_unflushed.Count + 1);

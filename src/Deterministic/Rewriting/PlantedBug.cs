@@ -8,8 +8,8 @@ namespace Reference.Deterministic.Rewriting;
 /// replaces a call in the server's compiled code by a call of a method in <see cref="Mistakes"/>.</summary>
 /// <param name="Name">The name of the bug on the command line.</param>
 /// <param name="Description">What the server does wrong.</param>
-/// <param name="Type">The beginning of the full name of the type that contains the call.</param>
-/// <param name="Call">The name of the called method.</param>
+/// <param name="Type">A prefix of the full name of the type in which calls are replaced.</param>
+/// <param name="Call">The name of the method whose calls are replaced.</param>
 public sealed record PlantedBug(string Name, string Description, string Type, string Call)
 {
     public static ImmutableArray<PlantedBug> All { get; } =
@@ -22,7 +22,6 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Reference.Broker.Partitions.HostedPartitions/<WhenDone>", nameof(Mistakes.Post)),
     ];
 
-    /// <summary>Returns the bugs that have one of these names.</summary>
     public static PlantedBug[] Named(params string?[] names) => [.. All.Where(bug => names.Contains(bug.Name))];
 
     internal void PlantIn(ModuleDefinition module)
@@ -42,7 +41,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         }
     }
 
-    /// <summary>Contains wrong versions of methods that the servers call.</summary>
+    /// <summary>Contains deliberately buggy replacements for methods that the servers call.</summary>
     public static class Mistakes
     {
         /// <summary>Starts a flush, but doesn't wait for it.</summary>
@@ -52,7 +51,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             return Task.CompletedTask;
         }
 
-        /// <summary>Gives an event loop an item, but doesn't wake the loop.</summary>
+        /// <summary>Adds an item to an event loop's queue, but deliberately doesn't wake the loop.</summary>
         public static bool Post<T>(MessageQueue<T> inbox, T item) => inbox.Add(item);
     }
 }

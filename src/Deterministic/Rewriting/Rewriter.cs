@@ -5,15 +5,15 @@ using Reference.Deterministic.Scheduling;
 
 namespace Reference.Deterministic.Rewriting;
 
-/// <summary>Changes a compiled assembly in memory, so that all its work runs on the simulation's scheduler. Real
-/// servers run the unchanged assembly, so the simulation costs them nothing.</summary>
+/// <summary>Changes a compiled assembly in memory, so that all its tasks run on the simulation's scheduler. Production
+/// servers run the unchanged assembly, and so have no overhead.</summary>
 internal static class Rewriter
 {
     private static readonly ILookup<string, System.Reflection.MethodInfo> Replacements = typeof(Substitutes)
         .GetNestedTypes().SelectMany(type => type.GetMethods().Where(method => method.IsStatic))
         .ToLookup(method => $"{method.DeclaringType!.Name["For".Length..].Replace("OfResult", "`1")}.{method.Name}");
 
-    /// <summary>Returns the changed assembly.</summary>
+    /// <summary>Returns a copy of an assembly whose tasks run on the simulation's scheduler.</summary>
     /// <param name="path">The file of the assembly.</param>
     /// <param name="bugs">The bugs to put into the code.</param>
     public static MemoryStream Rewrite(string path, PlantedBug[] bugs)
@@ -31,8 +31,8 @@ internal static class Rewriter
         return bytes;
     }
 
-    /// <summary>Returns whether an instruction names a method, except for virtual calls on structs and on values of
-    /// type parameters, which need no replacement.</summary>
+    /// <summary>Returns whether an IL instruction refers to a method and has no <c>constrained.</c> prefix. Calls with
+    /// this prefix never need to be rewritten.</summary>
     private static bool IsOrdinaryCall(Instruction i) =>
         i.Operand is MethodReference && i.Previous?.OpCode != OpCodes.Constrained;
 
@@ -40,7 +40,8 @@ internal static class Rewriter
     {
         if (called.Name == nameof(Task.ConfigureAwait))
         {
-            // Both true and ContinueOnCapturedContext have the value 1, which keeps the code in its simulated process.
+            // Set the lowest bit of ConfigureAwait's argument, which means true or ContinueOnCapturedContext.
+            // The code after the await then stays on the simulation's scheduler.
             Precede(caller, call, Instruction.Create(OpCodes.Or));
             Precede(caller, call, Instruction.Create(OpCodes.Ldc_I4_1));
         }
@@ -61,7 +62,7 @@ internal static class Rewriter
     /// one.</summary>
     private static void Precede(MethodDefinition method, Instruction old, Instruction added)
     {
-        method.Body.SimplifyMacros();       // short jumps may no longer reach their targets
+        method.Body.SimplifyMacros();       // use long jumps, because inserted code moves jump targets farther away
         (old.OpCode, old.Operand, added.OpCode, added.Operand) = (added.OpCode, added.Operand, old.OpCode, old.Operand);
         method.Body.GetILProcessor().InsertAfter(old, added);
     }
@@ -89,8 +90,8 @@ internal static class Rewriter
         _ => type.Name,
     };
 
-    /// <summary>Returns whether a method that has no replacement uses other threads, real time or real
-    /// devices.</summary>
+    /// <summary>Returns whether the called method would make a simulation nondeterministic, for example by using other
+    /// threads, real time or real devices.</summary>
     private static bool IsUncontrolled(MethodReference called) =>
         Replacements.Contains(NameOf(called)) || (called.DeclaringType.Name, called.Name) switch
         {

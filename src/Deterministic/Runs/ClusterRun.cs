@@ -7,8 +7,8 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Runs one simulated cluster. Clients work while the plan's faults happen. Then the cluster must recover, and
-/// all data is read back and checked.</summary>
+/// <summary>Runs one simulated cluster. Clients send requests while faults are injected. Then the cluster must recover,
+/// and all data is read back and checked.</summary>
 internal sealed class ClusterRun
 {
     private const short AllReplicas = -1;
@@ -45,7 +45,8 @@ internal sealed class ClusterRun
 
     private long Acknowledged => Judge.Records.Acknowledged + Judge.Znodes.Acknowledged;
 
-    /// <summary>Takes a plan as JSON, runs it, and returns the outcome as JSON.</summary>
+    /// <summary>Simulates the run that a <c>Plan</c> in JSON describes, and returns the <c>Outcome</c> as
+    /// JSON.</summary>
     public static string RunJson(string plan) =>
         JsonSerializer.Serialize(new ClusterRun(JsonSerializer.Deserialize<Plan>(plan)!).Run());
 
@@ -105,8 +106,8 @@ internal sealed class ClusterRun
         if (injector.IsDataMissing && await Trouble() is null) injector.Recovered();
     }
 
-    /// <summary>Waits until all servers serve and all replicas are in sync. Returns false if that takes too
-    /// long.</summary>
+    /// <summary>Waits until all servers accept clients and all replicas are in sync. Returns false after a
+    /// timeout.</summary>
     private async Task<bool> Recovers()
     {
         var end = _access.Clock.NowMs + Healing.TotalMilliseconds;
@@ -148,8 +149,8 @@ internal sealed class ClusterRun
         foreach (var broker in Brokers) readback.Files(broker.Name, broker.Disk);
     }
 
-    /// <summary>Checks that the idle cluster acknowledges a record without waiting for a timer. This finds lost
-    /// wake-ups, which other requests hide in a busy cluster.</summary>
+    /// <summary>Checks that an idle cluster acknowledges records quickly. A delay suggests that a server's event loop
+    /// wasn't woken for new work. In a busy cluster, other requests would wake the loop and hide such a bug.</summary>
     private async Task CheckPromptness()
     {
         using var client = _access.ToBrokers();

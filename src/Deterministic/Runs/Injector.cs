@@ -3,9 +3,9 @@ using Reference.Ensemble.Storage;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Carries out the faults of a plan.</summary>
-/// <remarks>No protocol keeps data if too many copies are destroyed. So only one ensemble server and one broker may
-/// lose acknowledged data before the cluster has recovered. A further fault of this kind only kills the
+/// <summary>Injects faults, such as crashes and broken links, into a simulated cluster.</summary>
+/// <remarks>No protocol keeps data if too many copies are destroyed. So at most one ensemble server and one broker may
+/// be missing acknowledged data at a time. A fault that would exceed this limit only kills the server's
 /// process.</remarks>
 internal sealed class Injector(ClusterRun run)
 {
@@ -14,15 +14,16 @@ internal sealed class Injector(ClusterRun run)
     private readonly List<Server> _lostData = [];
     private readonly List<long> _beginningsMs = [];
 
-    /// <summary>The time until one second before the next fault. The time is negative from then on, until one second
-    /// after the fault has begun.</summary>
+    /// <summary>The milliseconds until the clients should send at full speed, which is from one second before a fault
+    /// begins to one second after. During those two seconds, the value is negative.</summary>
     public long CalmMs => _beginningsMs.Select(at => at - run.Scheduler.NowUs / 1000).Where(left => left > -NearMs)
         .DefaultIfEmpty(Plan.MinuteMs).Min() - NearMs;
 
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
     public bool IsDataMissing => _lostData.Count > 0;
 
-    /// <summary>Allows further losses of data, because the cluster has recovered.</summary>
+    /// <summary>Records that the cluster has recovered, so that later faults may again destroy the data of any
+    /// server.</summary>
     public void Recovered() => _lostData.Clear();
 
     /// <summary>Waits until a fault is due in the current minute, begins the fault, and later ends it.</summary>
@@ -84,8 +85,8 @@ internal sealed class Injector(ClusterRun run)
         await Kill(server, fault, server.Process is null ? "the process has ended" : "the process is killed");
     }
 
-    /// <summary>Stalls the disk before the power fails. Otherwise, the power would rarely fail during a
-    /// flush.</summary>
+    /// <summary>Stalls a server's disk, and then cuts the server's power. The stall makes it likely that the power
+    /// fails during a flush.</summary>
     private async Task LosePower(Server server, Fault fault)
     {
         await Stall(server, StallBeforePowerLossMs);

@@ -2,7 +2,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Passes the log lines of a simulated server to a function, each with the name of its source.</summary>
+/// <summary>A logger for a simulated server. The logger passes the category and text of each message to
+/// <c>write</c>.</summary>
 internal sealed class MachineLog(Action<string, string> write, string source = "") : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => new MachineLog(write, categoryName);

@@ -1,13 +1,13 @@
 namespace Reference.Deterministic.Runs;
 
 /// <summary>The result of one run of a simulated cluster.</summary>
-/// <param name="Plan">The plan, with which the run can be repeated.</param>
+/// <param name="Plan">The seed and faults with which the run can be repeated.</param>
 /// <param name="Problem">The kind of problem that the checks found, or null if they found none.</param>
 /// <param name="Findings">Descriptions of the problems.</param>
 /// <param name="Digest">A hash of all bytes on the network, and of the times when they were sent.</param>
-/// <param name="Steps">How many pieces of work the scheduler ran.</param>
-/// <param name="Minutes">What happened in each completed minute of the plan.</param>
-/// <param name="Events">The faults and the servers' log lines. Only a failed run keeps them.</param>
+/// <param name="Steps">How many callbacks the scheduler ran.</param>
+/// <param name="Minutes">The statistics of each completed simulated minute.</param>
+/// <param name="Events">The log of the injected faults and of all servers. Empty unless the run failed.</param>
 public sealed record Outcome(Plan Plan, string? Problem, IReadOnlyList<string> Findings, ulong Digest, long Steps,
     IReadOnlyList<Minute> Minutes, IReadOnlyList<LogLine> Events)
 {
@@ -15,15 +15,16 @@ public sealed record Outcome(Plan Plan, string? Problem, IReadOnlyList<string> F
 }
 
 /// <summary>Counts what happened in one simulated minute.</summary>
-/// <param name="Faults">The faults that hit a machine.</param>
-/// <param name="Requests">How often clients sent something. Requests that are sent together count as one.</param>
-/// <param name="Acknowledged">The records and changes of znodes that the cluster acknowledged.</param>
+/// <param name="Faults">The number of injected faults.</param>
+/// <param name="Requests">The number of client requests. Requests that are sent together count as one.</param>
+/// <param name="Acknowledged">The number of records and znode changes that the cluster acknowledged.</param>
 public sealed record Minute(int Faults, long Requests, long Acknowledged);
 
 /// <summary>Describes something that happened on a simulated machine.</summary>
 /// <param name="AtMs">The simulated time since the start of the run.</param>
 /// <param name="Machine">The number of the machine.</param>
-/// <param name="Source">The part of the server that wrote the line, or one of the constants of this type.</param>
+/// <param name="Source">The server component that wrote the line, or <c>OfFault</c> or <c>OfRepair</c> if the
+/// simulation wrote the line.</param>
 /// <param name="Text">What happened.</param>
 public sealed record LogLine(long AtMs, int Machine, string Source, string Text)
 {

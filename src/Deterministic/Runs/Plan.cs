@@ -11,24 +11,26 @@ public enum FaultKind
 }
 
 /// <summary>A fault that hits one machine for a while.</summary>
-/// <param name="AtMs">When the fault begins, counted from the moment when all clients work.</param>
+/// <param name="AtMs">When the fault begins, in milliseconds after all clients have started.</param>
 /// <param name="LastsMs">How long the fault lasts.</param>
-/// <param name="Kind">What happens.</param>
-/// <param name="Machine">Machines 1 to 3 run the ensemble, 4 to 6 run the brokers, and 7 runs the clients.</param>
-/// <param name="Other">For a one-way link, the machine that no longer gets the first machine's packets.</param>
+/// <param name="Kind">The kind of fault.</param>
+/// <param name="Machine">The affected machine: 1 to 3 are ensemble servers, and 4 to 6 are brokers.</param>
+/// <param name="Other">If a link fails in one direction, the machine that gets no packets from <c>Machine</c>. The
+/// clients run on machine 7.</param>
 public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, int Other = 0);
 
-/// <summary>Determines one run of a simulated cluster completely.</summary>
+/// <summary>Contains all inputs of one run of a simulated cluster. The same inputs always give the same run.</summary>
 /// <param name="Seed">The seed of all delays, and of the random choices of servers, clients and disks.</param>
 /// <param name="Minutes">For how many simulated minutes the clients work before the cluster must recover.</param>
 /// <param name="BrokersFlush">Whether brokers flush each record before they acknowledge it.</param>
-/// <param name="Faults">The faults. Each fault begins and ends in the same minute.</param>
+/// <param name="Faults">The faults to inject. Each fault begins and ends in the same simulated minute.</param>
 public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArray<Fault> Faults)
 {
     public const int MinuteMs = 60_000, PerKind = Chaos.FaultPlan.PerKind, Servers = 2 * PerKind, Clients = Servers + 1;
     private const int MinutesOfRun = 10, SeedsOfAttempt = 3;
 
-    /// <summary>Divides the simulated minutes into runs of at most ten minutes, and draws their faults.</summary>
+    /// <summary>Divides the given simulated time into runs of at most ten minutes, and chooses random faults for each
+    /// run.</summary>
     public static IEnumerable<Plan> Draw(int seed, int minutes)
     {
         var random = new Random(seed);
@@ -40,8 +42,9 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     public static string NameOf(int machine) =>
         machine == Clients ? "clients" : machine <= PerKind ? $"server {machine}" : $"broker {machine - PerKind}";
 
-    /// <summary>Returns plans with fewer minutes or fewer faults, the boldest first. Each plan comes with several
-    /// seeds, because the removal of a fault changes all later delays.</summary>
+    /// <summary>Returns copies of this plan with fewer minutes or fewer faults, starting with the largest reductions.
+    /// Each copy is returned with several seeds, because removing a fault changes the timing and can hide a
+    /// bug.</summary>
     public IEnumerable<Plan> Simpler() =>
         Enumerable.Range(0, SeedsOfAttempt).SelectMany(more => Smaller().Select(p => p with { Seed = Seed + more }));
 
@@ -61,8 +64,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
             .Select(fault => fault with { AtMs = fault.AtMs + (now - old) * MinuteMs }))],
     };
 
-    /// <summary>Draws the faults of one minute. Either the same fault hits a group of machines at once, or up to four
-    /// faults follow each other closely, so that they hit a cluster that is still recovering.</summary>
+    /// <summary>Chooses random faults for one simulated minute. Either one kind of fault hits several machines at once,
+    /// or up to four faults happen in quick succession.</summary>
     private static IEnumerable<Fault> FaultsOf(int minute, Random random)
     {
         var at = minute * MinuteMs + random.Next(11_000, 14_000);

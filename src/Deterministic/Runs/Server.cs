@@ -11,8 +11,9 @@ using static Reference.Deterministic.Scheduling.Substitutes.ForTask;
 namespace Reference.Deterministic.Runs;
 
 /// <summary>Simulates a machine that runs a real ensemble server or a real broker.</summary>
-/// <remarks>Segments are small and snapshots are frequent, so that a short run has many of them. Idle followers fetch
-/// rarely, which saves real time. All timeouts that detect failures have their default values.</remarks>
+/// <remarks>The settings make log segments small and snapshots frequent, so that even a short run creates many of both.
+/// Idle followers fetch rarely, which speeds up the simulation. All timeouts that detect failures have their default
+/// values.</remarks>
 internal sealed class Server
 {
     private const int PeerPort = 2888, RestartUs = 2_000_000;
@@ -37,7 +38,8 @@ internal sealed class Server
     /// <summary>The running process, or null while the server is down.</summary>
     public Process? Process { get; private set; }
 
-    /// <summary>Whether the simulation has damaged a file, so that the server may refuse to start.</summary>
+    /// <summary>Whether the simulation has corrupted a file of this server. If so, a refusal to start doesn't count as
+    /// a bug.</summary>
     public bool IsRotten { get; set; }
 
     public bool IsBroker => Machine > Plan.PerKind;
@@ -51,7 +53,7 @@ internal sealed class Server
 
     public string Address => $"{Endpoint.Host}:{Endpoint.Port}";
 
-    /// <summary>Starts a process, unless one is running.</summary>
+    /// <summary>Starts the server's simulated process, unless the process is already running.</summary>
     public void Start()
     {
         if (Process is not null) return;
@@ -88,8 +90,8 @@ internal sealed class Server
 
     public void Log(string source, string text) => _run.Log(Machine, source, text);
 
-    /// <summary>Acts like an operator if a full or damaged disk has stopped the process. Any other exception is a
-    /// bug.</summary>
+    /// <summary>Restarts a server that has crashed because of a full or corrupted disk. A corrupted disk is emptied
+    /// first. A crash for any other reason is reported as a bug.</summary>
     private void OnCrash(Exception e)
     {
         Log(LogLine.OfFault, $"the process ends: {e.Message}");

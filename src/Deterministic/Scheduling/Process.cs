@@ -1,9 +1,9 @@
 namespace Reference.Deterministic.Scheduling;
 
-/// <summary>Simulates a process. The code after each <c>await</c> of the process becomes work for the scheduler, so the
-/// simulation can pause or kill the process between any two pieces of work.</summary>
+/// <summary>Simulates an operating-system process. The simulation's scheduler runs the code after each <c>await</c>, so
+/// the simulation can pause or kill the process at any <c>await</c>.</summary>
 /// <param name="scheduler">The scheduler of the run.</param>
-/// <param name="bootId">Changes each time that the process's machine loses power, like Linux's boot id.</param>
+/// <param name="bootId">An id that changes each time the machine loses power, like Linux's boot id.</param>
 /// <param name="crashed">Receives the exceptions that the process doesn't handle.</param>
 internal sealed class Process(Scheduler scheduler, string bootId, Action<Exception> crashed) : SynchronizationContext
 {
@@ -21,7 +21,7 @@ internal sealed class Process(Scheduler scheduler, string bootId, Action<Excepti
 
     public bool IsDead { get; private set; }
 
-    /// <summary>Schedules work after a short random delay, so that work runs in any order, as in a thread
+    /// <summary>Schedules a callback after a short random delay, so that callbacks can run in any order, as in a thread
     /// pool.</summary>
     public override void Post(SendOrPostCallback d, object? state) => Soon(new(this, d, state));
 
@@ -57,7 +57,8 @@ internal sealed class Process(Scheduler scheduler, string bootId, Action<Excepti
         _heldByPause = null;
     }
 
-    /// <summary>Runs work that is due. A paused process keeps the work for later, and a dead one drops it.</summary>
+    /// <summary>Runs a scheduled callback. A paused process keeps the callback for later, and a killed process drops
+    /// the callback.</summary>
     public void Run(Work work)
     {
         if (IsDead) return;

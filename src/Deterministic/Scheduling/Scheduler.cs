@@ -1,7 +1,7 @@
 namespace Reference.Deterministic.Scheduling;
 
-/// <summary>Runs all work of a simulated cluster on one thread, in an order that depends only on the seed. Simulated
-/// time jumps to the next piece of work, so waiting takes no real time.</summary>
+/// <summary>Runs all code of a simulated cluster on one thread, in an order that depends only on the seed. The
+/// simulated clock jumps to the time of the next scheduled callback, so waiting takes no real time.</summary>
 internal sealed class Scheduler(int seed)
 {
     private readonly PriorityQueue<Work, (long AtUs, long Number)> _queue = new();
@@ -15,13 +15,13 @@ internal sealed class Scheduler(int seed)
     /// <summary>The simulated time since the start of the run, in microseconds.</summary>
     public long NowUs { get; private set; }
 
-    /// <summary>How many pieces of work have run.</summary>
+    /// <summary>How many callbacks the scheduler has run.</summary>
     public long Steps { get; private set; }
 
     /// <summary>The reason why the run can't continue, or null.</summary>
     public string? Failure => _failure;
 
-    /// <summary>Ends the run. Any thread may call this method.</summary>
+    /// <summary>Ends the simulated run as a failure. Any thread may call this method.</summary>
     public void Fail(string reason) => _failure ??= reason;
 
     /// <summary>Schedules an action that belongs to no process, such as the arrival of a packet.</summary>
@@ -41,7 +41,8 @@ internal sealed class Scheduler(int seed)
         return false;
     }
 
-    /// <summary>Runs work until the condition holds, the run fails, or no work is left.</summary>
+    /// <summary>Runs scheduled callbacks until <paramref name="isOver"/> returns true, the simulated run fails, or no
+    /// callback is left.</summary>
     public void RunUntil(Func<bool> isOver)
     {
         var outer = SynchronizationContext.Current;
@@ -63,7 +64,7 @@ internal sealed class Scheduler(int seed)
     }
 }
 
-/// <summary>A piece of work that the scheduler runs without interruption.</summary>
+/// <summary>A callback that the scheduler runs without interruption.</summary>
 internal readonly record struct Work(Process? Owner, SendOrPostCallback Callback, object? State)
 {
     public static Work Of(Process? owner, Action action) => new(owner, static state => ((Action)state!)(), action);

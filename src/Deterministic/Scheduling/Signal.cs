@@ -1,6 +1,6 @@
 namespace Reference.Deterministic.Scheduling;
 
-/// <summary>Lets one task of a simulated process wait for news from outside, such as bytes from the network.</summary>
+/// <summary>Lets one task of a simulated process wait for an external event, such as the arrival of a packet.</summary>
 internal sealed class Signal(Process process)
 {
     private TaskCompletionSource? _waiter;

@@ -8,7 +8,8 @@ namespace Reference.Deterministic.Scheduling;
 /// <remarks>The replacement of an instance method takes the instance as its first parameter.</remarks>
 public static class Substitutes
 {
-    /// <summary>Ends the run, because the simulated code has called a method that has no replacement.</summary>
+    /// <summary>Fails the simulated run, because a server or client has called a nondeterministic method that the
+    /// simulation doesn't replace.</summary>
     public static void Uncontrolled(string call) =>
         Process.Running.Scheduler.Fail($"{call}, which the scheduler doesn't control: add it to Substitutes.cs");
 
@@ -127,8 +128,8 @@ public static class Substitutes
 
     public static class ForObject
     {
-        /// <summary>Gives a string the same hash in every process. The hashes of paths determine the order of the
-        /// znodes in a snapshot.</summary>
+        /// <summary>Returns a hash code that, for strings, is the same in every process. With .NET's randomized string
+        /// hashes, the order of the znodes in a snapshot would differ from run to run.</summary>
         public static int GetHashCode(object value) =>
             value is string text ? (int)Crc32C.Of(MemoryMarshal.AsBytes(text.AsSpan())) : value.GetHashCode();
     }

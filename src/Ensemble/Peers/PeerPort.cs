@@ -79,7 +79,7 @@ public sealed class PeerPort : IDisposable
             try
             {
                 using var connection = await ConnectAsync(host, port).ConfigureAwait(false);
-                connection.KeepAlive(ProbeSeconds);     // two followers send each other nothing
+                connection.KeepAlive(ProbeSeconds);     // detects a dead peer on an idle link between two followers
                 using var end = EndWithPort(connection);
                 var link = await GreetAsync(peer, connection).ConfigureAwait(false);
                 _opened(link);

@@ -4,8 +4,8 @@ using Reference.Hosting;
 
 namespace Reference.Commands;
 
-/// <summary>The command <c>mutate</c> measures how many small bugs the simulations find. A separate program does the
-/// work, because that program needs the C# compiler.</summary>
+/// <summary>The command <c>mutate</c> puts small bugs into the protocols, and measures how many of them the simulations
+/// detect. The command starts the separate program <c>eng/Mutation</c>, which includes the C# compiler.</summary>
 public static class MutateCommand
 {
     private const string Tool = "eng/Mutation/Mutation.csproj";

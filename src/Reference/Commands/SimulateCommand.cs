@@ -62,7 +62,8 @@ public static class SimulateCommand
         return report.Failure is null ? 0 : 1;
     }
 
-    /// <summary>Shrinks, draws and saves a failed run. Returns the report with this run.</summary>
+    /// <summary>Removes unnecessary faults from a failed run, prints the run's timeline, and saves the run to a file.
+    /// Returns a copy of the report that includes the simplified run.</summary>
     private static Report Explain(Simulator simulator, Report report, Outcome failed)
     {
         Screen.Line($"a run with {failed.Plan.Faults.Length} faults failed: removing unnecessary faults", "bold red");

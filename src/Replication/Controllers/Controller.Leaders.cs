@@ -58,7 +58,8 @@ public partial class Controller
         view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
 
     /// <summary>Returns the first state of a new partition, or null if none of its brokers is live. The log is still
-    /// empty, so all live replicas are in sync. A broker that must still leave its ISRs joins no new one.</summary>
+    /// empty, so all live replicas are in sync. However, a broker that is being removed from all ISRs after a power
+    /// failure joins the new ISR only if it is needed as the leader.</summary>
     [Rule("CTRL-LEAD-2")]
     protected virtual PartitionState? FirstState(ControllerState s, PartitionView view)
     {

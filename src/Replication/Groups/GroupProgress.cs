@@ -1,6 +1,6 @@
 namespace Reference.Replication.Groups;
 
-/// <summary>The results that a consumer group must reach after all faults have stopped.</summary>
+/// <summary>The conditions that a consumer group must eventually meet after all faults have stopped.</summary>
 public static class GroupProgress
 {
     [Rule("GROUP-LIVE-1")]
@@ -8,8 +8,8 @@ public static class GroupProgress
         new("GROUP-LIVE-1", "the coordinator removes a dead member from its group, even after a change of coordinator",
             p => p.Group is not { } group || !group.Members.Keys.Concat(group.Pending.Keys).Except(p.Alive).Any());
 
-    /// <summary>The value has one entry for each running member: the number of partitions that the member reads in the
-    /// group's present generation, or null if the member hasn't finished joining this generation.</summary>
+    /// <summary>The running members of a group eventually read all partitions. <c>Shares</c> contains the number of
+    /// partitions of each running member, or null for a member that is still joining the current generation.</summary>
     [Rule("GROUP-LIVE-2")]
     public static readonly ProgressProperty<(IReadOnlyList<int?> Shares, int Partitions)> PartitionsGetOwners =
         new("GROUP-LIVE-2", "all members that keep polling join the same generation, and together read all partitions",

@@ -143,7 +143,8 @@ public partial class Replica
         return true;
     }
 
-    /// <summary>Appends fetched batches. A new leader epoch starts directly after the previous batch, because
+    /// <summary>Appends fetched batches to the follower's log. If a batch has a new leader epoch, the follower records
+    /// the end of the previous batch as the epoch's start offset. The new batch's own offset could be too high, because
     /// compaction may have removed the epoch's first records.</summary>
     private static Step Receive(ReplicaState s, ImmutableArray<Batch> batches)
     {

@@ -1,6 +1,7 @@
 namespace Reference.Replication.Replicas;
 
-/// <summary>The results that the replicas of a partition must reach after all faults have stopped.</summary>
+/// <summary>The conditions that the replicas of a partition must eventually meet after all faults have
+/// stopped.</summary>
 public static class ReplicaProgress
 {
     [Rule("REPL-LIVE-1")]

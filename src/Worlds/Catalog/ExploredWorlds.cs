@@ -12,7 +12,8 @@ namespace Reference.Worlds.Catalog;
 public sealed record Request(ulong Seed, bool Reduced, Bounds Bounds);
 
 /// <summary>A simulation whose states the command <c>explore</c> can visit.</summary>
-/// <remarks><c>Make</c> creates the simulation, and receives true if events must be described in words.</remarks>
+/// <remarks>The function <c>Make</c> creates the simulation. Its argument says whether the simulation must record a
+/// description of each event.</remarks>
 public sealed record ExploredWorld(string Name, string Says, Func<Request, Exploration> Explore,
     Func<bool, Stage> Make)
 {
@@ -26,7 +27,7 @@ public sealed record ExploredWorld(string Name, string Says, Func<Request, Explo
     /// states.</summary>
     public static ExploredWorld Of(string name, string says, ZabSetup setup) => new(name, says,
         request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
-        // A setup keeps the state machines that it has created, so each run gets a copy of the setup.
+        // A ZabSetup caches state machines. Each run gets a copy of the ZabSetup, so that runs don't share the cache.
         _ => new Stage<ZabWorld>(() => ZabWorld.Start(setup with { })) { World = name, Nodes = setup.Servers });
 
     /// <summary>Describes the simulation of a partition. The simulation has no controller, and chooses the leaders

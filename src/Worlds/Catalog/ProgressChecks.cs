@@ -12,12 +12,12 @@ using Server = Reference.Coordination.Server;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>A short, repeatable search for a run that makes no progress.</summary>
-/// <param name="World">The simulation that is searched. It names its state machines, and can draw a run.</param>
-/// <param name="Find">Searches with the given rules and seed. Returns a failed run, or null.</param>
+/// <summary>A short, repeatable search for a simulated run in which a protocol gets stuck.</summary>
+/// <param name="World">The simulation to search.</param>
+/// <param name="Find">Searches with the given protocol rules and seed. Returns a failed run, or null.</param>
 public sealed record ProgressCheck(WorldEntry World, Func<Rules, ulong, Finding?> Find);
 
-/// <summary>The simulations that check progress properties.</summary>
+/// <summary>Lists the simulations that check that the protocols don't get stuck after faults.</summary>
 public static class ProgressChecks
 {
     private const int Runs = 40, StepsPerRun = 100, MostStates = 30_000;
@@ -36,11 +36,12 @@ public static class ProgressChecks
         Group("heal-group-static", isStatic: true),
     ];
 
-    /// <summary>Simulations for the command <c>explore</c>, in which no fair cycle may lack progress.</summary>
+    /// <summary>The simulations that the command <c>explore</c> searches for livelocks and deadlocks.</summary>
     public static ImmutableArray<ExploredWorld> Explored { get; } =
         [ExploredElection(crashes: 1), ExploredElection(crashes: 2)];
 
-    /// <summary>Checks of all progress properties. With correct rules, each takes about a second.</summary>
+    /// <summary>All short searches for runs in which a protocol gets stuck. If the protocol is correct, each search
+    /// takes about a second.</summary>
     public static ImmutableArray<ProgressCheck> All { get; } =
         [Simulated(WorldCatalog.Find("heal")!), ElectionCheck(), .. Recoveries.Select(Simulated)];
 

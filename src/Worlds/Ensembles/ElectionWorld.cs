@@ -3,12 +3,14 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Simulates an election among three servers, to check that every election ends. A run begins when only
-/// servers 1 and 3 still have to connect, and ends when a server wins.</summary>
-/// <remarks>Rounds and timers have no limits, so the states can form cycles. Server 3 is the best candidate, and it
-/// crashes first. It may stay down, or restart with or without its data. Servers repeat their votes only when no
-/// message is in flight, which keeps the number of states finite. To keep this number small, a message arrives at the
-/// latest when the next message follows it on the same connection.</remarks>
+/// <summary>Simulates an election among three servers, to check that every election ends. At the start of a run, server
+/// 2 is connected to servers 1 and 3, which aren't yet connected to each other. The run ends when a server
+/// wins.</summary>
+/// <remarks>The numbers of election rounds and timeouts are unlimited, so a run can return to an earlier state. The
+/// first crash always hits server 3, the best candidate, which then stays down or restarts with or without its data.
+/// Servers resend their votes only when no message is in flight, which keeps the number of states finite. If two
+/// messages wait on one connection, the older message is delivered immediately, which keeps the number of states
+/// small.</remarks>
 /// <param name="Setup">The state machines of the servers, and the number of crashes in a run.</param>
 /// <param name="Servers">The state of each server.</param>
 /// <param name="Links">The connections, with their messages in flight.</param>
@@ -19,7 +21,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
     private const int Deliver = 0, Connect = 1, Settle = 2, Repeat = 3, Stop = 4, Restart = 5, LoseDisk = 6;
     private const int Size = 3, Favourite = 2;
 
-    /// <summary>Ends a step even if servers with wrong rules never stop replying to each other.</summary>
+    /// <summary>The maximum number of events in one simulation step. Without this limit, buggy servers that keep
+    /// replying to each other would make a step endless.</summary>
     private const int MostEventsInStep = 50;
 
     /// <inheritdoc/>
@@ -74,9 +77,10 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         return f.Value;
     }
 
-    /// <summary>Carries out an event, and then all urgent deliveries.</summary>
-    /// <remarks>All this is one step. States that allow only an urgent delivery would let a fair run avoid all other
-    /// events forever.</remarks>
+    /// <summary>Carries out an event, and then delivers every message that the method <see cref="Urgent"/> selects.
+    /// Returns each event with the state after it.</summary>
+    /// <remarks>The event and the deliveries form one simulation step. As separate steps, the deliveries would briefly
+    /// disable all other events, so a run that postpones those events forever would count as fair.</remarks>
     private IEnumerable<(Move Move, ElectionWorld After)> WithUrgentDeliveries(Move first)
     {
         var (world, events) = (this, 0);
@@ -98,8 +102,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         _ => Crashed(move.Owner, LocalMove.Lose).Do(move.Owner, LocalMove.Start),
     };
 
-    /// <summary>Returns a delivery that must happen next, because two messages wait on one connection, or because the
-    /// receiver has no vote that the message could change.</summary>
+    /// <summary>Returns an event that delivers an urgent message, or null if no message is urgent. A message is urgent
+    /// if another message waits behind it, or if its receiver has no right to vote.</summary>
     private Move? Urgent()
     {
         for (var to = 0; to < Size; to++)

@@ -8,7 +8,8 @@ namespace Reference.Worlds.Groups;
 /// <summary>Checks that a consumer group works again after its faults have stopped.</summary>
 public sealed partial record TimedGroup
 {
-    /// <summary>The time limit of each progress property: two rebalances and a session timeout, in ticks.</summary>
+    /// <summary>How many clock ticks the group may take for each stage of its recovery. The limit equals two rebalance
+    /// timeouts plus one session timeout.</summary>
     private const int RecoveryRounds =
         (2 * TimedGroupSetup.MaxPollMs + TimedGroupSetup.SessionMs) / TimedGroupSetup.TickMs;
 
@@ -18,8 +19,9 @@ public sealed partial record TimedGroup
 
     private IEnumerable<ConsumerState> Running => _members.Where(m => m.IsUp).Select(m => m.State);
 
-    /// <summary>Adds a check of recovery to this simulation. Dead members must leave the group, and the other members
-    /// must get all partitions. In one variant of the check, another broker first becomes the coordinator.</summary>
+    /// <summary>Returns a simulation that also checks that the consumer group recovers after faults. The coordinator
+    /// must remove dead members, and the running members must get all partitions. One of the two tested scenarios
+    /// begins with a change of coordinator.</summary>
     public Recovering<TimedGroup> WithRecovery() => new(this, Recover, variants: 2);
 
     private static void Recover(RecoveryRun<TimedGroup> run)
@@ -55,7 +57,8 @@ public sealed partial record TimedGroup
     private TimedGroup Stored(Append append) =>
         append.Records is [.., GenerationRecord last] ? this with { _stored = last } : this;
 
-    /// <summary>Replaces the coordinator. The new coordinator has no alarms, and knows only the log.</summary>
+    /// <summary>Simulates a change of the group coordinator. The new coordinator inherits no timers, and loads the
+    /// group's state from the log.</summary>
     private TimedGroup WithNewCoordinator()
     {
         var epoch = _coordinator.Epoch + 1;

@@ -7,17 +7,20 @@ namespace Reference.Worlds.Partitions;
 /// <summary>Checks that a partition works again after its faults have stopped.</summary>
 public sealed partial record ReplicaWorld
 {
-    /// <summary>The time limit of each progress property. A round takes a tenth of replica.lag.time.max.ms.</summary>
+    /// <summary>How many time steps the partition may take for each stage of its recovery. One time step is a tenth of
+    /// <c>replica.lag.time.max.ms</c>.</summary>
     private const int RecoveryRounds = 80;
 
     private const int Nobody = -1;
 
-    /// <summary>The state of the leader that the ensemble names. Null while this broker doesn't lead.</summary>
+    /// <summary>The state of the replica that ZooKeeper lists as the partition's leader. Null if that replica is down
+    /// or hasn't begun to lead.</summary>
     private ReplicaState? PresentLeader => Brokers.FirstOrDefault(
         b => b is { IsUp: true, State.Lead: not null } && b.State.Partition!.LeaderEpoch == Stored.LeaderEpoch)?.State;
 
-    /// <summary>Adds a check of recovery to this simulation. First, all replicas must catch up. Then any one broker
-    /// stops for good, and the other brokers must still acknowledge a record.</summary>
+    /// <summary>Returns a simulation that also checks that the partition recovers after faults. First, all replicas
+    /// must catch up. Then one broker stops permanently, and the other brokers must still acknowledge a
+    /// record.</summary>
     public Recovering<ReplicaWorld> WithRecovery() => new(this, Recover, variants: Brokers.Length);
 
     private static void Recover(RecoveryRun<ReplicaWorld> run)
@@ -29,7 +32,7 @@ public sealed partial record ReplicaWorld
         });
         var caughtUp = ReplicaProgress.ReplicasCatchUp
             .Of<ReplicaWorld>(w => (w.PresentLeader, [.. w.Brokers.Select(b => b.State)]));
-        // The leader may still remove followers that lagged during the faults, and then refuse a record for a while.
+        // Let time pass first: just after the faults, the leader may still shrink the ISR and then refuse records.
         run.Repeat(2 * (int)ReplicaSetup.LagMs, () => RecoveryRound(run, down: Nobody));
         run.Await(caughtUp, RecoveryRounds, () => RecoveryRound(run, down: Nobody), DescribeReplicas);
         WriteWithout(run, down: run.Variant);
@@ -38,7 +41,8 @@ public sealed partial record ReplicaWorld
     private static void WriteWithout(RecoveryRun<ReplicaWorld> run, int down)
     {
         run.Do(new(Kill, down));
-        // A dead follower keeps its session, so the leader must shrink the ISR without the controller's help.
+        // Expire the killed broker's ZooKeeper session only if that broker was the leader.
+        // If a follower was killed, the leader must shrink the ISR without the controller's help.
         if (run.World.Stored.Leader == Id(down)) run.Do(new(Expire, down));
         var acknowledged = ReplicaProgress.WritesAreAcknowledged
             .Of<ReplicaWorld>(w => (2 * w.Setup.Records, w.Acknowledged.Select(promise => promise.Record.Value)));
@@ -63,8 +67,8 @@ public sealed partial record ReplicaWorld
         });
     }
 
-    /// <summary>Tells a follower that its request has failed, if neither the request nor a response is in flight.
-    /// Real brokers notice this with a timeout.</summary>
+    /// <summary>Simulates a timeout of a follower's request to its leader, if neither the request nor a response is
+    /// still in flight.</summary>
     private ReplicaWorld WithLostRequestTimedOut(int i) =>
         Brokers[i].Asking is var (leader, epoch) && Links.Between(i, leader.Value - 1) is { To0: [], To1: [] }
             ? Heard(i, epoch).Step(i, new LeaderUnreachable(epoch), $"the request of {i + 1} times out") : this;

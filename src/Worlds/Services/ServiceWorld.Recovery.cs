@@ -7,12 +7,14 @@ namespace Reference.Worlds.Services;
 /// <summary>Checks that the coordination service works again after its faults have stopped.</summary>
 public sealed partial record ServiceWorld
 {
-    /// <summary>The time limit of each progress property. In a round, one message arrives on each connection.</summary>
+    /// <summary>How many time steps the service may take for each stage of its recovery. In one time step, each
+    /// connection delivers one message.</summary>
     private const int RecoveryRounds = 100;
 
-    /// <summary>Adds a check of recovery to this simulation. All waiting requests must get responses, a client must be
-    /// able to use every server, and the sessions of silent clients must end.</summary>
-    /// <remarks>In one variant of the check, all clients are silent from the start.</remarks>
+    /// <summary>Returns a simulation that also checks that the coordination service recovers after faults. Waiting
+    /// requests must get responses, a client must be able to use every server, and the sessions of silent clients must
+    /// expire.</summary>
+    /// <remarks>In one of the tested scenarios, no client sends anything after the faults have stopped.</remarks>
     public Recovering<ServiceWorld> WithRecovery() => new(this, Recover, variants: Clients.Length + 1);
 
     private static void Recover(RecoveryRun<ServiceWorld> run)
@@ -30,7 +32,8 @@ public sealed partial record ServiceWorld
         AwaitEndOfSessions(run);
     }
 
-    /// <summary>A client writes at one server after the other. So it arrives with the latest zxid.</summary>
+    /// <summary>Connects a client to each server in turn, and lets the client write there. The writes test that the
+    /// next server accepts a client that has seen the latest zxid.</summary>
     private static void UseEveryServer(RecoveryRun<ServiceWorld> run, int c)
     {
         var node = run.World.Servers.Length + c;

@@ -5,7 +5,7 @@ using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Checking;
 
-/// <summary>Tests the checks with the protocol in examples/Paxos.</summary>
+/// <summary>Tests the model checker and the random simulation, using the protocol in examples/Paxos.</summary>
 public class ProtocolTests
 {
     [Fact]

@@ -6,17 +6,20 @@ using Service = Reference.Coordination;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>State machines with wrong rules that destroy no data, but prevent progress.</summary>
+/// <summary>Versions of the protocols with deliberate bugs that destroy no data, but make the servers get
+/// stuck.</summary>
 public static class StallingCores
 {
-    /// <summary>A server keeps voting for a candidate that has lost its disk.</summary>
+    /// <summary>A deliberate bug: a server keeps voting for a candidate that has lost its disk.</summary>
     public class KeepsLostCandidate(PeerSettings settings) : Peer(settings)
     {
         protected override bool HasCandidateLostData(NodeState s) => false;
     }
 
-    /// <summary>A server that enters a later round starts from its old vote, not from a vote for itself.</summary>
-    /// <remarks>This bug causes a livelock only together with the bug of the base class.</remarks>
+    /// <summary>A deliberate bug: a server that enters a later election round keeps its old vote, instead of first
+    /// voting for itself.</summary>
+    /// <remarks>Keeping the old vote causes a livelock only together with the bug
+    /// <see cref="KeepsLostCandidate"/>.</remarks>
     public sealed class KeepsOldVote(PeerSettings settings) : KeepsLostCandidate(settings)
     {
         private Vote? _kept;
@@ -37,7 +40,8 @@ public static class StallingCores
         protected override bool IsLagging(ReplicaState s, Follower follower, long nowMs) => false;
     }
 
-    /// <summary>The leader commits records only if the ISR is larger than min.insync.replicas.</summary>
+    /// <summary>A deliberate bug: the leader commits records only if the ISR is larger than
+    /// <c>min.insync.replicas</c>.</summary>
     public sealed class NeedsSpareReplica(BrokerId me, long lagMs) : Replica(me, lagMs)
     {
         protected override bool HasMinInSync(ReplicaState s) =>
@@ -66,7 +70,8 @@ public static class StallingCores
             m.Request is Service.OpenSessionRequest ? base.OnForward(s, from, m, at) : new(s, []);
     }
 
-    /// <summary>A new coordinator sets no alarms for the members that it finds in its log.</summary>
+    /// <summary>A deliberate bug: a new group coordinator starts no session timers for the members that it loads from
+    /// its log.</summary>
     public sealed class KeepsInheritedMembers(GroupSettings settings) : Coordinator(settings)
     {
         protected override Step<CoordinatorState, GroupEffect> OnLogRead(CoordinatorState s, LogRead i) =>
