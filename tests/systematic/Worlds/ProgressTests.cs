@@ -56,6 +56,10 @@ public class ProgressTests
         Assert.Matches("(?s)RULE BROKEN HERE.*REPEAT FOREVER.*repeat their votes.*Server 3 has lost its data", drawing);
     }
 
+    [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    public void A_server_that_keeps_a_candidate_without_data_causes_a_livelock() => Assert.Equal("ZAB-LIVE-2",
+        Check("election-ends-2").Find(Rules.True.With(typeof(KeepsLostCandidate)), 1)?.Broken.Invariant);
+
     private static ProgressCheck Check(string world) => ProgressChecks.All.Single(check => check.World.Name == world);
 
     private static string Drawn(Stage stage, Finding finding)
