@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using CliWrap;
 using CliWrap.Buffered;
 using Reference.Commands;
 using Reference.Integration.Clients;
@@ -7,28 +6,8 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Operating;
 
-/// <summary>Publishes the native executable once for all tests that need it.</summary>
-public sealed class Published : IDisposable
-{
-    private readonly TemporaryFolder _folder = new();
-    private Task<BufferedCommandResult>? _publishing;
-
-    /// <summary>Returns the path of the executable. The test fails if publishing gives a warning or a second
-    /// file.</summary>
-    public async Task<string> FileAsync()
-    {
-        _publishing ??= Cli.Wrap("dotnet").WithValidation(CommandResultValidation.None)
-            .WithArguments(["publish", Installed.InRepository("src/Reference"), "--disable-build-servers",
-                "-o", _folder.Path]).ExecuteBufferedAsync().Task;
-        Assert.DoesNotContain("warning", Operator.Succeeded(await _publishing));
-        return Assert.Single(Directory.GetFileSystemEntries(_folder.Path));
-    }
-
-    public void Dispose() => _folder.Dispose();
-}
-
-[Collection(OwnProcesses.Name)]
-public sealed class NativeExecutable(Published published) : IClassFixture<Published>, IDisposable
+[Collection(Published.Name)]
+public sealed class NativeExecutable(Published published) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 

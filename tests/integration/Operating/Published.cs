@@ -1,0 +1,52 @@
+using CliWrap;
+using CliWrap.Buffered;
+using Reference.Integration.Clients;
+using Reference.Integration.Hosting;
+using Xunit.Abstractions;
+
+[assembly: TestCollectionOrderer("Reference.Integration.Operating.NativeTestsLast", "Reference.Integration")]
+
+namespace Reference.Integration.Operating;
+
+/// <summary>Publishes the native executable once for all tests that need it.</summary>
+public sealed class Published : IDisposable
+{
+    public const string Name = "native executable";
+
+    private static TemporaryFolder? _folder;
+    private static Task<BufferedCommandResult>? _publishing;
+
+    /// <summary>Starts the native compiler with the lowest priority, unless it has already been started.</summary>
+    public static Task<BufferedCommandResult> Start() => _publishing ??= Cli.Wrap("nice")
+        .WithArguments(["-n", "19", "dotnet", "publish", Installed.InRepository("src/Reference"),
+            "--disable-build-servers", "-o", (_folder = new()).Path])
+        .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync().Task;
+
+    /// <summary>Returns the path of the executable. The test fails if publishing gives a warning or a second
+    /// file.</summary>
+    public async Task<string> FileAsync()
+    {
+        Assert.DoesNotContain("warning", Operator.Succeeded(await Start()));
+        return Assert.Single(Directory.GetFileSystemEntries(_folder!.Path));
+    }
+
+    public void Dispose()
+    {
+        _publishing?.Wait();
+        _folder?.Dispose();
+    }
+}
+
+/// <summary>Runs the tests of the native executable after all other tests. The native compiler needs minutes, so it
+/// starts first, and uses the processor time that the other tests leave.</summary>
+[CollectionDefinition(Published.Name, DisableParallelization = true)]
+public sealed class NativeTestsLast : ITestCollectionOrderer, ICollectionFixture<Published>
+{
+    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections)
+    {
+        var ordered = testCollections.OrderBy(collection => collection.DisplayName == Published.Name).ToList();
+        if (ordered is [.., { DisplayName: Published.Name }] && Installed.Missing(Installed.Gcc) is null)
+            _ = Published.Start();
+        return ordered;
+    }
+}
