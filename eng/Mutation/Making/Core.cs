@@ -1,0 +1,35 @@
+namespace Reference.Mutation.Making;
+
+/// <summary>Describes where the code of one protocol is. The command <c>mutate</c> tests each protocol
+/// separately.</summary>
+/// <param name="Name">The name of the protocol on the command line.</param>
+/// <param name="Folder">The folder of the code in <c>src</c>, and of its tests in <c>tests/systematic</c>.</param>
+/// <param name="WorldFolders">The folders in <c>src/Worlds</c> whose simulations run the protocol.</param>
+internal sealed record Core(string Name, string Folder, params string[] WorldFolders)
+{
+    public static ImmutableArray<Core> All { get; } =
+    [
+        new("zab", "Zab", "Ensembles"),
+        new("coordination", "Coordination", "Services"),
+        new("replicas", "Replication", "Partitions", "Clusters"),
+        new("controllers", "Replication/Controllers", "Clusters"),
+        new("groups", "Replication/Groups", "Groups"),
+    ];
+
+    public string Project => Folder.Split('/')[0];
+
+    /// <summary>Returns the protocols that a name selects. The name is that of a protocol, that of a project, or
+    /// "all".</summary>
+    public static ImmutableArray<Core> Named(string name) =>
+        [.. All.Where(core => name == "all" || name == core.Name || name == core.Project.ToLowerInvariant())];
+
+    /// <summary>Returns whether a source file belongs to this protocol, and not to another protocol in a
+    /// subfolder.</summary>
+    public bool Owns(string file) =>
+        this == All.LastOrDefault(core => file.StartsWith($"src/{core.Folder}/", StringComparison.Ordinal));
+
+    /// <summary>Returns whether the simulations in the given subfolder of <c>src/Worlds</c> may run this protocol. The
+    /// result is also true if no protocol lists the subfolder in <c>WorldFolders</c>.</summary>
+    public bool MayRunIn(string folder) =>
+        WorldFolders.Contains(folder) || !All.Any(core => core.WorldFolders.Contains(folder));
+}

@@ -1,0 +1,62 @@
+using Reference.Mutation.Making;
+
+namespace Reference.Mutation.Running;
+
+/// <summary>A simulation or unit test, and its outcome on the unchanged code.</summary>
+internal sealed record Baseline(Check Check, Outcome Outcome)
+{
+    public bool Reaches(int mutant) => Outcome.Visits[mutant] > 0;
+}
+
+/// <summary>The outcomes of all simulations and unit tests on the unchanged code. Each outcome records which of the
+/// places to be mutated were executed.</summary>
+internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
+{
+    /// <summary>Runs all tests once, and shares the given CPU time equally among the simulations.</summary>
+    /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
+    /// differently when it is repeated.</exception>
+    public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,
+        double seconds)
+    {
+        return new(Run(Check.Start), [.. Rounds(simulations, Run, seconds)],
+            [.. tests.Select(Run).OrderBy(test => test.Outcome.Seconds)]);
+
+        Baseline Run(Check check)
+        {
+            var outcome = worker.Run(check, MutantSwitch.None, double.PositiveInfinity);
+            return outcome.Failure is null ? new(check, outcome)
+                : throw new InvalidDataException($"A check fails without a mutant: {check}: {outcome.Failure.Details}");
+        }
+    }
+
+    /// <summary>Runs the simulations in short rounds until the given time is used up. To share the time equally, the
+    /// method always picks the simulation with the lowest total time, including an estimate for its next
+    /// round.</summary>
+    private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, double seconds)
+    {
+        var waiting = new PriorityQueue<(Check Check, double Used), double>();
+        foreach (var done in first.Select(check => Repeat(check, run)).OrderBy(done => done.Outcome.Seconds))
+            yield return PlanNext(done, 0);
+        while (seconds > 0 && waiting.TryDequeue(out var next, out _))
+            yield return PlanNext(run(next.Check), next.Used);
+
+        Baseline PlanNext(Baseline done, double usedBefore)
+        {
+            var (check, took) = (done.Check, done.Outcome.Seconds);
+            var (used, growth) = (usedBefore + took, check.Method == Method.Explore ? Check.Growth : 1);
+            seconds -= took;
+            if (!done.Outcome.IsFixpoint)
+                waiting.Enqueue((check with { Round = check.Round + 1 }, used), used + growth * took);
+            return done;
+        }
+    }
+
+    /// <summary>Runs a simulation twice, and throws if the two runs execute different code. A difference suggests a
+    /// static cache, which could carry results from one mutant over to the next.</summary>
+    private static Baseline Repeat(Check check, Func<Check, Baseline> run)
+    {
+        var (first, second) = (run(check), run(check));
+        return first.Outcome.Visits.SequenceEqual(second.Outcome.Visits) ? second
+            : throw new InvalidDataException($"A repetition of {check} ran other code. Look for a static cache.");
+    }
+}

@@ -1,0 +1,67 @@
+namespace Reference.Checking.Fairness;
+
+/// <summary>Searches a model of a protocol for livelocks and deadlocks.</summary>
+/// <remarks>The search considers only fair runs. In a fair run, faults eventually stop, and every other event that
+/// stays possible eventually happens (weak fairness; Lamport, "Specifying Systems", chapter 8). The search recognizes
+/// an event by its <see cref="Move"/>, so the model must use the same <c>Move</c> for the event in every
+/// state.</remarks>
+public static class FairCycles
+{
+    /// <summary>Visits the states of a model, and checks the invariants. If all invariants hold, the method looks for a
+    /// livelock or deadlock in which <paramref name="property"/> never becomes true.</summary>
+    /// <remarks>The search uses one thread, and keeps all transitions in memory. If <paramref name="bounds"/> ends the
+    /// search early, the search may miss failures, but never reports a false one.</remarks>
+    public static Exploration Explore<TState>(IModel<TState> model, ProgressProperty<TState> property,
+        Bounds? bounds = null)
+    {
+        var graph = new StateGraph<TState>(model, property);
+        var explored = Explorer.Run(graph, (bounds ?? new()) with { Workers = 1 });
+        if (explored.Violation is not null) return explored;
+
+        var trap = Components.Of(graph.Waiting).Where(IsFair).MinBy(states => states.Min(s => s.Number));
+        if (trap is null) return explored;
+
+        var entry = trap.MinBy(s => s.Number)!;
+        var (initial, way) = entry.WayFromStart();
+        var cycle = CycleThrough(entry, trap);
+        var facts = cycle.Count == 0 ? "the run is at a dead end: only a fault could still happen"
+            : $"the run can repeat its last {Words.Count(cycle.Count, "step")} forever";
+        var run = new Violation(initial, [.. way, .. cycle.Select(edge => edge.Move)],
+            new(property.Rule, property.Claim, facts)) { Kinds = model.Kinds, CycleLength = cycle.Count };
+        return explored with { Fixpoint = false, Stopped = null, Violation = run };
+    }
+
+    /// <summary>Returns whether a run can stay in the given states forever without starving an event. An event is
+    /// starved if it is possible in all of these states, but always leads out of them.</summary>
+    private static bool IsFair(HashSet<Vertex> states) => states.First().Edges.All(due =>
+        states.Any(s => !s.Allows(due.Move) || s.Edges.Any(e => e.Move == due.Move && states.Contains(e.To))));
+
+    /// <summary>Returns a cycle from <c>entry</c> back to <c>entry</c> that includes every event that stays possible
+    /// throughout the cycle. The result is empty if <c>entry</c> has no outgoing edge.</summary>
+    private static List<Edge> CycleThrough(Vertex entry, HashSet<Vertex> states)
+    {
+        List<Edge> cycle = [];
+        foreach (var due in entry.Edges)
+        {
+            bool Serves(Edge edge) => edge.Move == due.Move || !edge.To.Allows(due.Move);
+            if (!cycle.Exists(Serves)) cycle.AddRange(ShortestPath(End(), states, Serves));
+        }
+        if (End() != entry) cycle.AddRange(ShortestPath(End(), states, edge => edge.To == entry));
+        return cycle;
+
+        Vertex End() => cycle.Count == 0 ? entry : cycle[^1].To;
+    }
+
+    private static ImmutableList<Edge> ShortestPath(Vertex from, HashSet<Vertex> within, Predicate<Edge> isLast)
+    {
+        Dictionary<Vertex, ImmutableList<Edge>> paths = new() { [from] = [] };
+        for (var next = new Queue<Vertex>([from]); next.TryDequeue(out var state);)
+            foreach (var edge in state.Edges.Where(edge => within.Contains(edge.To)))
+            {
+                var path = paths[state].Add(edge);
+                if (isLast(edge)) return path;
+                if (paths.TryAdd(edge.To, path)) next.Enqueue(edge.To);
+            }
+        throw new InvalidOperationException("the states of a component must be able to reach each other");
+    }
+}

@@ -1,0 +1,97 @@
+namespace Reference.Checking.Fairness;
+
+/// <summary>Continues a simulated run without random faults, and checks that the simulated system recovers within a
+/// limited number of time steps (rounds). Once a check has failed, further calls don't change the simulation.</summary>
+/// <param name="start">The simulation at the moment when the random faults stop.</param>
+/// <param name="variant">The seed for the order of events and for the speed of each node's timers.</param>
+public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld : class, IWorld<TWorld>
+{
+    private const int ShortestTimerRounds = 3, TimerSpeeds = 3;
+
+    private readonly List<Func<int, IEnumerable<RunEvent>>> _story = [];
+    private Draws _draws = new((ulong)variant);
+    private Broken? _late;
+    private int _round, _reached;
+
+    public TWorld World { get; private set; } = start;
+
+    /// <summary>The number of the recovery scenario that this run tests. For example, the number can select which node
+    /// is stopped.</summary>
+    public int Variant => variant;
+
+    /// <summary>The invariant or the progress property that has failed, or null.</summary>
+    public Broken? Broken => World.Broken ?? _late;
+
+    /// <summary>Returns whether a node's timers expire in the current time step. Depending on the node, timers expire
+    /// every 3, 4 or 5 time steps.</summary>
+    /// <remarks>The period of a node's timers never changes. With random periods, a lucky order of timeouts could end a
+    /// livelock and so hide a bug.</remarks>
+    public bool IsTimerDue(int node) => _round % (ShortestTimerRounds + (node + variant) % TimerSpeeds) == 0;
+
+    /// <summary>Changes the simulation directly, for example to raise a limit or to advance a clock.</summary>
+    public void Change(Func<TWorld, TWorld> change)
+    {
+        if (Broken is null) World = change(World);
+    }
+
+    /// <summary>Adds a remark to the diagram of the run. <paramref name="node"/> is the zero-based index of the node
+    /// that the remark is about.</summary>
+    public void Note(int node, string text)
+    {
+        if (Broken is null) _story.Add(number => RunEvent.OfTrail([text], node + 1, number));
+    }
+
+    /// <summary>Carries out an event. Returns false if the event isn't possible.</summary>
+    public bool Do(Move move)
+    {
+        var before = World;
+        if (Broken is not null || before.After(move) is not { } after) return false;
+        World = after;
+        _story.Add(number => RunEvent.OfStep(before, move, after, number));
+        return true;
+    }
+
+    /// <summary>Carries out all events that are possible now and meet a condition, in a random order.</summary>
+    public void DoAll(Predicate<Move> condition)
+    {
+        List<Move> moves = [];
+        World.Moves(moves);
+        for (moves = moves.FindAll(condition); moves.Count > 0;)
+        {
+            var at = _draws.Below(moves.Count);
+            Do(moves[at]);
+            moves.RemoveAt(at);
+        }
+    }
+
+    /// <summary>Advances the simulation by the given number of time steps, and calls <paramref name="round"/> in
+    /// each.</summary>
+    public void Repeat(int rounds, Action round)
+    {
+        for (var last = _round + rounds; _round < last; _round++) round();
+    }
+
+    /// <summary>Calls <paramref name="round"/> until <paramref name="property"/> is true. The run fails if the property
+    /// is still false after <paramref name="rounds"/> calls.</summary>
+    /// <param name="property">The result to wait for.</param>
+    /// <param name="rounds">The greatest number of rounds that is allowed.</param>
+    /// <param name="round">Carries out the events of one round.</param>
+    /// <param name="describe">Describes the state in which the simulation is stuck.</param>
+    public void Await(ProgressProperty<TWorld> property, int rounds, Action round, Func<TWorld, string> describe)
+    {
+        for (var last = _round + rounds; Broken is null && !property.Holds(World); _round++)
+        {
+            if (_round < last) round();
+            else _late = new(property.Rule, property.Claim, $"after {rounds} rounds without faults, {describe(World)}");
+        }
+        if (Broken is not null || _story.Count == _reached) return;
+        _story.RemoveRange(_reached, _story.Count - _reached);
+        Note(0, $"… some steps later, {property.Rule} holds");
+        _reached = _story.Count;
+    }
+
+    /// <summary>Returns the events for a diagram of the run. One remark replaces the steps of each successful call of
+    /// <c>Await</c>, and repeated events appear only once.</summary>
+    internal IEnumerable<RunEvent> Tell(int number) =>
+        _story.SelectMany(tell => tell(number)).DistinctBy(e => $"{e.From} {e.Node} {e.Text}");
+}
