@@ -38,15 +38,19 @@ public static class DataFolder
 
     private static void Check(IDisk disk, string path, string expected, string what)
     {
-        using var file = disk.Open(path, create: true);
-        var bytes = new byte[Math.Min(file.Length, 4096)];
-        file.Read(0, bytes);
-        var found = Encoding.ASCII.GetString(bytes).Trim();
+        var found = disk.Exists(path) ? Read(disk, path) : "";
         if (found == expected) return;
         if (found.Length > 0)
             throw new UserError($"{disk.Root} holds the data of {what} {found}, and this is {what} {expected}: give "
                 + $"this server its own dataDir, or correct {path} if that file is wrong");
-        file.Write(0, Encoding.ASCII.GetBytes(expected + "\n"));
-        file.Flush();
+        AtomicFile.Write(disk, path, Encoding.ASCII.GetBytes(expected + "\n"));
+    }
+
+    private static string Read(IDisk disk, string path)
+    {
+        using var file = disk.Open(path, create: false);
+        var bytes = new byte[Math.Min(file.Length, 4096)];
+        file.Read(0, bytes);
+        return Encoding.ASCII.GetString(bytes).Trim();
     }
 }
