@@ -59,6 +59,8 @@ public sealed class PageBudgets
         for (var round = 0; round < times && !findsBugs; round++)
         {
             var tab = await browser.NewTabAsync();
+            // Chromium needs a moment to start this tab's process and to end the last one. This time doesn't count.
+            await Task.Delay(TimeSpan.FromSeconds(2));
             await budgets.Start(tab, site);
             await budgets.Play(tab, site);
             await tab.CloseAsync();

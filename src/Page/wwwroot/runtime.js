@@ -13,5 +13,7 @@ async function readBundle(bundle) {
 
 export function loadBootResource(type, name) {
   if (type === 'dotnetwasm') return engine;
-  if (type === 'assembly') return assemblies.then(files => new Response(files.get(name)));
+  if (type !== 'assembly') return undefined;
+  // A real Response would copy the bytes through a stream, which delays the start.
+  return assemblies.then(files => ({ ok: true, url: name, arrayBuffer: async () => files.get(name) }));
 }

@@ -79,7 +79,7 @@ public sealed class Continuation
         var entries = _log.Term is null
             ? Words.List(_kept.Select(entry => $"transaction {entry.Epoch}.{entry.Number}"))
             : Words.List(_kept.Select(entry => $"offset {entry.Number - 1}").Distinct());
-        return $"The simulation shortens the logs: it keeps only {entries}, and renumbers them.";
+        return $"The simulation shortens the logs: it keeps only {entries}, with new numbering.";
     }
 
     private string Omissions()
