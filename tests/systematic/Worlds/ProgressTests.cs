@@ -57,8 +57,12 @@ public class ProgressTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
-    public void A_server_that_keeps_a_candidate_without_data_causes_a_livelock() => Assert.Equal("ZAB-LIVE-2",
-        Check("election-ends-2").Find(Rules.True.With(typeof(KeepsLostCandidate)), 1)?.Broken.Invariant);
+    public void A_server_that_keeps_a_candidate_without_data_causes_a_livelock()
+    {
+        var rules = Rules.True.With(typeof(KeepsLostCandidate));
+        var explored = ProgressChecks.ExploreElection(rules, crashes: 2, seed: 0, new());
+        Assert.Equal("ZAB-LIVE-2", explored.Violation?.Broken.Invariant);
+    }
 
     private static ProgressCheck Check(string world) => ProgressChecks.All.Single(check => check.World.Name == world);
 
