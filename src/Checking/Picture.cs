@@ -13,7 +13,7 @@ public sealed record Picture(ImmutableArray<NodePicture> Nodes, ImmutableArray<M
 /// <param name="Name">The node's name inside a sentence, such as "server 1" or "the coordinator".</param>
 /// <param name="Badge">One or two characters that label the circle that represents the node.</param>
 /// <param name="Role">Decides how the node's circle looks.</param>
-/// <param name="Status">What the node does now, such as "leads epoch 1".</param>
+/// <param name="Status">The node's present activity, such as "leads epoch 1".</param>
 public sealed record NodePicture(string Name, string Badge, NodeRole Role, string Status)
 {
     /// <summary>The data that the node would lose in a power failure.</summary>

@@ -17,8 +17,8 @@ internal enum ChangeKind
 /// <param name="Change">A description of the change, for the report.</param>
 internal sealed record Mutant(ChangeKind Kind, SyntaxNode Original, SyntaxNode Replacement, string Change)
 {
-    /// <summary>A hash that identifies this mutant. The hash stays the same until somebody edits the mutated
-    /// method.</summary>
+    /// <summary>A hash that identifies this mutant. The hash stays the same until the code of the mutated
+    /// method changes.</summary>
     public string Id => field ??= Hash($"{File} {Member} {Original.SpanStart - Member.SpanStart} {Replacement}");
 
     public string File => Original.SyntaxTree.FilePath;

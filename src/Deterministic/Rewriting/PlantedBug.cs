@@ -7,7 +7,7 @@ namespace Reference.Deterministic.Rewriting;
 /// <summary>A bug that the simulation can put into a server on purpose, to show that the checks find it. The bug
 /// replaces a call in the server's compiled code by a call of a method in <see cref="Mistakes"/>.</summary>
 /// <param name="Name">The name of the bug on the command line.</param>
-/// <param name="Description">What the server does wrong.</param>
+/// <param name="Description">A description of the server's mistake.</param>
 /// <param name="Type">A prefix of the full name of the type in which calls are replaced.</param>
 /// <param name="Call">The name of the method whose calls are replaced.</param>
 public sealed record PlantedBug(string Name, string Description, string Type, string Call)

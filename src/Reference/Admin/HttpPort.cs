@@ -32,7 +32,7 @@ public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
     public string Url => _kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single();
 
     /// <summary>Sends a response that consists of a status code and a plain text.</summary>
-    public static Task Text(HttpContext context, int status, string text)
+    protected static Task Text(HttpContext context, int status, string text)
     {
         (context.Response.StatusCode, context.Response.ContentType) = (status, "text/plain; charset=utf-8");
         return context.Response.WriteAsync(text + "\n");

@@ -33,9 +33,13 @@ internal sealed class ClusterHistory
 
     /// <summary>Returns the newest entry at or before the given time. The entry that a user has selected stays
     /// available after all other entries of its age are gone.</summary>
-    public Entry At(long ms) => ms >= NewestMs ? _entries[^1]
-        : _selected = _entries.FindLast(entry => entry.Moment.AtMs <= ms)
-            ?? (_selected?.Moment.AtMs <= ms ? _selected : _entries[0]);
+    public Entry At(long ms)
+    {
+        if (ms >= NewestMs) return _entries[^1];
+        var oldest = _selected?.Moment.AtMs <= ms ? _selected : _entries[0];
+        _selected = _entries.FindLast(entry => entry.Moment.AtMs <= ms) ?? oldest;
+        return _selected;
+    }
 
     /// <param name="atMs">The time that the user has selected.</param>
     /// <param name="partition">The chosen partition. If it doesn't exist, the report has the first partition.</param>

@@ -25,9 +25,9 @@ public interface ILocalServer
     void Kill();
 }
 
-/// <summary>What is known about a process at one moment.</summary>
+/// <summary>The last known state of a server process.</summary>
 /// <param name="Id">The id of the ensemble server or broker.</param>
-/// <param name="View">What the web page shows about the process.</param>
+/// <param name="View">The process's name and status, as the web page shows them.</param>
 /// <param name="Absence"><c>Silent</c> if the process hangs, <c>Down</c> if it has stopped, or null if it
 /// responds.</param>
 /// <param name="State">The last response of the process to <c>GET /state</c>, or null.</param>

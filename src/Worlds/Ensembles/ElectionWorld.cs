@@ -103,7 +103,7 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
     };
 
     /// <summary>Returns an event that delivers an urgent message, or null if no message is urgent. A message is urgent
-    /// if another message waits behind it, or if its receiver has no right to vote.</summary>
+    /// if a later message waits in the same queue, or if its receiver has no right to vote.</summary>
     private Move? Urgent()
     {
         for (var to = 0; to < Size; to++)
