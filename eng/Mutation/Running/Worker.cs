@@ -57,7 +57,7 @@ internal static class Worker
     /// later under some mutant, and leave a wrong value in a static field.</summary>
     private static Outcome InitializeStaticFields()
     {
-        var types = Core.All.Select(core => core.Project).Append("Worlds").Distinct()
+        var types = Core.All.Select(core => core.Project).Concat(["Worlds", "Specifications"]).Distinct()
             .SelectMany(project => Assembly.Load($"Reference.{project}").GetTypes());
         foreach (var type in types.Where(t => !t.ContainsGenericParameters && !t.Name.StartsWith('<')))
             RuntimeHelpers.RunClassConstructor(type.TypeHandle);

@@ -1,7 +1,9 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Reference.Checking;
 using Reference.Hosting;
+using Reference.Specifications.Catalog;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Commands;
@@ -17,6 +19,8 @@ public static class WalkCommand
             Description = "The world to simulate. A world is a small simulated system.",
         };
         var worlds = WorldCatalog.All.AddRange(ProgressChecks.Recoveries);
+        // The native executable leaves out the specifications, so that the file stays small.
+        if (RuntimeFeature.IsDynamicCodeSupported) worlds = worlds.AddRange(SpecifiedWorlds.All);
         world.AcceptOnlyFromAmong([.. worlds.Select(w => w.Name)]);
         var seed = new Option<ulong>("--seed")
         {

@@ -1,0 +1,18 @@
+using Reference.Specifications.Clusters;
+using Reference.Specifications.Ensembles;
+using Reference.Specifications.Groups;
+using Reference.Specifications.Partitions;
+using Reference.Specifications.Services;
+using Reference.Worlds.Catalog;
+
+namespace Reference.Specifications.Catalog;
+
+/// <summary>Lists the simulations that compare each step of a protocol with a specification. The commands <c>walk</c>
+/// and <c>mutate</c> run these simulations.</summary>
+public static class SpecifiedWorlds
+{
+    public static ImmutableArray<WorldEntry> All { get; } =
+    [
+        .. EnsembleChecks.All, .. ServiceChecks.All, .. PartitionChecks.All, .. ClusterChecks.All, .. GroupChecks.All,
+    ];
+}

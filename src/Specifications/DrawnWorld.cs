@@ -1,0 +1,90 @@
+using Reference.Checking;
+
+namespace Reference.Specifications;
+
+/// <summary>The base class of simulations that make up random inputs for a protocol, and compare each result with a
+/// specification.</summary>
+/// <remarks>Each event changes a shallow copy of the simulation, so a subclass may store only immutable values in its
+/// fields. Each event has its own random seed, so a failed run can be repeated with some events removed.</remarks>
+public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<TSelf>
+{
+    /// <summary>The number of different seeds for the first event, which chooses the settings of a run.</summary>
+    private const int Starts = 1024;
+
+    private static readonly Dictionary<string, int> GoalNumbers =
+        TSelf.Goals.Index().ToDictionary(goal => goal.Item, goal => goal.Index);
+
+    private ImmutableStack<Func<string>> _lines = [];
+    private Fingerprint _run;
+    private bool _hasStarted;
+
+    public Broken? Broken { get; private set; }
+
+    public ulong Reached { get; private set; }
+
+    public IReadOnlyList<string> Trail => [.. _lines.Reverse().Select(line => line())];
+
+    /// <summary>Makes the random choices of the current event. <see cref="Offer"/> must not use it.</summary>
+    protected Dice Dice { get; private set; } = new(0);
+
+    /// <summary>Returns a hash of all events so far. Two different runs therefore never count as one state.</summary>
+    public ulong Fingerprint(ulong seed) => new Draws(_run.Value ^ seed).Next();
+
+    public void Moves(List<Move> moves)
+    {
+        if (!_hasStarted)
+        {
+            for (var start = 0; start < Starts; start++) moves.Add(new(0, 0, 0, start));
+            return;
+        }
+        var (first, seeds) = (moves.Count, new Draws(_run.Value));
+        Offer(moves);
+        for (var i = first; i < moves.Count; i++) moves[i] = moves[i] with { Detail = seeds.Below(int.MaxValue) };
+    }
+
+    public TSelf? After(Move move)
+    {
+        if (!CanHappen(move)) return null;
+        var next = (TSelf)MemberwiseClone();
+        (next._lines, next.Dice, next._hasStarted) = ([], new((ulong)move.Detail), true);
+        next._run.Add(move.Kind);
+        next._run.Add(move.Owner);
+        next._run.Add(move.Other);
+        next._run.Add(move.Detail);
+        if (_hasStarted) next.Take(move);
+        else next.Start();
+        return next;
+    }
+
+    /// <summary>Chooses the settings of a run, and creates its servers. This is the first event of every run, and
+    /// <c>Kinds[0]</c> is its name.</summary>
+    protected abstract void Start();
+
+    /// <summary>Adds the events that can happen now. <c>Detail</c> must be 0, because the base class stores each
+    /// event's random seed there.</summary>
+    protected abstract void Offer(List<Move> moves);
+
+    /// <summary>Carries out an event by changing the fields of this object.</summary>
+    protected abstract void Take(Move move);
+
+    /// <summary>Adds a line to the description of this event. Diagrams show a line such as <c>1→2 PING</c> as an
+    /// arrow.</summary>
+    protected void Say(Func<string> line) => _lines = _lines.Push(line);
+
+    /// <summary>Records that this run has reached one of the situations in <c>Goals</c>.</summary>
+    protected void Reach(string goal, bool isReached = true)
+    {
+        if (isReached) Reached |= 1ul << GoalNumbers[goal];
+    }
+
+    /// <summary>Ends the run with a failure, unless the argument is null. Only the first failure is kept.</summary>
+    protected void Report(Broken? broken) => Broken ??= broken;
+
+    private bool CanHappen(Move move)
+    {
+        if (!_hasStarted) return move.Kind == 0;
+        var offered = new List<Move>(32);
+        Offer(offered);
+        return offered.Contains(move with { Detail = 0 });
+    }
+}

@@ -1,0 +1,24 @@
+using Reference.Checking;
+
+namespace Reference.Specifications;
+
+/// <summary>Something that a specification requires of a protocol.</summary>
+/// <param name="Rule">The number of the rule in the folder <c>spec</c>, such as ZAB-BCAST-3. A requirement that covers
+/// a group of rules has only their prefix, such as ZAB-BCAST.</param>
+/// <param name="Words">The requirement as a sentence, which a failed run prints.</param>
+public sealed record Requirement(string Rule, string Words)
+{
+    /// <summary>Returns null if the requirement holds, and otherwise a failure with the given facts.</summary>
+    public Broken? Check(bool holds, Func<string> facts) => holds ? null : new(Rule, Words, facts());
+
+    /// <summary>Returns null if the protocol's value equals the specified value, and otherwise a failure.</summary>
+    public Broken? Same<T>(T specified, T actual) => EqualityComparer<T>.Default.Equals(specified, actual) ? null
+        : Differs(specified?.ToString(), actual?.ToString());
+
+    /// <summary>Returns null if both lists have equal items in the same order, and otherwise a failure.</summary>
+    public Broken? SameItems<T>(IEnumerable<T> specified, IEnumerable<T> actual) => specified.SequenceEqual(actual)
+        ? null : Differs($"[{string.Join(", ", specified)}]", $"[{string.Join(", ", actual)}]");
+
+    private Broken Differs(string? specified, string? actual) => new(Rule, Words,
+        $"the specification expects {specified ?? "nothing"}, but the result is {actual ?? "nothing"}");
+}
