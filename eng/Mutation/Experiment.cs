@@ -17,8 +17,8 @@ internal sealed class Experiment(Options options) : IDisposable
     /// that they also reach code that rarely runs.</summary>
     private const int ControlFactor = 10;
 
-    private readonly Dictionary<string, string> _equivalents =
-        Equivalents.Parse(File.ReadLines(Path.Combine(options.Root, Equivalents.File)));
+    private readonly Dictionary<string, string> _equivalents = Equivalents.Parse(
+        Directory.EnumerateFiles(Path.Combine(options.Root, Equivalents.Folder)).SelectMany(File.ReadLines));
 
     private readonly string _folder = Directory.CreateTempSubdirectory("mutate-").FullName;
     private readonly Sources _sources = new(options.Root);

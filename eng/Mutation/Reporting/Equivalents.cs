@@ -1,16 +1,29 @@
+using System.Text.RegularExpressions;
+
 namespace Reference.Mutation.Reporting;
 
-/// <summary>Reads the list of mutants that can't change what a protocol does.</summary>
-internal static class Equivalents
+/// <summary>Reads the lists of mutants that can't change what a protocol does.</summary>
+internal static partial class Equivalents
 {
-    public const string File = "eng/Mutation/equivalent.txt";
+    public const string Folder = "eng/Mutation/Equivalent";
 
     /// <summary>Returns a map from the id of each listed mutant to the reason why the mutant behaves like the original
     /// code.</summary>
-    /// <exception cref="InvalidDataException">A line contains an id, but no explanation.</exception>
-    public static Dictionary<string, string> Parse(IEnumerable<string> lines) =>
-        lines.Select(line => line.Trim()).Where(line => line is not ("" or ['#', ..]))
-            .Select(line => line.Split(' ', 2))
-            .ToDictionary(parts => parts[0], parts => parts is [_, var reason] ? reason
-                : throw new InvalidDataException($"{File} gives no reason for the mutant {parts[0]}."));
+    /// <exception cref="InvalidDataException">A line lacks an id or a reason, or an id is listed twice.</exception>
+    public static Dictionary<string, string> Parse(IEnumerable<string> lines)
+    {
+        var reasons = new Dictionary<string, string>();
+        foreach (var line in lines.Select(line => line.Trim()).Where(line => line is not ("" or ['#', ..])))
+        {
+            if (Entry().Match(line) is not { Success: true, Groups: var parts })
+                throw new InvalidDataException($"This line in {Folder} needs ids and then a reason: {line}");
+            foreach (Capture id in parts["id"].Captures)
+                if (!reasons.TryAdd(id.Value, parts["reason"].Value))
+                    throw new InvalidDataException($"{Folder} lists the mutant {id} twice.");
+        }
+        return reasons;
+    }
+
+    [GeneratedRegex(@"^(?>(?:(?<id>[0-9a-f]{10})\b *)+)(?<reason>.+)$")]
+    private static partial Regex Entry();
 }

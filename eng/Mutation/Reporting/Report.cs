@@ -40,7 +40,7 @@ internal sealed record Report(ulong Seed, double Seconds, ImmutableArray<Result>
         .. Section("Only unit tests found these mutants:", r => r.Verdict.Fate == Fate.UnitTestOnly),
         .. Section("These mutants survived all checks:", IsSurvivor),
         .. Section("These mutants are equivalent to the original code:", IsEquivalent),
-        .. Section($"A check found these mutants, so remove them from {Equivalents.File}:",
+        .. Section($"A check found these mutants, so remove them from {Equivalents.Folder}:",
             r => r.Equivalent is not null && !IsEquivalent(r)),
         $"| {"core",-12} | {string.Join(" | ", Columns.Select(c => c.Title))} | found without unit tests |",
         .. Mutants.GroupBy(r => r.Core).Select(core => Row(core.Key, [.. core])),

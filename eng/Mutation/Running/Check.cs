@@ -5,6 +5,9 @@ internal enum Method
     /// <summary>Initializes the static fields of the protocols and simulations. Each worker process does so before any
     /// other work.</summary>
     Start,
+
+    /// <summary>Makes random runs that compare each step of a protocol with its specification.</summary>
+    Compare,
     Walk,
     Explore,
     UnitTest,
@@ -27,7 +30,7 @@ internal sealed record Check(Method Method, string Name, int Round = 0)
     public override string ToString() => Method switch
     {
         Method.Start => "the initialization of static fields",
-        Method.Walk => $"random runs of {Name}",
+        Method.Compare or Method.Walk => $"random runs of {Name}",
         Method.Explore => $"the exploration of {Name}",
         _ => Name,
     };

@@ -12,13 +12,15 @@ internal sealed record Baseline(Check Check, Outcome Outcome)
 /// places to be mutated were executed.</summary>
 internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
 {
-    /// <summary>Runs all tests once, and shares the given CPU time equally among the simulations.</summary>
+    /// <summary>Runs all tests once. The simulations that have a specification share the given CPU time, and the other
+    /// simulations share the same amount again.</summary>
     /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
     /// differently when it is repeated.</exception>
     public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,
         double seconds)
     {
-        return new(Run(Check.Start), [.. Rounds(simulations, Run, seconds)],
+        var families = simulations.GroupBy(check => check.Method == Method.Compare);
+        return new(Run(Check.Start), [.. families.SelectMany(family => Rounds(family, Run, seconds))],
             [.. tests.Select(Run).OrderBy(test => test.Outcome.Seconds)]);
 
         Baseline Run(Check check)

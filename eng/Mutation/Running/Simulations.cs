@@ -21,7 +21,7 @@ internal static class Simulations
     /// may use the protocol.</summary>
     public static IEnumerable<Check> Of(Core core) =>
     [
-        .. Stages.Where(stage => Runs(stage, core)).Select(stage => new Check(Method.Walk, stage.World)),
+        .. Stages.Where(stage => Runs(stage, core)).Select(stage => new Check(MethodOf(stage), stage.World)),
         .. ExploredWorlds.Short.Where(w => Runs(w.Make(false), core)).Select(w => new Check(Method.Explore, w.Name)),
     ];
 
@@ -39,10 +39,13 @@ internal static class Simulations
         return new(FailureOf(result.Violation?.Broken)) { Goals = result.Reached, IsFixpoint = result.Fixpoint };
     }
 
+    private static Method MethodOf(Stage stage) =>
+        SpecifiedWorlds.All.Any(world => world.Name == stage.World) ? Method.Compare : Method.Walk;
+
     private static bool Runs(Stage stage, Core core) => core.MayRunIn(FolderOf(stage.GetType()));
 
     private static string FolderOf(Type world) =>
-        world.GenericTypeArguments is [var wrapped, ..] ? FolderOf(wrapped) : world.Namespace!.Split('.')[^1];
+        world.GenericTypeArguments is [var wrapped, ..] ? FolderOf(wrapped) : world.Namespace!.Split('.')[2];
 
     private static Failure? FailureOf(Broken? broken) => broken switch
     {

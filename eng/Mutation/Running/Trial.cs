@@ -6,8 +6,8 @@ namespace Reference.Mutation.Running;
 /// code.</summary>
 internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
 
-/// <summary>Tries to detect one code change (mutant), first with simulations and then with unit tests. Each of the two
-/// phases may use <c>seconds</c> of CPU time.</summary>
+/// <summary>Tries to detect one code change (mutant), first with the specifications, then with the other simulations,
+/// and then with unit tests. Each of the three phases may use <c>seconds</c> of CPU time.</summary>
 internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
 {
     /// <summary>A mutant counts as detected if it prevents a situation, such as "a leader is elected". To rule out
@@ -27,7 +27,9 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, doub
     {
         if (IsStatic) worker.Reset();
         else worker.Run(Check.Start, MutantSwitch.None, double.PositiveInfinity);
-        var failure = FirstFailure([control.Start]) ?? FirstFailure(control.Simulations) ?? LostGoal()
+        var failure = FirstFailure([control.Start])
+            ?? FirstFailure(control.Simulations.Where(round => round.Check.Method == Method.Compare))
+            ?? FirstFailure(control.Simulations.Where(round => round.Check.Method != Method.Compare)) ?? LostGoal()
             ?? (FirstFailure(control.Tests) is { } test ? test with { Fate = Fate.UnitTestOnly } : null);
         if (IsStatic) worker.Reset();
         return new(failure?.Fate ?? Fate.Survived, control.Simulations.Any(IsAffected), failure?.Details ?? "");
@@ -61,7 +63,7 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, doub
         var withMutant = tried.Select(round => _outcomes[round.Check])
             .Concat(rounds.Where(round => !IsAffected(round)).Select(round => round.Outcome)).ToArray();
         if (withMutant.Any(outcome => outcome.Goals[goal] > 0)) return false;
-        return rounds[0].Check.Method == Method.Walk ? tried.Sum(round => round.Outcome.Goals[goal]) >= FrequentGoal
+        return rounds[0].Check.Method != Method.Explore ? tried.Sum(round => round.Outcome.Goals[goal]) >= FrequentGoal
             : withMutant.Any(outcome => outcome.IsFixpoint) && rounds.Any(round => round.Outcome.Goals[goal] > 0);
     }
 }

@@ -41,7 +41,7 @@ internal static class Worker
             return check.Method switch
             {
                 Method.Start => InitializeStaticFields(),
-                Method.Walk => Simulations.Walk(check),
+                Method.Compare or Method.Walk => Simulations.Walk(check),
                 Method.Explore => Simulations.Explore(check),
                 _ => tests.Value.Run(check),
             };

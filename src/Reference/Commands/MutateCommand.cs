@@ -28,7 +28,8 @@ public static class MutateCommand
         };
         var seconds = new Option<double>("--seconds")
         {
-            Description = "The CPU time that the simulations get for each mutant. The unit tests get the same time.",
+            Description = "The CPU time for each mutant in each of three phases: comparisons with a specification, "
+                + "other simulations, and unit tests.",
             DefaultValueFactory = _ => 2, CustomParser = given => NumberRange.Read(given, "--seconds", 0.1, 600),
         };
         var only = new Option<string[]>("--only")

@@ -9,8 +9,9 @@ public class ReportTests
     [Fact]
     public void An_equivalent_mutant_needs_a_reason()
     {
-        Assert.Equal("Both are 0.", Equivalents.Parse(["# comment", "", "12ab Both are 0."])["12ab"]);
-        Assert.Throws<InvalidDataException>(() => Equivalents.Parse(["12ab "]));
+        Assert.Equal("Both are 0.",
+            Equivalents.Parse(["# comment", "", "0123456789 abcdef0123 Both are 0."])["abcdef0123"]);
+        Assert.Throws<InvalidDataException>(() => Equivalents.Parse(["0123456789 abcdef0123 "]));
     }
 
     [Fact]
