@@ -47,7 +47,8 @@ public static class HostExploration
         configuration = configuration.WithTelemetryEnabled(false).WithConsoleLoggingEnabled(false)
             .WithPartiallyControlledConcurrencyAllowed(false).WithSystematicFuzzingFallbackEnabled(false)
             .WithCollectionAccessRaceCheckingEnabled(false).WithLockAccessRaceCheckingEnabled(setup.Locks)
-                .WithDeadlockTimeout(60_000).WithMaxSchedulingSteps(LongestUnfairness, LongestSchedule);
+            .WithTraceAnalysisEnabled(false).WithDeadlockTimeout(60_000)
+            .WithMaxSchedulingSteps(LongestUnfairness, LongestSchedule);
         using var engine = TestingEngine.Create(configuration, () => HostRun.Run(setup, world =>
         {
             runs++;

@@ -16,9 +16,9 @@ public sealed class Published : IDisposable
     private static TemporaryFolder? _folder;
     private static Task<BufferedCommandResult>? _publishing;
 
-    /// <summary>Starts the native compiler with the lowest priority, unless it has already been started.</summary>
+    /// <summary>Starts the native compiler with a low priority, unless it has already been started.</summary>
     public static Task<BufferedCommandResult> Start() => _publishing ??= Cli.Wrap("nice")
-        .WithArguments(["-n", "19", "dotnet", "publish", Installed.InRepository("src/Reference"),
+        .WithArguments(["-n", "10", "dotnet", "publish", Installed.InRepository("src/Reference"),
             "--disable-build-servers", "-o", (_folder = new()).Path])
         .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync().Task;
 
