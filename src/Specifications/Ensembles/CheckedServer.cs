@@ -1,0 +1,80 @@
+using Reference.Checking;
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Runs a real ZAB server side by side with its specification, and keeps track of the server's
+/// alarms.</summary>
+internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Model)
+{
+    /// <summary>The alarms that the server has set, and that haven't rung yet.</summary>
+    public ImmutableArray<(Alarm Alarm, long DueMs)> Alarms { get; private init; } = [];
+
+    /// <summary>The zxid of the snapshot that is being written to disk, or null.</summary>
+    public Zxid? Snapshot { get; private init; }
+
+    public Taken LastStep { get; private init; }
+
+    /// <summary>The input that finishes the snapshot in progress, or else asks for a new snapshot.</summary>
+    public Input NextSnapshotInput => Snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
+
+    /// <summary>Creates a server that has read the given disk. Its first input must be <see cref="Started"/>.</summary>
+    public static CheckedServer Boot(Rules rules, int id, EnsembleSetup setup, DiskModel disk) =>
+        new(rules.New<Peer>(setup.SettingsOf(id)), Peer.Recover(disk.ToDurable()), new(id, setup, disk));
+
+    /// <summary>Returns the disk after a power failure, which loses a random number of unfinished writes.</summary>
+    public DiskModel DiskAfterCrash(Dice dice) =>
+        Model.Disk.After(Model.Unfinished.Take(dice.Below(Model.Unfinished.Length + 1)));
+
+    /// <summary>Returns an input that says that one or more of the unfinished writes are on disk.</summary>
+    public Persisted FinishSomeWrites(Dice dice) => new(1 + dice.Below(Model.Unfinished.Length));
+
+    public CheckedServer After(Input input, long nowMs = 0)
+    {
+        var step = Core.Take(State, input);
+        var next = this with
+        {
+            State = step.State,
+            Model = Model.After(input),
+            LastStep = new(Core.Settings.Self, State, input, step, Core.Settings.Members),
+            Alarms = input is AlarmRang rang ? AlarmsExcept(rang.Alarm) : Alarms,
+            Snapshot = input is SnapshotTaken ? null : Snapshot,
+        };
+        return step.Effects.Aggregate(next, (server, effect) => server.Run(effect, nowMs));
+    }
+
+    /// <summary>Returns a failure if the server's last step differs from the specification or breaks an invariant, and
+    /// otherwise null.</summary>
+    public Broken? Judge() =>
+        ServerComparison.OfEffects(Model.Effects, LastStep.Step.Effects)
+        ?? ServerComparison.OfStatus(Model, State)
+        ?? Judge(NodeState.Invariants, State)
+        ?? Judge(NodeState.StepInvariants, (LastStep.Before, State));
+
+    public Broken? Judge<T>(ImmutableArray<Invariant<T>> invariants, T value) =>
+        invariants.FirstOrDefault(invariant => !invariant.Holds(value)) is { } broken
+            ? new(broken.Rule, broken.Claim, $"server {Model.Self}: {State}") : null;
+
+    public string DescribeLastStep() => LastStep.Input switch
+    {
+        Received received => $"{received.From}→{Model.Self} {received.Message}",
+        Started => $"{Model.Self} starts with this disk: {LastStep.Before.Durable}",
+        Connected link => $"{Model.Self} connects to server {link.Peer}",
+        Disconnected link => $"{Model.Self} loses its link to server {link.Peer}",
+        Persisted writes => $"{Model.Self} finishes {Words.Count(writes.Count, "write")}",
+        AlarmRang rang => $"{Model.Self} hears the alarm {rang.Alarm}",
+        Proposed => $"{Model.Self} is asked to replicate a transaction",
+        SnapshotTaken taken => $"{Model.Self} finishes the snapshot of {taken.Zxid}",
+        _ => $"{Model.Self} is asked to take a snapshot",
+    };
+
+    private CheckedServer Run(Effect effect, long nowMs) => effect switch
+    {
+        SetAlarm { Alarm: var alarm } =>
+            this with { Alarms = AlarmsExcept(alarm).Add((alarm, nowMs + AlarmModel.Usual.DelayMs(alarm))) },
+        TakeSnapshot snapshot => this with { Snapshot = snapshot.Zxid },
+        _ => this,
+    };
+
+    private ImmutableArray<(Alarm, long)> AlarmsExcept(Alarm alarm) => Alarms.RemoveAll(set => set.Alarm == alarm);
+}

@@ -1,0 +1,28 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>The settings that all servers of a simulated ensemble share.</summary>
+/// <param name="Members">The ids of all servers.</param>
+/// <param name="LastCounter">The greatest number of transactions in one epoch, or null for the default.</param>
+/// <param name="Retained">How many transactions of a snapshot stay in a server's memory.</param>
+internal sealed record EnsembleSetup(ImmutableArray<int> Members, uint? LastCounter, int Retained)
+{
+    public const int MostServers = 5;
+
+    public ImmutableSortedSet<NodeId> Nodes => [.. Members.Select(id => new NodeId(id))];
+
+    public static EnsembleSetup Draw(Dice dice) => new(
+        Members: [.. Enumerable.Range(1, dice.AnyOf(1, 2, 3, 3, 3, 3, 4, MostServers, MostServers))],
+        LastCounter: dice.AnyOf<uint?>(2, 5, null, null),
+        Retained: dice.AnyOf(0, 0, 1, 3));
+
+    public PeerSettings SettingsOf(int server)
+    {
+        var settings = new PeerSettings(new(server), Nodes) { RetainedTransactions = Retained };
+        return LastCounter is { } last ? settings with { LastCounter = last } : settings;
+    }
+
+    public override string ToString() => $"servers: {Members.Length}, transactions in an epoch: at most "
+        + $"{LastCounter ?? uint.MaxValue}, transactions kept in memory after a snapshot: {Retained}";
+}

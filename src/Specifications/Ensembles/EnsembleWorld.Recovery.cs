@@ -1,0 +1,41 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Checks that the ensemble recovers during a period without faults. In this period, an alarm rings only when
+/// it is due.</summary>
+internal sealed partial class EnsembleWorld
+{
+    private const string Recovered = "the ensemble recovers";
+
+    private const int MostEventsToRecover = 5000;
+
+    private static readonly Requirement Recovery = new("ZAB-LIVE-1",
+        "after faults stop, all servers serve in one epoch, may vote, and apply every transaction in their logs");
+
+    private long _nowMs;
+
+    private bool IsHealthy =>
+        Models.All(model => model.Term.ServesClients && model.Disk.MayVote && model.Applied == model.Log.Last)
+        && Models.DistinctBy(model => (model.Term.Epoch, model.Applied)).Count() == 1;
+
+    private void Recover()
+    {
+        Say(() => "no faults happen until the ensemble has recovered");
+        for (var events = 0; events < MostEventsToRecover && Broken is null; events++)
+        {
+            if (PendingWork().ToList() is [_, ..] work) Take(Dice.AnyIn(work));
+            else if (IsHealthy) break;
+            else RingNextAlarm();
+        }
+        Report(Recovery.Check(IsHealthy, () => string.Join("; ", _servers.Select(server => server.State))));
+        Reach(Recovered);
+    }
+
+    private void RingNextAlarm()
+    {
+        var alarms = from server in _servers from set in server.Alarms select (server.Model.Self, set.Alarm, set.DueMs);
+        (var id, var alarm, _nowMs) = alarms.MinBy(set => set.DueMs);
+        Give(id, new AlarmRang(alarm));
+    }
+}

@@ -1,0 +1,38 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Makes up transactions, logs and disks.</summary>
+internal static class RandomData
+{
+    private const int Epochs = 4, MostTransactionsInEpoch = 3;
+
+    public static Payload Payload(this Dice dice) => new(new[] { (byte)dice.Below(byte.MaxValue) });
+
+    /// <summary>Returns a log with a few transactions from some of the epochs up to <c>lastEpoch</c>.</summary>
+    public static LogModel Log(this Dice dice, int lastEpoch)
+    {
+        var entries =
+            from epoch in Enumerable.Range(1, lastEpoch).TakeLast(Epochs)
+            from counter in Enumerable.Range(1, dice.Below(MostTransactionsInEpoch + 1))
+            select new Entry(new(Zxids.Of(epoch, counter)), dice.Payload());
+        var log = new LogModel(0, [.. entries]);
+        return dice.OneIn(2) ? log : log.After(dice.PointOf(log).Value);
+    }
+
+    public static DiskModel Disk(this Dice dice)
+    {
+        var accepted = dice.Below(Epochs + 1);
+        return new(accepted, dice.Below(accepted + 1), MayVote: !dice.OneIn(4), dice.Log(accepted));
+    }
+
+    /// <summary>Returns the zxid at which the log starts, or the zxid of one of its transactions.</summary>
+    public static Zxid PointOf(this Dice dice, LogModel log) => new(dice.AnyIn(log.Points));
+
+    /// <summary>Returns the given zxid or one of its neighbors in the same epoch.</summary>
+    public static Zxid ZxidNear(this Dice dice, long zxid) =>
+        new(zxid == 0 ? 0 : Zxids.Of(Zxids.EpochOf(zxid), Math.Max(1, dice.Near(Zxids.CounterOf(zxid)))));
+
+    /// <summary>Returns the given number or one of its neighbors, but no number below <c>least</c>.</summary>
+    public static int NumberNear(this Dice dice, int number, int least = 0) => (int)Math.Max(least, dice.Near(number));
+}

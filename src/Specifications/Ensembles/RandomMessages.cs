@@ -1,0 +1,84 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Makes up messages for one server. Their epochs, rounds and zxids are close to the server's own, so that
+/// they test both sides of each comparison.</summary>
+internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender)
+{
+    private const int Attempts = 12;
+
+    private LogModel Log => receiver.Log;
+
+    private int AcceptedEpoch => receiver.Memory.AcceptedEpoch;
+
+    /// <summary>Returns a message of any kind, whatever the receiver's role is.</summary>
+    public Message Any() => dice.AnyOf<Func<Message>>(Ballot, FromLeader, FromFollower, Heartbeat)();
+
+    /// <summary>Looks for a message to which the receiver must react in the given way. If a few attempts find no such
+    /// message, the result is a heartbeat.</summary>
+    public Message Causing(Reaction reaction) => Enumerable.Range(0, Attempts).Select(_ => ForRole())
+        .FirstOrDefault(message => receiver.ReactionTo(sender, message) == reaction) ?? Heartbeat();
+
+    public Notification Ballot()
+    {
+        var standing = dice.OneIn(2) ? Standing.Looking : dice.AnyIn(Enum.GetValues<Standing>());
+        var candidate = standing is Standing.Leading or Standing.Joining ? sender : dice.AnyIn(receiver.Setup.Members);
+        var (_, epoch, zxid) = receiver.Vote;
+        var vote = new Vote(new(candidate), dice.NumberNear(epoch), dice.ZxidNear(zxid.Value));
+        return Ballot(vote, dice.NumberNear(receiver.Round, least: 1), standing);
+    }
+
+    private Message ForRole() =>
+        receiver.Leads ? FromFollower()
+        : receiver.Follows ? FromLeader()
+        : receiver.Disk.MayVote && !dice.OneIn(4) ? Agreement()
+        : ReportOfLeader();
+
+    private Message Heartbeat() => dice.OneIn(2) ? new Ping() : new Pong();
+
+    /// <summary>Returns a notification that helps the receiver's candidate to win the election.</summary>
+    private Notification Agreement() => Ballot(receiver.Vote, receiver.Round,
+        receiver.Vote.Candidate.Value == sender ? Standing.Leading : Standing.Looking);
+
+    /// <summary>Returns a notification that says that another server already leads.</summary>
+    private Notification ReportOfLeader()
+    {
+        var leader = receiver.Others.Last();
+        return Ballot(receiver.Vote with { Candidate = new(leader) }, dice.NumberNear(receiver.Round, least: 1),
+            sender == leader ? Standing.Leading : Standing.Following);
+    }
+
+    private Notification Ballot(Vote vote, int round, Standing standing) =>
+        new(vote, round, standing) { HasAcceptedEpoch = dice.OneIn(2) };
+
+    private Message FromLeader() => dice.AnyOf<Func<Message>>(
+        () => new NewEpoch(dice.NumberNear(AcceptedEpoch, least: 1)),
+        () => new Diff(dice.ZxidNear(Log.Last)),
+        () => new Trunc(dice.ZxidNear(dice.PointOf(Log).Value)),
+        () => new Snap(dice.ZxidNear(dice.AnyOf(receiver.Applied, NextZxid())), dice.Payload()),
+        () => new Propose(dice.ZxidNear(NextZxid()), dice.Payload()),
+        () => new NewLeader(AcceptedEpoch, new(Log.Last)),
+        () => new NewLeader(dice.NumberNear(AcceptedEpoch), dice.ZxidNear(Log.Last)),
+        () => new UpToDate(dice.PointOf(Log.After(receiver.Applied))),
+        () => new Commit(dice.OneIn(4) ? new(Log.Last + 1) : RecentZxid()))();
+
+    private Message FromFollower() => dice.AnyOf<Func<Message>>(
+        () => new CEpoch(dice.NumberNear(AcceptedEpoch)) { HasVote = !dice.OneIn(5) },
+        ReportOfHistory,
+        () => new AckNewLeader(dice.NumberNear(receiver.Term.Epoch),
+            receiver.DialogWith(sender).Latest<NewLeader>()?.LastZxid ?? RecentZxid()),
+        () => new Ack(RecentZxid()))();
+
+    private AckEpoch ReportOfHistory()
+    {
+        var log = dice.OneIn(2) ? dice.Log(AcceptedEpoch) : Log.UpTo(RecentZxid().Value);
+        return new(!dice.OneIn(5), dice.NumberNear(receiver.Memory.CurrentEpoch), new(log.Last), log.EpochEnds);
+    }
+
+    /// <summary>Returns a zxid from the receiver's log. Transactions that aren't applied yet are preferred.</summary>
+    private Zxid RecentZxid() => dice.PointOf(dice.OneIn(4) ? Log : Log.After(receiver.Applied));
+
+    /// <summary>Returns a zxid that can directly follow the end of the receiver's log.</summary>
+    private long NextZxid() => Zxids.Next(Log.Last, Math.Max(1, AcceptedEpoch - dice.Below(2)));
+}

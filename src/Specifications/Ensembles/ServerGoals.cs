@@ -1,0 +1,26 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Lists the situations that random runs of ZAB servers must reach. Each situation is recognized from one step
+/// of a server.</summary>
+internal static class ServerGoals
+{
+    public static ImmutableArray<Reachable<Taken>> All { get; } =
+    [
+        new("a candidate waits for more votes", step => step.Step.State.Settling),
+        new("a leader sends TRUNC", step => Has(step, effect => effect is Send { Message: Trunc })),
+        new("a leader sends a snapshot", step => Has(step, effect => effect is SendSnapshot)),
+        new("a leader commits", step => Has(step, effect => effect is Send { Message: Commit })),
+        new("a leader runs out of zxids", step => step.Input is Proposed && Has(step, effect => effect is Depose)),
+        new("a follower installs a snapshot", step => Has(step, effect => effect is Restore)),
+        new("a follower acknowledges", step => Has(step, effect => effect is Send { Message: Ack })),
+        new("a follower regains its vote", step =>
+            step is { Before.HasVote: false, Step.State: { HasVote: true, Phase: Phase.Broadcast } }),
+        new("a write finishes in a later term", step =>
+            step is { Input: Persisted, Before: { Outstanding.Abandoned: > 0, Phase: not Phase.Election } }),
+        new("a snapshot frees memory", step => step is { Input: SnapshotTaken, Step.Ignored: null }),
+    ];
+
+    private static bool Has(Taken step, Func<Effect, bool> matches) => step.Step.Effects.Any(matches);
+}

@@ -1,0 +1,60 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Specifies which data a server has in memory and on disk, and which transactions it has applied.</summary>
+internal sealed partial class ServerModel
+{
+    /// <summary>The number of unfinished writes that the server started before it took its present role.</summary>
+    private int _olderWrites;
+
+    /// <summary>The data that is certainly on disk.</summary>
+    public DiskModel Disk { get; private set; } = disk;
+
+    /// <summary>The server's data in memory, which includes the unfinished writes.</summary>
+    public DiskModel Memory { get; private set; } = disk;
+
+    public ImmutableArray<Write> Unfinished { get; private set; } = [];
+
+    /// <summary>The zxid of the last transaction that the server has applied.</summary>
+    public long Applied { get; private set; } = disk.Log.Start;
+
+    public LogModel Log => Memory.Log;
+
+    private void Store(Write write)
+    {
+        Memory = Memory.After(write);
+        Unfinished = Unfinished.Add(write);
+        Term = Term with { StartedWrites = Term.StartedWrites.Add(write) };
+        Require(new Persist(write));
+    }
+
+    /// <summary>Records that the disk has completed some writes. Writes that the server started in an earlier role are
+    /// never acknowledged (ZAB-DISK-2).</summary>
+    private void FinishWrites(int count)
+    {
+        var finished = Unfinished[..count];
+        foreach (var write in finished.Skip(_olderWrites))
+            Term = Term with { FinishedWrites = Term.FinishedWrites.Add(write) };
+        Disk = Disk.After(finished);
+        Unfinished = Unfinished[count..];
+        _olderWrites = Math.Max(0, _olderWrites - count);
+        if (IsElecting && finished.Contains(new GainVote())) BeginRound(Round);
+        if (Follows) Acknowledge(finished);
+    }
+
+    /// <summary>Records that a snapshot is on disk. Only the snapshot's last few transactions stay in memory
+    /// (ZAB-DISK-5).</summary>
+    private void FinishSnapshot(long zxid)
+    {
+        Disk = Disk.WithSnapshot(zxid);
+        Memory = Memory.WithSnapshot(Log.UpTo(zxid).Points.SkipLast(setup.Retained).LastOrDefault());
+    }
+
+    /// <summary>Applies each transaction up to the given zxid once, in the order of the log (ZAB-BCAST-7).</summary>
+    private void ApplyUpTo(long zxid)
+    {
+        foreach (var entry in Log.After(Applied).UpTo(zxid).Entries) Require(new Deliver(entry.Zxid, entry.Txn));
+        Applied = zxid;
+    }
+}

@@ -1,0 +1,142 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Specifies how a server votes, and when it begins to lead or to follow (ZAB-ELECT).</summary>
+internal sealed partial class ServerModel
+{
+    /// <summary>The latest election notification from each connected server.</summary>
+    private ImmutableSortedDictionary<int, Notification> _ballots = ImmutableSortedDictionary<int, Notification>.Empty;
+
+    private bool _waitsForVotes;
+
+    public int Round { get; private set; }
+
+    public Vote Vote { get; private set; }
+
+    public Standing Standing =>
+        Leads ? Standing.Leading
+        : Follows ? Standing.Following
+        : Disk.MayVote ? Standing.Looking
+        : Standing.Joining;
+
+    private int Candidate => Vote.Candidate.Value;
+
+    private Vote OwnVote => new(new(self), Memory.CurrentEpoch, new(Log.Last));
+
+    /// <summary>The other servers that vote for this server in its present election round.</summary>
+    private IEnumerable<int> Electors => SendersOf(ElectsThisServer);
+
+    private bool HasEnoughVotes => Disk.MayVote && Candidate == self && IsQuorum([self, .. Electors]);
+
+    /// <summary>Whether every server has said that it never accepted an epoch (ZAB-VOTE-2).</summary>
+    private bool IsEnsembleNew =>
+        Memory.AcceptedEpoch == 0 && Others.SequenceEqual(SendersOf(ballot => !ballot.HasAcceptedEpoch));
+
+    /// <summary>Returns a sort key for a vote. A better vote has a greater key (ZAB-ELECT-2).</summary>
+    private static (int, long, int) Rank(Vote vote) => (vote.CurrentEpoch, vote.LastZxid.Value, vote.Candidate.Value);
+
+    private static bool SeeksLeader(Notification ballot) => ballot.Standing is Standing.Looking or Standing.Joining;
+
+    private bool ElectsThisServer(Notification ballot) =>
+        ballot.Vote.Candidate.Value == self && ballot.Round == Round && ballot.Standing != Standing.Joining;
+
+    /// <summary>Returns whether this server may vote for the given server (ZAB-ELECT-7).</summary>
+    private bool IsEligible(int server) =>
+        server == self || (Links.Contains(server) && _ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
+
+    private IEnumerable<int> SendersOf(Func<Notification, bool> matches) =>
+        _ballots.Where(ballot => matches(ballot.Value)).Select(ballot => ballot.Key);
+
+    /// <summary>Decides whether a vote ends the term of a leader or a follower (ZAB-ELECT-8, ZAB-ELECT-9).</summary>
+    private Reaction ReactionToVote(int from, Notification ballot)
+    {
+        if (from == Term.Leader) return ballot.Standing == Standing.Leading ? Reaction.Ignore : Reaction.EndTerm;
+        if (!Leads) return Reaction.Accept;
+        var electors = ElectsThisServer(ballot) ? Electors.Append(from) : Electors.Except([from]);
+        return AcceptUnless(!IsQuorum([self, .. electors, .. Followers(MayVote)]));
+    }
+
+    private void HearVote(int from, Notification ballot)
+    {
+        _ballots = _ballots.SetItem(from, ballot);
+        if (!IsElecting && SeeksLeader(ballot)) Announce([from]);
+        else if (IsElecting && !IsEligible(Candidate)) BeginRound(Round + 1);
+        else if (Standing == Standing.Looking && ballot.Standing == Standing.Looking) CompareVotes(from, ballot);
+    }
+
+    /// <summary>A server votes for the best eligible candidate of the latest round (ZAB-ELECT-4). Its vote therefore
+    /// only improves within a round, and each new round starts from its vote for itself.</summary>
+    private void CompareVotes(int from, Notification ballot)
+    {
+        (int Round, Vote Vote) heard = (ballot.Round, ballot.Vote);
+        (int Round, Vote Vote)[] choices = [(Round, Vote), (ballot.Round, OwnVote), heard];
+        var best = choices.Where(choice => IsEligible(choice.Vote.Candidate.Value)).MaxBy(Key);
+        if (best != (Round, Vote))
+        {
+            Cast(best.Round, best.Vote);
+            Announce(Links);
+        }
+        else if (Key(heard).CompareTo(Key(best)) < 0) Announce([from]);
+
+        static (int, (int, long, int)) Key((int Round, Vote Vote) choice) => (choice.Round, Rank(choice.Vote));
+    }
+
+    private void DoElectionDuties()
+    {
+        if (_ballots.Values.FirstOrDefault(ComesFromLeaderWithQuorum) is { } leader)
+        {
+            Cast(leader.Round, leader.Vote);
+            Follow();
+        }
+        else if (SendersOf(ComesFromWinnerOfRound).Contains(Candidate)) Follow();
+        else if (HasEnoughVotes && Links.Where(IsEligible).SequenceEqual(Electors)) BeginTerm(self);
+        else if (HasEnoughVotes && !_waitsForVotes) WaitForVotes();
+        else if (!Memory.MayVote && IsEnsembleNew) Store(new GainVote());
+    }
+
+    private bool ComesFromLeaderWithQuorum(Notification ballot) => ballot.Standing == Standing.Leading
+        && IsQuorum(SendersOf(other => !SeeksLeader(other) && other.Vote.Candidate == ballot.Vote.Candidate));
+
+    private bool ComesFromWinnerOfRound(Notification ballot) =>
+        ballot.Standing == Standing.Leading && ballot.Round == Round;
+
+    private void WaitForVotes()
+    {
+        _waitsForVotes = true;
+        Require(new SetAlarm(Alarm.ElectionSettles));
+    }
+
+    private void StopWaitingForVotes()
+    {
+        _waitsForVotes = false;
+        if (HasEnoughVotes) BeginTerm(self);
+    }
+
+    /// <summary>A leader keeps the votes for itself until it has chosen its epoch. Leaders and followers forget all
+    /// other votes (ZAB-ELECT-9).</summary>
+    private void ForgetVotes() => _ballots = Leads && Term.Epoch == 0
+        ? _ballots.RemoveRange(SendersOf(ballot => !ElectsThisServer(ballot)))
+        : _ballots.Clear();
+
+    private void BeginRound(int round)
+    {
+        Cast(round, OwnVote);
+        RepeatVote();
+    }
+
+    private void Cast(int round, Vote vote) => (Round, Vote, _waitsForVotes) = (round, vote, false);
+
+    private void RepeatVote()
+    {
+        Announce(Links);
+        Require(new SetAlarm(Alarm.ElectionResend));
+    }
+
+    /// <summary>Sends this server's vote and role to the given servers.</summary>
+    private void Announce(ImmutableArray<int> peers)
+    {
+        var ballot = new Notification(Vote, Round, Standing) { HasAcceptedEpoch = Memory.AcceptedEpoch != 0 };
+        foreach (var peer in peers) Send(peer, ballot);
+    }
+}

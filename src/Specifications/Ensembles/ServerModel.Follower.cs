@@ -1,0 +1,98 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Specifies which messages a follower accepts from its leader, and how the follower responds.</summary>
+internal sealed partial class ServerModel
+{
+    /// <summary>The messages that this follower has exchanged with its leader.</summary>
+    private Transcript WithLeader => DialogWith(Candidate);
+
+    private bool HasBegunToCopy => WithLeader.Has<Diff>() || WithLeader.Has<Trunc>() || WithLeader.Has<Snap>();
+
+    /// <summary>The last zxid of the history that the leader sent before NEWLEADER.</summary>
+    private Zxid EndOfCopy => WithLeader.Latest<NewLeader>()!.LastZxid;
+
+    /// <summary>Returns false if a message from the leader comes too early, too late or for a second time.</summary>
+    private bool FollowerExpects(Message message) => message switch
+    {
+        NewEpoch => !WithLeader.Has<NewEpoch>(),
+        Diff or Trunc or Snap => WithLeader.Has<AckEpoch>() && !HasBegunToCopy,
+        Propose => HasBegunToCopy,
+        NewLeader => HasBegunToCopy && !WithLeader.Has<NewLeader>(),
+        UpToDate => WithLeader.IsBetween<AckNewLeader, UpToDate>(),
+        Commit m => WithLeader.Has<UpToDate>() && m.Zxid.Value > Applied,
+        _ => message is Ping,
+    };
+
+    /// <summary>Returns whether a message from the leader doesn't fit the follower's epoch or log.</summary>
+    private bool ContradictsFollower(Message message) => message switch
+    {
+        NewEpoch m => m.Epoch < Memory.AcceptedEpoch,                           // ZAB-DISC-5
+        Diff m => m.From.Value != Log.Last,                                     // ZAB-SYNC-4
+        Trunc m => !Log.After(Applied).Points.Contains(m.To.Value),             // ZAB-SYNC-5
+        Snap m => m.Zxid.Value < Applied,                                       // ZAB-SYNC-6
+        NewLeader m => m != new NewLeader(Term.Epoch, new(Log.Last)),           // ZAB-SYNC-8
+        Propose m => !Zxids.AreConsecutive(Log.Last, m.Zxid.Value),             // ZAB-BCAST-3
+        Commit m => m.Zxid.Value > Log.Last,                                    // ZAB-BCAST-7
+        _ => false,
+    };
+
+    private void Follow()
+    {
+        BeginTerm(Candidate);
+        Send(Candidate, new CEpoch(Memory.AcceptedEpoch) { HasVote = Disk.MayVote });
+    }
+
+    private void HearLeader(Message message)
+    {
+        switch (message)
+        {
+            case NewEpoch m: Term = Term with { Epoch = m.Epoch }; break;
+            case Trunc m: Store(new Truncate(m.To)); break;
+            case Snap m: Install(m); break;
+            case Propose m: Store(new Append(m.Zxid, m.Txn)); break;
+            case NewLeader m: Store(new EnterEpoch(m.Epoch)); break;
+            case UpToDate m: ApplyUpTo(m.Committed.Value); break;
+            case Commit m: ApplyUpTo(m.Zxid.Value); break;
+            case Ping: Send(Candidate, new Pong()); break;
+        }
+        if (WithLeader.Has<UpToDate>()) Require(new SetAlarm(Alarm.LeaderSilent));
+    }
+
+    private void Install(Snap snapshot)
+    {
+        Store(new InstallSnapshot(snapshot.Zxid, snapshot.Content));
+        Require(new Restore(snapshot.Zxid, snapshot.Content));
+        Applied = snapshot.Zxid.Value;
+    }
+
+    private void DoFollowerDuties()
+    {
+        if (Term.Epoch > Memory.AcceptedEpoch) Store(new AcceptEpoch(Term.Epoch));
+        if (WithLeader.IsBetween<NewEpoch, AckEpoch>()) AnswerNewEpoch();
+        if (WithLeader.Has<UpToDate>() && !Term.ServesClients) ServeClients();
+        if (!Memory.MayVote && WithLeader.Has<Commit>() && Applied > EndOfCopy.Value) Store(new GainVote());
+    }
+
+    /// <summary>A follower promises to join an epoch only if it has stored the epoch for this leader
+    /// (ZAB-DISC-5).</summary>
+    private void AnswerNewEpoch()
+    {
+        var isNew = Term.StartedWrites.Has<AcceptEpoch>();
+        if (isNew && !Term.FinishedWrites.Has<AcceptEpoch>()) return;
+        Send(Candidate, new AckEpoch(isNew && Disk.MayVote, Memory.CurrentEpoch, new(Log.Last), Log.EpochEnds));
+        Require(new SetAlarm(Alarm.Synchronization));
+    }
+
+    /// <summary>Tells the leader what has reached the follower's disk (ZAB-SYNC-9, ZAB-VOTE-4, ZAB-BCAST-4).</summary>
+    private void Acknowledge(ImmutableArray<Write> finished)
+    {
+        if (!Term.FinishedWrites.Has<EnterEpoch>()) return;
+        if (!WithLeader.Has<AckNewLeader>()) Send(Candidate, new AckNewLeader(Term.Epoch, EndOfCopy));
+        if (!Disk.MayVote || Term.LastAppended <= EndOfCopy.Value) return;
+        if (Term.ServesClients && finished.Contains(new GainVote()))
+            Send(Candidate, new Ack(new(Math.Max(Term.LastAppended, Log.Start))));
+        if (finished.Any(write => write is Append)) Send(Candidate, new Ack(new(Term.LastAppended)));
+    }
+}

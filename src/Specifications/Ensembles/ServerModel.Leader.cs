@@ -1,0 +1,76 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Specifies which messages a leader accepts from its followers, and when the leader steps down.</summary>
+internal sealed partial class ServerModel
+{
+    /// <summary>Returns the last zxid that a follower has acknowledged while it had the right to vote, or 0.</summary>
+    public static long Acknowledged(Transcript dialog) =>
+        MayVote(dialog) ? dialog.Latest<Ack>()?.Zxid.Value ?? dialog.Latest<AckNewLeader>()?.LastZxid.Value ?? 0 : 0;
+
+    /// <summary>Returns whether a leader may count a follower in a quorum. A follower that lost its data counts from
+    /// its first ACK on (ZAB-VOTE-4).</summary>
+    private static bool MayVote(Transcript dialog) => dialog.Latest<CEpoch>()!.HasVote || dialog.Has<Ack>();
+
+    private IEnumerable<int> Followers(Func<Transcript, bool> matches) =>
+        Term.Dialogs.Where(dialog => matches(dialog.Value)).Select(dialog => dialog.Key);
+
+    /// <summary>Returns false if a message from a follower comes too early, too late or for a second time.</summary>
+    private bool LeaderExpects(Transcript dialog, Message message) => message switch
+    {
+        CEpoch => !dialog.Has<CEpoch>(),
+        AckEpoch => dialog.IsBetween<NewEpoch, AckEpoch>(),
+        AckNewLeader m => dialog.IsBetween<NewLeader, AckNewLeader>() && m.Epoch == Term.Epoch,
+        Ack m => dialog.Has<AckNewLeader>() && m.Zxid.Value > Acknowledged(dialog),
+        Pong => dialog.Has<CEpoch>(),
+        _ => false,
+    };
+
+    /// <summary>Returns whether a message shows that a follower is ahead of its leader (ZAB-DISC-3,
+    /// ZAB-DISC-7).</summary>
+    private bool DeposesLeader(int from, Message message) => message switch
+    {
+        CEpoch m => Term.Epoch != 0 && m.AcceptedEpoch > Term.Epoch,
+        AckEpoch when !MayVote(DialogWith(from)) => false,
+        AckEpoch m when m.CurrentEpoch == Memory.CurrentEpoch => m.LastZxid.Value > Log.Last,
+        AckEpoch m => m.CurrentEpoch > Memory.CurrentEpoch,
+        _ => false,
+    };
+
+    private void HearFollower(int from, Message message)
+    {
+        Term = message switch
+        {
+            CEpoch m => Term with { ReportedEpochs = Term.ReportedEpochs.Add(m.AcceptedEpoch) },
+            AckEpoch { Promised: true } => Term with { Promised = Term.Promised.Add(from) },
+            AckNewLeader when MayVote(DialogWith(from)) => Term with { Synchronized = Term.Synchronized.Add(from) },
+            _ => Term,
+        };
+        Term = Term with { Live = Term.Live.Add(from) };
+        if (message is AckEpoch && IsEpochRefused()) EndTerm();
+    }
+
+    /// <summary>Returns whether a quorum has answered NEWEPOCH, but too few followers can still promise to join the
+    /// epoch (ZAB-DISC-9).</summary>
+    private bool IsEpochRefused()
+    {
+        var voters = Followers(MayVote).ToLookup(follower => DialogWith(follower).Has<AckEpoch>());
+        var (answered, awaited) = (voters[true], voters[false]);
+        return IsQuorum([self, .. answered]) && !IsQuorum([self, .. Term.Promised, .. awaited]);
+    }
+
+    private void PingFollowers()
+    {
+        foreach (var follower in Term.Dialogs.Keys) Send(follower, new Ping());
+        Require(new SetAlarm(Alarm.Heartbeat));
+    }
+
+    /// <summary>A leader steps down unless it has heard from a quorum since its last check (ZAB-BEAT-3).</summary>
+    private void CheckQuorum()
+    {
+        if (IsQuorum([self, .. Followers(MayVote).Intersect(Term.Live)])) Require(new SetAlarm(Alarm.QuorumCheck));
+        else EndTerm();
+        Term = Term with { Live = [] };
+    }
+}

@@ -1,0 +1,97 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Specifies what a leader must do as soon as its disk and its followers allow it.</summary>
+internal sealed partial class ServerModel
+{
+    /// <summary>Takes the leader and each follower as far through the phases of ZAB as the recorded facts
+    /// allow.</summary>
+    private void DoLeaderDuties()
+    {
+        if (Term.Epoch == 0 && IsQuorum([self, .. Followers(MayVote)])) ChooseEpoch();
+        if (!Term.FinishedWrites.Has<AcceptEpoch>()) return;
+        foreach (var follower in FollowersBetween<CEpoch, NewEpoch>()) Send(follower, new NewEpoch(Term.Epoch));
+
+        if (!IsQuorum([self, .. Term.Promised])) return;
+        if (Phase == Phase.Discovery) BeginSynchronization();
+        foreach (var follower in FollowersBetween<AckEpoch, NewLeader>()) SendHistory(follower);
+
+        if (!IsQuorum(Term.FinishedWrites.Has<EnterEpoch>() ? Term.Synchronized.Add(self) : Term.Synchronized)) return;
+        if (Phase == Phase.Synchronization) Establish();
+        Welcome([.. FollowersBetween<AckNewLeader, UpToDate>()]);
+        if (Leads) CommitWhatAQuorumHas();
+    }
+
+    private IEnumerable<int> FollowersBetween<TFirst, TSecond>() where TFirst : Message where TSecond : Message =>
+        Followers(dialog => dialog.IsBetween<TFirst, TSecond>());
+
+    private void ChooseEpoch()
+    {
+        Term = Term with { Epoch = Term.ReportedEpochs.Add(Memory.AcceptedEpoch).Max() + 1 };
+        Store(new AcceptEpoch(Term.Epoch));
+    }
+
+    private void BeginSynchronization()
+    {
+        Store(new EnterEpoch(Term.Epoch));
+        Require(new SetAlarm(Alarm.Synchronization));
+    }
+
+    /// <summary>Sends the messages that turn a follower's log into a copy of the leader's log (ZAB-SYNC-2).</summary>
+    private void SendHistory(int follower)
+    {
+        var report = DialogWith(follower).Latest<AckEpoch>()!;
+        var shared = Log.LastSharedWith(report.EpochEnds);
+        if (shared is null) Require(new SendSnapshot(new(follower)));
+        else if (shared == report.LastZxid.Value) Send(follower, new Diff(report.LastZxid));
+        else Send(follower, new Trunc(new(shared.Value)));
+        foreach (var entry in Log.After(shared ?? Applied).Entries) Send(follower, new Propose(entry.Zxid, entry.Txn));
+        Send(follower, new NewLeader(Term.Epoch, new(Log.Last)));
+    }
+
+    private void Establish()
+    {
+        ApplyUpTo(Log.Last);
+        ServeClients();
+        Require(new SetAlarm(Alarm.Heartbeat), new SetAlarm(Alarm.QuorumCheck));
+    }
+
+    /// <summary>Allows followers to serve clients. If one of them can't vote yet, the leader also proposes an empty
+    /// transaction (ZAB-VOTE-3).</summary>
+    private void Welcome(ImmutableArray<int> followers)
+    {
+        foreach (var follower in followers) Send(follower, new UpToDate(new(Applied)));
+        if (!followers.Select(DialogWith).All(MayVote)) Broadcast(new Payload(default));
+    }
+
+    /// <summary>Proposes a transaction, or steps down if the epoch has no zxid left (ZAB-BCAST-1 and 2).</summary>
+    private void Broadcast(Payload transaction)
+    {
+        var zxid = new Zxid(Zxids.Next(Log.Last, Term.Epoch));
+        if (Zxids.CounterOf(zxid.Value) > setup.LastCounter)
+        {
+            EndTerm();
+            return;
+        }
+        Store(new Append(zxid, transaction));
+        foreach (var follower in Followers(dialog => dialog.Has<NewLeader>()))
+            Send(follower, new Propose(zxid, transaction));
+    }
+
+    private void CommitWhatAQuorumHas()
+    {
+        var committed = Log.Points.TakeWhile(zxid => zxid <= Applied || IsQuorum(HoldersOf(zxid))).Last();
+        if (committed == Applied) return;
+        foreach (var follower in Followers(dialog => dialog.Has<UpToDate>()))
+            Send(follower, new Commit(new(committed)));
+        ApplyUpTo(committed);
+    }
+
+    /// <summary>Returns the servers that are known to have the given transaction on disk.</summary>
+    private IEnumerable<int> HoldersOf(long zxid)
+    {
+        var followers = Followers(dialog => Acknowledged(dialog) >= zxid);
+        return Term.LastAppended >= zxid ? followers.Append(self) : followers;
+    }
+}

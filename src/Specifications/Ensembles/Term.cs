@@ -1,0 +1,41 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Records what has happened since a server began to lead, or to follow its present leader.</summary>
+internal sealed record Term
+{
+    /// <summary>The empty record of a server that is still in an election.</summary>
+    public static Term None { get; } = new();
+
+    public int? Leader { get; init; }
+
+    /// <summary>The leader's epoch, or 0 while the server doesn't know it.</summary>
+    public int Epoch { get; init; }
+
+    public bool ServesClients { get; init; }
+
+    /// <summary>The messages that the server has exchanged with its leader, or with each of its followers. The keys are
+    /// the ids of the other servers.</summary>
+    public ImmutableSortedDictionary<int, Transcript> Dialogs { get; init; } =
+        ImmutableSortedDictionary<int, Transcript>.Empty;
+
+    public Transcript StartedWrites { get; init; } = Transcript.Empty;
+
+    public Transcript FinishedWrites { get; init; } = Transcript.Empty;
+
+    /// <summary>The accepted epochs that followers have reported to the leader.</summary>
+    public ImmutableArray<int> ReportedEpochs { get; init; } = [];
+
+    /// <summary>The followers that have promised to join the leader's epoch, even if their links broke later.</summary>
+    public ImmutableArray<int> Promised { get; init; } = [];
+
+    /// <summary>The voting followers that have acknowledged NEWLEADER, even if their links broke later.</summary>
+    public ImmutableArray<int> Synchronized { get; init; } = [];
+
+    /// <summary>The followers from which the leader has accepted a message since it last checked its quorum.</summary>
+    public ImmutableSortedSet<int> Live { get; init; } = [];
+
+    /// <summary>The zxid of the last transaction that the server has written to disk in this term, or 0.</summary>
+    public long LastAppended => FinishedWrites.Latest<Append>()?.Zxid.Value ?? 0;
+}

@@ -1,0 +1,17 @@
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Remembers the latest event of each type, such as the latest ACK message on a link.</summary>
+internal sealed class Transcript(ImmutableArray<object> events)
+{
+    public static Transcript Empty { get; } = new([]);
+
+    public Transcript Add(object latest) => new(events.RemoveAll(old => old.GetType() == latest.GetType()).Add(latest));
+
+    public T? Latest<T>() where T : class => (T?)events.FirstOrDefault(item => item is T);
+
+    public bool Has<T>() where T : class => Latest<T>() is not null;
+
+    /// <summary>Returns whether an event of the first type has happened, but no event of the second type.</summary>
+    public bool IsBetween<TFirst, TSecond>() where TFirst : class where TSecond : class =>
+        Has<TFirst>() && !Has<TSecond>();
+}
