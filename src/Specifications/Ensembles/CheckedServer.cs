@@ -48,6 +48,7 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
     public Broken? Judge() =>
         ServerComparison.OfEffects(Model.Effects, LastStep.Step.Effects)
         ?? ServerComparison.OfStatus(Model, State)
+        ?? ServerComparison.OfBookkeeping(Model, State)
         ?? Judge(NodeState.Invariants, State)
         ?? Judge(NodeState.StepInvariants, (LastStep.Before, State));
 

@@ -51,10 +51,13 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
         }
     }
 
+    /// <summary>Returns a write that appends a transaction, sometimes after a gap. The invariants also search the
+    /// histories of faulty servers, which can have gaps.</summary>
     private Append NextAppend()
     {
         var epoch = Math.Max(1, Zxids.EpochOf(Log.Last) + Dice.AnyOf(0, 0, 0, 1, 2));
-        return new(new(Zxids.Next(Log.Last, epoch)), Dice.Payload());
+        var gap = Dice.OneIn(8) ? 1 : 0;
+        return new(new(Zxids.Next(Log.Last, epoch) + gap), Dice.Payload());
     }
 
     private Write AnyWrite() => Dice.AnyOf<Write>(

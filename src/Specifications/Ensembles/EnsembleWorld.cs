@@ -19,7 +19,7 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
     public static IReadOnlyList<string> Kinds { get; } =
         ["start", "connect", "deliver", "disk", "propose", "!snapshot", "!alarm", "!disconnect", "!restart", "!calm"];
 
-    public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.All.Select(goal => goal.Name), Recovered];
+    public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.Common.Select(goal => goal.Name), Recovered];
 
     private IEnumerable<ServerModel> Models => _servers.Select(server => server.Model);
 
@@ -122,6 +122,6 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
         Report(server.Judge());
         Report(server.Judge(Taken.Invariants, taken));
         Report(server.Judge(EnsembleHistory.Invariants, _history));
-        foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(taken));
+        foreach (var goal in ServerGoals.Common) Reach(goal.Name, goal.Reached(taken));
     }
 }

@@ -7,23 +7,14 @@ namespace Reference.Specifications.Ensembles;
 internal static class ServerComparison
 {
     private static readonly Requirement
-        Messages = new("ZAB", "a server sends exactly the specified messages on each link, in order"),
-        Writes = new("ZAB-DISK", "a server starts exactly the specified writes, in order"),
-        Service = new("ZAB-BCAST", "a server applies transactions and serves clients exactly when specified"),
-        Alarms = new("ZAB-BEAT", "a server sets exactly the specified alarms"),
+        Effects = new("ZAB", "a server takes exactly the specified actions after each input, in the specified order"),
         Data = new("ZAB-DISK", "a server's data in memory is the result of its writes and snapshots"),
-        Status = new("ZAB", "a server reports the specified status to its operator");
+        Status = new("ZAB", "a server has the specified role, links and followers"),
+        Bookkeeping = new("ZAB", "a server's state has the documented form, and contains no outdated data");
 
-    /// <summary>Compares the effects of a step. Their order matters only within one link, the disk or the
-    /// service.</summary>
-    public static Broken? OfEffects(ImmutableArray<Effect> specified, ImmutableArray<Effect> actual)
-    {
-        if (specified.SequenceEqual(actual)) return null;
-        var (expected, found) = (specified.ToLookup(ReceiverOf), actual.Select(WithoutReason).ToLookup(ReceiverOf));
-        return specified.Concat(actual).Select(ReceiverOf)
-            .Select(receiver => receiver.Requirement.SameItems(expected[receiver], found[receiver]))
-            .FirstOrDefault(broken => broken is not null);
-    }
+    /// <summary>Compares the effects of a step, except for the explanations that only go to the server's log.</summary>
+    public static Broken? OfEffects(ImmutableArray<Effect> specified, ImmutableArray<Effect> actual) =>
+        Effects.SameItems(specified, actual.Select(WithoutReason));
 
     /// <summary>Compares the parts of a server's state that other code reads, such as the admin port.</summary>
     public static Broken? OfStatus(ServerModel model, NodeState state) =>
@@ -33,17 +24,27 @@ internal static class ServerComparison
         ?? Status.SameItems(model.Links, state.Connected.Select(peer => peer.Value))
         ?? Status.SameItems(FollowerStatus.AllOf(model), FollowerStatus.AllOf(state));
 
-    /// <summary>Returns a key that is equal for two effects if they go to the same link, alarm, disk or
-    /// service.</summary>
-    private static (Requirement Requirement, int Number) ReceiverOf(Effect effect) => effect switch
+    /// <summary>Checks that the internal fields of a state hold what their documentation says. Leftover or unsorted
+    /// data can cause bugs much later, and makes the explorer count one state as several.</summary>
+    public static Broken? OfBookkeeping(ServerModel model, NodeState state) =>
+        Bookkeeping.SameItems(model.Ballots, state.Ballots.Select(b => KeyValuePair.Create(b.Key.Value, b.Value)))
+        ?? Bookkeeping.Check(model.WaitsForVotes == state.Settling, () => $"Settling is {state.Settling}")
+        ?? Bookkeeping.Check(state.Outstanding.Abandoned >= 0, () => "the number of abandoned writes is negative")
+        ?? (state.Leading is { } leading ? OfLeader(model.Term, leading) : null);
+
+    private static Broken? OfLeader(Term term, Leading leading)
     {
-        Send e => (Messages, e.To.Value),
-        SendSnapshot e => (Messages, e.To.Value),
-        Disconnect e => (Messages, e.Peer.Value),
-        SetAlarm e => (Alarms, (int)e.Alarm),
-        Persist => (Writes, 0),
-        _ => (Service, 0),
-    };
+        var onDisk = term.FinishedWrites.Has<EnterEpoch>() ? Math.Max(leading.Initial.Value, term.LastAppended) : 0;
+        return Bookkeeping.Check(leading.Position.Value == onDisk, () => $"the leader's position is {leading.Position}")
+            ?? Bookkeeping.Check(IsSorted(leading.Promises) && IsSorted(leading.Acks), () => "server ids are unsorted")
+            ?? Bookkeeping.Check(!leading.Learners.Any(HasOutdatedReport), () => "the leader keeps a used ACKEPOCH");
+    }
+
+    private static bool IsSorted(ImmutableArray<NodeId> servers) =>
+        servers.Length < 2 || servers.SequenceEqual(servers.OrderBy(server => server.Value));
+
+    private static bool HasOutdatedReport(Learner follower) =>
+        follower.Stage != LearnerStage.Promised && follower is not { Last.Value: 0, EpochEnds: [] };
 
     private static Effect WithoutReason(Effect effect) => effect switch
     {

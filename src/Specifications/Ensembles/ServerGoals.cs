@@ -6,10 +6,10 @@ namespace Reference.Specifications.Ensembles;
 /// of a server.</summary>
 internal static class ServerGoals
 {
-    public static ImmutableArray<Reachable<Taken>> All { get; } =
+    /// <summary>The situations that occur often when real servers talk to each other.</summary>
+    public static ImmutableArray<Reachable<Taken>> Common { get; } =
     [
         new("a candidate waits for more votes", step => step.Step.State.Settling),
-        new("a leader sends TRUNC", step => Has(step, effect => effect is Send { Message: Trunc })),
         new("a leader sends a snapshot", step => Has(step, effect => effect is SendSnapshot)),
         new("a leader commits", step => Has(step, effect => effect is Send { Message: Commit })),
         new("a leader runs out of zxids", step => step.Input is Proposed && Has(step, effect => effect is Depose)),
@@ -20,6 +20,17 @@ internal static class ServerGoals
         new("a write finishes in a later term", step =>
             step is { Input: Persisted, Before: { Outstanding.Abandoned: > 0, Phase: not Phase.Election } }),
         new("a snapshot frees memory", step => step is { Input: SnapshotTaken, Step.Ignored: null }),
+    ];
+
+    /// <summary>The situations that a server must reach when the simulation makes up its inputs.</summary>
+    public static ImmutableArray<Reachable<Taken>> All { get; } =
+    [
+        .. Common,
+        new("a leader sends TRUNC", step => Has(step, effect => effect is Send { Message: Trunc })),
+        new("a link replaces an open link", step =>
+            step.Input is Connected link && step.Before.Connected.Contains(link.Peer)),
+        new("a leader ignores an ACK", step =>
+            step is { Input: Received { Message: Ack }, Before.IsEstablished: true, Step.Ignored: not null }),
     ];
 
     private static bool Has(Taken step, Func<Effect, bool> matches) => step.Step.Effects.Any(matches);

@@ -6,9 +6,11 @@ namespace Reference.Specifications.Ensembles;
 internal sealed partial class ServerModel
 {
     /// <summary>The latest election notification from each connected server.</summary>
-    private ImmutableSortedDictionary<int, Notification> _ballots = ImmutableSortedDictionary<int, Notification>.Empty;
+    public ImmutableSortedDictionary<int, Notification> Ballots { get; private set; } =
+        ImmutableSortedDictionary<int, Notification>.Empty;
 
-    private bool _waitsForVotes;
+    /// <summary>Whether this server has won a quorum of votes, but still waits for a better candidate.</summary>
+    public bool WaitsForVotes { get; private set; }
 
     public int Round { get; private set; }
 
@@ -43,10 +45,10 @@ internal sealed partial class ServerModel
 
     /// <summary>Returns whether this server may vote for the given server (ZAB-ELECT-7).</summary>
     private bool IsEligible(int server) =>
-        server == self || (Links.Contains(server) && _ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
+        server == self || (Links.Contains(server) && Ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
 
     private IEnumerable<int> SendersOf(Func<Notification, bool> matches) =>
-        _ballots.Where(ballot => matches(ballot.Value)).Select(ballot => ballot.Key);
+        Ballots.Where(ballot => matches(ballot.Value)).Select(ballot => ballot.Key);
 
     /// <summary>Decides whether a vote ends the term of a leader or a follower (ZAB-ELECT-8, ZAB-ELECT-9).</summary>
     private Reaction ReactionToVote(int from, Notification ballot)
@@ -59,7 +61,7 @@ internal sealed partial class ServerModel
 
     private void HearVote(int from, Notification ballot)
     {
-        _ballots = _ballots.SetItem(from, ballot);
+        Ballots = Ballots.SetItem(from, ballot);
         if (!IsElecting && SeeksLeader(ballot)) Announce([from]);
         else if (IsElecting && !IsEligible(Candidate)) BeginRound(Round + 1);
         else if (Standing == Standing.Looking && ballot.Standing == Standing.Looking) CompareVotes(from, ballot);
@@ -84,14 +86,14 @@ internal sealed partial class ServerModel
 
     private void DoElectionDuties()
     {
-        if (_ballots.Values.FirstOrDefault(ComesFromLeaderWithQuorum) is { } leader)
+        if (Ballots.Values.FirstOrDefault(ComesFromLeaderWithQuorum) is { } leader)
         {
             Cast(leader.Round, leader.Vote);
-            Follow();
+            BeginTerm(Candidate);
         }
-        else if (SendersOf(ComesFromWinnerOfRound).Contains(Candidate)) Follow();
+        else if (SendersOf(ComesFromWinnerOfRound).Contains(Candidate)) BeginTerm(Candidate);
         else if (HasEnoughVotes && Links.Where(IsEligible).SequenceEqual(Electors)) BeginTerm(self);
-        else if (HasEnoughVotes && !_waitsForVotes) WaitForVotes();
+        else if (HasEnoughVotes && !WaitsForVotes) WaitForVotes();
         else if (!Memory.MayVote && IsEnsembleNew) Store(new GainVote());
     }
 
@@ -103,21 +105,21 @@ internal sealed partial class ServerModel
 
     private void WaitForVotes()
     {
-        _waitsForVotes = true;
+        WaitsForVotes = true;
         Require(new SetAlarm(Alarm.ElectionSettles));
     }
 
     private void StopWaitingForVotes()
     {
-        _waitsForVotes = false;
+        WaitsForVotes = false;
         if (HasEnoughVotes) BeginTerm(self);
     }
 
     /// <summary>A leader keeps the votes for itself until it has chosen its epoch. Leaders and followers forget all
     /// other votes (ZAB-ELECT-9).</summary>
-    private void ForgetVotes() => _ballots = Leads && Term.Epoch == 0
-        ? _ballots.RemoveRange(SendersOf(ballot => !ElectsThisServer(ballot)))
-        : _ballots.Clear();
+    private void ForgetVotes() => Ballots = Leads && Term.Epoch == 0
+        ? Ballots.RemoveRange(SendersOf(ballot => !ElectsThisServer(ballot)))
+        : Ballots.Clear();
 
     private void BeginRound(int round)
     {
@@ -125,7 +127,7 @@ internal sealed partial class ServerModel
         RepeatVote();
     }
 
-    private void Cast(int round, Vote vote) => (Round, Vote, _waitsForVotes) = (round, vote, false);
+    private void Cast(int round, Vote vote) => (Round, Vote, WaitsForVotes) = (round, vote, false);
 
     private void RepeatVote()
     {

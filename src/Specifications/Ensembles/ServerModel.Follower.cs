@@ -38,12 +38,6 @@ internal sealed partial class ServerModel
         _ => false,
     };
 
-    private void Follow()
-    {
-        BeginTerm(Candidate);
-        Send(Candidate, new CEpoch(Memory.AcceptedEpoch) { HasVote = Disk.MayVote });
-    }
-
     private void HearLeader(Message message)
     {
         switch (message)
@@ -57,7 +51,9 @@ internal sealed partial class ServerModel
             case Commit m: ApplyUpTo(m.Zxid.Value); break;
             case Ping: Send(Candidate, new Pong()); break;
         }
-        if (WithLeader.Has<UpToDate>()) Require(new SetAlarm(Alarm.LeaderSilent));
+        if (message is UpToDate) ServeClients();
+        if (message is Commit && !Memory.MayVote && Applied > EndOfCopy.Value) Store(new GainVote());    // ZAB-VOTE-4
+        if (Term.ServesClients) Require(new SetAlarm(Alarm.LeaderSilent));
     }
 
     private void Install(Snap snapshot)
@@ -67,18 +63,11 @@ internal sealed partial class ServerModel
         Applied = snapshot.Zxid.Value;
     }
 
-    private void DoFollowerDuties()
-    {
-        if (Term.Epoch > Memory.AcceptedEpoch) Store(new AcceptEpoch(Term.Epoch));
-        if (WithLeader.IsBetween<NewEpoch, AckEpoch>()) AnswerNewEpoch();
-        if (WithLeader.Has<UpToDate>() && !Term.ServesClients) ServeClients();
-        if (!Memory.MayVote && WithLeader.Has<Commit>() && Applied > EndOfCopy.Value) Store(new GainVote());
-    }
-
     /// <summary>A follower promises to join an epoch only if it has stored the epoch for this leader
     /// (ZAB-DISC-5).</summary>
     private void AnswerNewEpoch()
     {
+        if (Term.Epoch > Memory.AcceptedEpoch) Store(new AcceptEpoch(Term.Epoch));
         var isNew = Term.StartedWrites.Has<AcceptEpoch>();
         if (isNew && !Term.FinishedWrites.Has<AcceptEpoch>()) return;
         Send(Candidate, new AckEpoch(isNew && Disk.MayVote, Memory.CurrentEpoch, new(Log.Last), Log.EpochEnds));

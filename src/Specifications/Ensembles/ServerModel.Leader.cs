@@ -11,7 +11,7 @@ internal sealed partial class ServerModel
 
     /// <summary>Returns whether a leader may count a follower in a quorum. A follower that lost its data counts from
     /// its first ACK on (ZAB-VOTE-4).</summary>
-    private static bool MayVote(Transcript dialog) => dialog.Latest<CEpoch>()!.HasVote || dialog.Has<Ack>();
+    public static bool MayVote(Transcript dialog) => dialog.Latest<CEpoch>()!.HasVote || dialog.Has<Ack>();
 
     private IEnumerable<int> Followers(Func<Transcript, bool> matches) =>
         Term.Dialogs.Where(dialog => matches(dialog.Value)).Select(dialog => dialog.Key);

@@ -17,10 +17,20 @@ internal sealed partial class ServerModel
         if (Phase == Phase.Discovery) BeginSynchronization();
         foreach (var follower in FollowersBetween<AckEpoch, NewLeader>()) SendHistory(follower);
 
-        if (!IsQuorum(Term.FinishedWrites.Has<EnterEpoch>() ? Term.Synchronized.Add(self) : Term.Synchronized)) return;
-        if (Phase == Phase.Synchronization) Establish();
-        Welcome([.. FollowersBetween<AckNewLeader, UpToDate>()]);
-        if (Leads) CommitWhatAQuorumHas();
+        var synchronized = Term.FinishedWrites.Has<EnterEpoch>() ? Term.Synchronized.Add(self) : Term.Synchronized;
+        if (IsQuorum(synchronized)) DoBroadcastDuties();
+    }
+
+    /// <summary>A quorum has the leader's history on disk, so the leader commits transactions and lets its followers
+    /// serve clients (ZAB-SYNC-11, ZAB-SYNC-12, ZAB-BCAST-5).</summary>
+    private void DoBroadcastDuties()
+    {
+        if (!Term.ServesClients) ApplyUpTo(Log.Last);
+        var newcomers = FollowersBetween<AckNewLeader, UpToDate>().ToList();
+        foreach (var follower in newcomers) Send(follower, new UpToDate(new(Applied)));
+        if (!Term.ServesClients) ServeClients();
+        CommitWhatAQuorumHas();
+        if (!newcomers.Select(DialogWith).All(MayVote)) Broadcast(new Payload(default));    // ZAB-VOTE-3
     }
 
     private IEnumerable<int> FollowersBetween<TFirst, TSecond>() where TFirst : Message where TSecond : Message =>
@@ -48,21 +58,6 @@ internal sealed partial class ServerModel
         else Send(follower, new Trunc(new(shared.Value)));
         foreach (var entry in Log.After(shared ?? Applied).Entries) Send(follower, new Propose(entry.Zxid, entry.Txn));
         Send(follower, new NewLeader(Term.Epoch, new(Log.Last)));
-    }
-
-    private void Establish()
-    {
-        ApplyUpTo(Log.Last);
-        ServeClients();
-        Require(new SetAlarm(Alarm.Heartbeat), new SetAlarm(Alarm.QuorumCheck));
-    }
-
-    /// <summary>Allows followers to serve clients. If one of them can't vote yet, the leader also proposes an empty
-    /// transaction (ZAB-VOTE-3).</summary>
-    private void Welcome(ImmutableArray<int> followers)
-    {
-        foreach (var follower in followers) Send(follower, new UpToDate(new(Applied)));
-        if (!followers.Select(DialogWith).All(MayVote)) Broadcast(new Payload(default));
     }
 
     /// <summary>Proposes a transaction, or steps down if the epoch has no zxid left (ZAB-BCAST-1 and 2).</summary>

@@ -79,7 +79,7 @@ internal sealed partial class ServerModel
     private void Forget(int peer)
     {
         Links = Links.Remove(peer);
-        _ballots = _ballots.Remove(peer);
+        Ballots = Ballots.Remove(peer);
         Term = Term with { Dialogs = Term.Dialogs.Remove(peer) };
     }
 }

@@ -3,8 +3,8 @@ using Reference.Zab;
 namespace Reference.Specifications.Ensembles;
 
 /// <summary>Specifies everything that one ZAB server must do after each input, according to spec/zab.md.</summary>
-/// <remarks>The model first records what an input says. It then carries out every duty that the recorded facts make
-/// due, regardless of which input came last. Only <see cref="After"/> changes fields, and it works on a copy.</remarks>
+/// <remarks>The model first records what an input says. It then takes every action that the recorded facts require.
+/// Only <see cref="After"/> changes fields, and it works on a copy.</remarks>
 internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskModel disk)
 {
     public int Self => self;
@@ -60,7 +60,7 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
             case SnapshotTaken taken when taken.Zxid.Value <= Applied: FinishSnapshot(taken.Zxid.Value); break;
         }
         if (IsElecting) DoElectionDuties();
-        if (Follows) DoFollowerDuties();
+        if (Follows && WithLeader.IsBetween<NewEpoch, AckEpoch>()) AnswerNewEpoch();
         if (Leads) DoLeaderDuties();
         if (!IsElecting) ForgetVotes();
     }
@@ -83,7 +83,9 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
     private void BeginTerm(int leader)
     {
         Term = new() { Leader = leader };
+        WaitsForVotes = false;
         _olderWrites = Unfinished.Length;
+        if (Follows) Send(leader, new CEpoch(Memory.AcceptedEpoch) { HasVote = Disk.MayVote });
         Announce(Links.Remove(leader));
         Require(new SetAlarm(Alarm.Discovery));
     }
@@ -92,6 +94,7 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
     {
         Term = Term with { ServesClients = true };
         Require(new Activate(Term.Epoch, Vote.Candidate));
+        if (Leads) Require(new SetAlarm(Alarm.Heartbeat), new SetAlarm(Alarm.QuorumCheck));
     }
 
     /// <summary>The server stops leading or following, and returns to the election (ZAB-BEAT-5).</summary>

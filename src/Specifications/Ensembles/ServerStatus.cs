@@ -17,17 +17,17 @@ internal sealed record ServerStatus(
         s.HasVote, s.SyncedAcceptedEpoch, s.SyncedCurrentEpoch, s.LastZxid, s.Committed, s.Delivered);
 }
 
-/// <summary>The facts that a leader reports about one of its followers.</summary>
-internal sealed record FollowerStatus(int Id, bool ServesClients, Zxid Acknowledged)
+/// <summary>The facts that a leader knows about one of its followers.</summary>
+internal sealed record FollowerStatus(int Id, bool ServesClients, bool MayVote, bool IsLive, Zxid Acknowledged)
 {
     public static IEnumerable<FollowerStatus> AllOf(ServerModel model) =>
-        model.Leads ? model.Term.Dialogs.Select(dialog => Of(dialog.Key, dialog.Value)) : [];
+        model.Leads ? model.Term.Dialogs.Select(dialog => Of(model.Term, dialog.Key, dialog.Value)) : [];
 
     public static IEnumerable<FollowerStatus> AllOf(NodeState state) => state.Leading?.Learners.Select(Of) ?? [];
 
-    private static FollowerStatus Of(int id, Transcript dialog) =>
-        new(id, dialog.Has<UpToDate>(), new(ServerModel.Acknowledged(dialog)));
+    private static FollowerStatus Of(Term term, int id, Transcript dialog) => new(id, dialog.Has<UpToDate>(),
+        ServerModel.MayVote(dialog), term.Live.Contains(id), new(ServerModel.Acknowledged(dialog)));
 
-    private static FollowerStatus Of(Learner follower) =>
-        new(follower.Id.Value, follower.Stage == LearnerStage.Serving, follower.Position);
+    private static FollowerStatus Of(Learner follower) => new(follower.Id.Value, follower.Stage == LearnerStage.Serving,
+        follower.HasVote, follower.Heard, follower.Position);
 }
