@@ -278,7 +278,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
             case AnswerProduce e: host.AnswerProduce(this, e); break;
             case AnswerFetch e: _answer = e; break;
             case HighWatermarkAdvanced: host.Touch(this); break;
-            case Fetch e: FetcherOf(e.Leader).Fetch(this, e.LeaderEpoch, e.From); break;
+            case Fetch e: RunFetch(e); break;
             case AskEpochEnd e: FetcherOf(e.Leader).Ask(this, e.LeaderEpoch, e.Epoch); break;
             case StopFetching: DropOrders(); break;
             case Flush: WantFlush(); break;
@@ -308,6 +308,15 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         _traffic.BytesIn += batch.Length;
         _traffic.RecordsIn += records;
         OnAppended(records);
+    }
+
+    /// <summary>After a restart, the log's epoch file can list leader epochs that have no records. These entries must
+    /// go before the follower fetches, because records of an earlier epoch may arrive at their offsets.</summary>
+    [Rule("REPL-EPOCH-1")]
+    private void RunFetch(Fetch e)
+    {
+        if (log.Epochs.Last > core.State.Log.Epochs.Last.Value) log.Epochs.TruncateFromEnd(e.From);
+        FetcherOf(e.Leader).Fetch(this, e.LeaderEpoch, e.From);
     }
 
     private void RunAppendFetched(AppendFetched e)

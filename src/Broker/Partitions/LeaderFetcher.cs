@@ -174,8 +174,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             foreach (var question in questions)
             {
                 if (!Complete(question) || !ends.TryGetValue(question.Partition.Id, out var end)) continue;
+                var offset = question.Partition.Log.BatchStartAt(end.EndOffset);
                 question.Partition.Take(new EpochEndAnswered(question.LeaderEpoch, question.Asked,
-                    (ReplicaError)end.Error, new(new(end.LeaderEpoch), end.EndOffset)));
+                    (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset)));
             }
         }).ConfigureAwait(false);
     }

@@ -129,6 +129,17 @@ public sealed partial class PartitionLog : IDisposable
         return RecordSlice.Empty;
     }
 
+    /// <summary>Returns the first offset of the batch that contains the given offset. If no batch contains the offset,
+    /// returns the offset itself.</summary>
+    [Rule("REPL-TRUNC-2")]
+    public long BatchStartAt(long offset)
+    {
+        if (offset < StartOffset || offset >= EndOffset) return offset;
+        var segment = _segments[IndexOf(offset)];
+        using var scanner = new BatchScanner(segment, PositionOf(segment, offset));
+        return scanner.MoveNext(verify: false) ? Math.Min(scanner.BaseOffset, offset) : offset;
+    }
+
     /// <summary>Removes all batches that contain the given offset or later offsets. The change is on disk when this
     /// method returns.</summary>
     /// <remarks>This method also removes all leader epochs that start at or after <paramref name="offset"/>.</remarks>

@@ -130,7 +130,8 @@ public sealed partial record HighWatermarkAdvanced(long Offset) : ReplicaEffect
 /// <remarks>The host reports <see cref="FetchAnswered"/> when the response has records, an error, or a new high
 /// watermark or log start. If the leader doesn't respond, the host reports <see cref="LeaderUnreachable"/>. A new fetch
 /// replaces the replica's earlier fetch. The host may combine the fetches of several partitions, and may repeat a fetch
-/// while the responses are empty.</remarks>
+/// while the responses are empty. Before the first fetch, the host removes those leader epochs from the checkpoint file
+/// that the replica has dropped at its restart.</remarks>
 public sealed partial record Fetch(BrokerId Leader, LeaderEpoch LeaderEpoch, long From) : ReplicaEffect
 {
     /// <inheritdoc/>

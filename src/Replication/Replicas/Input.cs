@@ -121,7 +121,8 @@ public sealed partial record FetchAnswered(LeaderEpoch LeaderEpoch, long Offset,
 /// <param name="LeaderEpoch">The leader epoch that the request named.</param>
 /// <param name="Asked">The epoch whose end was requested.</param>
 /// <param name="Error">The leader's error, or None.</param>
-/// <param name="End">The end of the requested epoch in the leader's log.</param>
+/// <param name="End">The end of the requested epoch in the leader's log. If this offset is inside one of the
+/// follower's batches, the host passes the first offset of this batch instead.</param>
 public sealed partial record EpochEndAnswered(LeaderEpoch LeaderEpoch, LeaderEpoch Asked, ReplicaError Error,
     EpochEnd End)
     : ReplicaInput

@@ -109,18 +109,25 @@ public partial class Replica
             return new(s, [], Ignored: "not the response to the latest request");
         if (i.Error == ReplicaError.OffsetOutOfRange) return OnOutOfRange(s, i.LogStart);
         if (i.Error != ReplicaError.None) return new(s, [new SetAlarm(ReplicaAlarm.Retry)]);
-        if (!Continue(s, i.Batches)) return PartFromLeader(s);
+        if (i.LogStart == s.Log.End && i.Batches is [var first, ..] && first.BaseOffset < i.LogStart)
+            return BeginAtBatch(s, i, first.BaseOffset);
+        if (!Continue(s, i.Batches)) return OnOutOfRange(s, i.LogStart);
 
         return Receive(s, i.Batches).Then(next => Learn(next, i.HighWatermark, i.LogStart)).Then(FetchNext);
     }
 
-    /// <summary>The follower has asked for an offset that isn't in the leader's log. If the leader has already deleted
-    /// the records at this offset, the follower starts a new log where the leader's log starts.</summary>
-    /// <remarks>Otherwise, the follower's log is longer than the leader's log, so the follower compares the two logs
-    /// again.</remarks>
+    /// <summary>After a DeleteRecords request, the leader's log can start inside a batch. A follower can append only
+    /// whole batches, so it starts a new log at the first offset of this batch.</summary>
+    [Rule("REPL-TRUNC-4")]
+    private Step BeginAtBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
+        BeginAnew(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
+
+    /// <summary>The leader has no batch that continues the follower's log. If the follower's log is empty or too old,
+    /// the follower starts a new log where the leader's log starts.</summary>
+    /// <remarks>Otherwise, the follower compares the two logs again.</remarks>
     [Rule("REPL-TRUNC-4")]
     protected virtual Step OnOutOfRange(ReplicaState s, long leaderStart) =>
-        leaderStart > s.Log.End ? BeginAnew(s, leaderStart).Then(FetchNext) : PartFromLeader(s);
+        leaderStart > s.Log.End || s.Log.IsEmpty ? BeginAnew(s, leaderStart).Then(FetchNext) : PartFromLeader(s);
 
     /// <summary>The follower's log doesn't match the leader's log, so the follower compares the two logs
     /// again.</summary>

@@ -153,6 +153,21 @@ public class KeptAndDropped
         Assert.Equal(40, (await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, -1, "next"))).BaseOffset);
     }
 
+    [Fact, Trait("Rule", "REPL-TRUNC-4")]
+    public async Task A_follower_catches_up_with_a_log_that_starts_inside_a_batch()
+    {
+        await using var all = await ThreeBrokers(checkMs: 60_000);
+        await all.StopAsync(3, inOrder: true);
+        await all.Tell(T0, leader: 1, epoch: 1, isr: [1, 2], replicas: All);
+        using var leader = await all.Connect(1);
+        await Fill(leader, 3);
+        await Delete(leader, 3);
+
+        all.Start(3);
+        await all.Tell(T0, leader: 1, epoch: 2, isr: [1, 2], replicas: All);
+        await BrokersOnLoopback.Until(() => all.Brokers[3].LogOf(T0) is { StartOffset: 3, EndOffset: 6 });
+    }
+
     [Fact]
     public async Task An_impossible_DeleteRecords_request_gets_the_same_error_as_in_Kafka()
     {

@@ -242,4 +242,45 @@ public class ReplicationTests
         Assert.Equal(ErrorCode.CorruptMessage, (await Produce(leader, request)).Error);
         Assert.Equal(0, all.Brokers[1].LogOf(T0).EndOffset);
     }
+
+    [Fact, Trait("Rule", "REPL-EPOCH-1")]
+    public async Task A_restarted_follower_removes_an_epoch_without_records_from_its_disk()
+    {
+        await using var all = await ThreeBrokers();
+        using var leader = await all.Connect(1);
+        await Produce(leader, Batch(T0, -1, "a", "b"));
+        // Only broker 3 learns that it leads epoch 1, so broker 1 appends another record in epoch 0.
+        await all.Tell(T0, leader: 3, epoch: 1, isr: [3], replicas: [3]);
+        await Produce(leader, Batch(T0, 1, "late"));
+        await all.StopAsync(3, inOrder: true);
+
+        all.Start(3);
+        await all.Tell(T0, leader: 1, epoch: 2, isr: All, replicas: All);
+        await BrokersOnLoopback.Until(() => all.Brokers[3].LogOf(T0).EndOffset == 3);
+        await all.StopAsync(3, inOrder: true);
+        Assert.Equal(LeaderEpoch.First, all.Start(3).ReplicaOf(T0).Log.Epochs.Last);
+    }
+
+    [Fact, Trait("Rule", "REPL-TRUNC-2")]
+    public async Task A_follower_removes_the_whole_batch_in_which_the_leaders_epoch_ends()
+    {
+        await using var all = new BrokersOnLoopback();
+        await LeadAlone(broker: 1, epoch: 0, "a", "b", "c");
+        await LeadAlone(broker: 2, epoch: 1, "d");
+        await all.Tell(T0, leader: 1, epoch: 2, isr: [1], replicas: [1]);
+
+        await all.Tell(T0, leader: 2, epoch: 3, isr: [2], replicas: [1, 2]);
+        var stopped = all.Brokers[1].Partitions.Completion;
+        await BrokersOnLoopback.Until(() => stopped.IsCompleted || all.StateOf(T0).Isr.Count == 2);
+        Assert.False(stopped.IsCompleted);
+        Assert.Equal(1, all.Brokers[1].LogOf(T0).EndOffset);
+
+        async Task LeadAlone(int broker, int epoch, params string[] values)
+        {
+            all.Start(broker);
+            await all.Tell(T0, broker, epoch, isr: [broker], replicas: [broker]);
+            using var leader = await all.Connect(broker);
+            await Produce(leader, Batch(T0, 1, values));
+        }
+    }
 }

@@ -92,6 +92,22 @@ public class ReplicaFollowerTests
         Assert.Equal([new AskEpochEnd(new(2), new(3), new(1))], beyond.Effects.ToArray());
     }
 
+    [Fact, Trait("Rule", "REPL-TRUNC-4")]
+    public void A_follower_copies_the_whole_batch_in_which_the_leaders_log_starts()
+    {
+        var step = EmptyAt(80).Take(Fetched(80, 90, new Batch(new(3), 78, 82)) with { LogStart = 80 });
+        Assert.Contains(new AppendFetched(78, 83), step.Effects);
+        Assert.Equal((80L, 83L), (step.State.Log.Start, step.State.Log.End));
+    }
+
+    [Fact, Trait("Rule", "REPL-TRUNC-4")]
+    public void An_empty_log_that_the_leader_cannot_continue_moves_to_the_leaders_log_start()
+    {
+        var step = EmptyAt(80).Take(new FetchAnswered(new(3), 80, ReplicaError.OffsetOutOfRange, 9, 4, []));
+        Assert.Equal([new CheckpointHighWatermark(4), new TruncateFully(4), new Fetch(new(2), new(3), 4)],
+            step.Effects.ToArray());
+    }
+
     [Fact, Trait("Rule", "REPL-TRUNC-5")]
     public void After_an_undefined_response_a_follower_truncates_to_its_high_watermark() =>
         Assert.Contains(new Truncate(2), Truncating(log: Log(5, At(1, 0)) with { CheckpointedHighWatermark = 2 })
@@ -152,6 +168,9 @@ public class ReplicaFollowerTests
         Assert.Contains(new MoveLogStart(3), dropped.Effects);
         Assert.Equal(LeaderEpochs.Of(At(1, 3)), dropped.State.Log.Epochs);
     }
+
+    private static ReplicaState EmptyAt(long offset) =>
+        Follower().After(new FetchAnswered(new(3), 5, ReplicaError.OffsetOutOfRange, offset, offset, []));
 
     private static EpochEndAnswered End(int asked, int epoch, long end) =>
         new(new(3), new(asked), ReplicaError.None, new(new(epoch), end));
