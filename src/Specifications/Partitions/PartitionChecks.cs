@@ -1,3 +1,5 @@
+using Reference.Checking;
+using Reference.Replication.Replicas;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Partitions;
@@ -7,5 +9,18 @@ public static class PartitionChecks
 {
     public static ImmutableArray<WorldEntry> All { get; } =
     [
+        WorldEntry.Of("spec-replica", Areas.Replicas, () => "one replica that gets inputs of every kind", 1,
+            variant => new OneReplicaWorld(NewReplica(variant.Rules)), typeof(Replica), typeof(ProducerRules)),
+        WorldEntry.Of("spec-catch-up", Areas.Replicas, () => "one follower that must copy its leader's log", 1,
+            variant => new CatchUpWorld(NewReplica(variant.Rules)), typeof(Replica)),
+        WorldEntry.Of("spec-cleanup", Areas.Replicas, () => "retention and compaction of random logs", 1,
+            _ => new CleanupWorld()),
+        WorldEntry.Of("spec-partition-metadata", Areas.Replicas, () => "sets of brokers, ids and leader epochs", 1,
+            _ => new MetadataWorld()),
     ];
+
+    // The Replica subclasses that reproduce known bugs have no constructor with a ProducerRules parameter.
+    private static Replica NewReplica(Rules rules) => rules.ClassOf(typeof(ProducerRules)) == typeof(ProducerRules)
+        ? rules.New<Replica>(ReplicaModel.Me, ReplicaModel.MaxLagMs)
+        : rules.New<Replica>(ReplicaModel.Me, ReplicaModel.MaxLagMs, rules.New<ProducerRules>());
 }

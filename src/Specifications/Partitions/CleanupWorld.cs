@@ -1,0 +1,129 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>Makes up small logs and settings, and checks retention, compaction and the low and high watermarks. Each
+/// event uses a new log.</summary>
+internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWorld>
+{
+    /// <summary>Most random numbers are below this bound, so that they often hit a limit exactly.</summary>
+    private const int Small = 6;
+
+    private const string Deleted = "a segment is deleted", Compacted = "a segment is compacted",
+        TombstoneRemoved = "a tombstone is removed";
+
+    private static readonly Requirement
+        RetentionIsSpecified = new("LOG-RETAIN-1", "after retention, the log starts behind all expired segments"),
+        CompactionIsDue = new("LOG-COMPACT-1", "compaction rewrites the specified number of segments"),
+        TombstonesExpire = new("LOG-COMPACT-3", "a tombstone stays for delete.retention.ms after its first compaction"),
+        LatestValuesStay = new("LOG-COMPACT", "compaction removes exactly the replaced records and old tombstones"),
+        LowestStartCounts = new("REPL-READ-4", "DeleteRecords reports the lowest log start in the ISR"),
+        LowestEndCounts = new("REPL-HW-1", "the high watermark is the lowest log end in the ISR");
+
+    private enum Event { Start, Retain, ChooseSegments, CompactRecords, FindWatermarks }
+
+    public static IReadOnlyList<string> Kinds { get; } =
+        ["start", "retain", "choose segments", "compact records", "find watermarks"];
+
+    public static IReadOnlyList<string> Goals { get; } = [Deleted, Compacted, TombstoneRemoved];
+
+    protected override void Start() => Say(() => "each event makes up a new log");
+
+    protected override void Offer(List<Move> moves)
+    {
+        for (var kind = 1; kind < Kinds.Count; kind++) moves.Add(new(kind, 0));
+    }
+
+    protected override void Take(Move move)
+    {
+        var (nowMs, committed) = (Dice.Below(Small), Dice.Below(2 * Small));
+        Say(() => $"the time is {nowMs} ms, and the high watermark is {committed}");
+        switch ((Event)move.Kind)
+        {
+            case Event.Retain: Retain(AnySegments(), committed, nowMs); break;
+            case Event.ChooseSegments: ChooseSegments(AnySegments(), committed, nowMs); break;
+            case Event.CompactRecords: CompactRecords(nowMs); break;
+            case Event.FindWatermarks: FindWatermarks(); break;
+        }
+    }
+
+    private ImmutableArray<SegmentShape> AnySegments()
+    {
+        var (segments, end) = (new List<SegmentShape>(), 0);
+        for (var left = Dice.Below(Small); left > 0; left--)
+        {
+            end += 1 + Dice.Below(2);
+            segments.Add(new(end, Bytes: 1 + Dice.Below(3), MaxTimestampMs: Dice.Below(Small)));
+        }
+        if (segments.Count == 0 || Dice.OneIn(3)) segments.Add(new(end + Dice.Below(2), Bytes: 0, Absent.Number));
+        Say(() => string.Join(", ", segments));
+        return [.. segments];
+    }
+
+    private void Retain(ImmutableArray<SegmentShape> segments, long committed, long nowMs)
+    {
+        var (settings, start) = (new RetentionSettings(AnyLimit(), AnyLimit()), Dice.Below(3));
+        Say(() => $"the log starts at {start}; {settings}");
+        var expired = new CleanupModel(segments, committed, nowMs).Expired(settings);
+        var specified = expired.Select(segment => segment.EndOffset).Append(start).Max();
+        Report(RetentionIsSpecified.Same(specified, Retention.StartAfter(segments, start, settings, nowMs, committed)));
+        Reach(Deleted, specified > start);
+    }
+
+    private long AnyLimit() => Dice.OneIn(3) ? Absent.Number : Dice.Below(Small);
+
+    private void ChooseSegments(ImmutableArray<SegmentShape> segments, long committed, long nowMs)
+    {
+        var settings = new CompactionSettings(Dice.AnyOf(0, 0.25, 0.5, 0.75, 1), Dice.Below(3), Dice.Below(Small));
+        var dirtyFrom = Dice.Below(Small);
+        Say(() => $"the log is compacted below {dirtyFrom}; {settings}");
+        var specified = new CleanupModel(segments, committed, nowMs).Compactable(settings, dirtyFrom);
+        Report(CompactionIsDue.Same(specified, Compaction.Cleanable(segments, dirtyFrom, settings, nowMs, committed)));
+        Reach(Compacted, specified > 0);
+    }
+
+    private void CompactRecords(long nowMs)
+    {
+        var keys = Some(() => Dice.AnyOf("a", "b", null));
+        var passes = Some(() => new Compacted(UpTo: Dice.Below(Small), AtMs: Dice.Below(Small)));
+        var keptMs = Dice.Below(Small);
+        Say(() => $"keys [{string.Join(',', keys)}]; tombstones stay {keptMs} ms; {string.Join(", ", passes)}");
+        var tombstonesBelow = Compaction.TombstonesBelow(passes, keptMs, nowMs);
+        Report(TombstonesExpire.Same(Enumerable.Range(0, Small).Count(WasCompactedLongAgo), tombstonesBelow));
+        foreach (var (offset, key) in keys.Index())
+        {
+            var isTombstone = key is not null && Dice.OneIn(2);
+            var isReplaced = key is not null && keys.Skip(offset + 1).Contains(key);
+            var hasExpired = isTombstone && WasCompactedLongAgo(offset);
+            var latest = key is null ? Absent.Number : keys.LastIndexOf(key);
+            var isKept = Compaction.Keeps(offset, latest, isTombstone, tombstonesBelow);
+            Report(LatestValuesStay.Check(isKept != (isReplaced || hasExpired),
+                () => $"the {(isTombstone ? "tombstone" : "value")} at {offset} is {(isKept ? "kept" : "removed")}"));
+            Reach(TombstoneRemoved, hasExpired);
+        }
+
+        bool WasCompactedLongAgo(int offset) => passes.Any(pass => offset < pass.UpTo && pass.AtMs + keptMs <= nowMs);
+    }
+
+    /// <summary>Each replica reports one offset. The offsets serve as log starts for the low watermark, and as log ends
+    /// for the high watermark.</summary>
+    private void FindWatermarks()
+    {
+        BrokerId[] followers = [new(0), new(2), new(3)];
+        var (leader, inSync, own) = (ReplicaModel.Me, Dice.SomeOf(followers), Dice.Below(Small));
+        var reported = Dice.SomeOf(followers).ToDictionary(broker => broker, _ => (long)Dice.Below(Small));
+        Say(() => $"the leader has the offset {own}; followers in sync: {string.Join(',', inSync)}; "
+            + $"reported offsets: {string.Join(' ', reported)}");
+        var specified = inSync.All(reported.ContainsKey) ? inSync.Select(b => reported[b]).Append(own).Min()
+            : Absent.Number;
+
+        BrokerSet isr = [leader, .. inSync];
+        var known = reported.Select(report => new Follower(report.Key, default, report.Value, 0, 0, 0));
+        Report(LowestStartCounts.Same(specified, Retention.LowWatermark(own, leader, isr, reported)));
+        Report(LowestEndCounts.Same(specified, HighWatermark.Of(own, leader, isr, [.. known])));
+    }
+
+    private List<T> Some<T>(Func<T> make) => [.. Enumerable.Range(0, Dice.Below(Small)).Select(_ => make())];
+}

@@ -1,0 +1,28 @@
+using Reference.Replication;
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>All fetches that a leader has accepted from one follower in the current leader epoch.</summary>
+/// <param name="Broker">The follower's broker.</param>
+/// <param name="TrustedAtMs">The time at which the leader first heard of the follower, or null if the follower wasn't
+/// in the ISR at that time.</param>
+/// <param name="Fetches">Each fetch, with the end of the leader's log at the time of the fetch.</param>
+internal sealed record FollowerModel(BrokerId Broker, long? TrustedAtMs,
+    ImmutableArray<(FetchReceived Request, long LeaderEnd)> Fetches)
+{
+    /// <summary>The end of the follower's log, or −1 before the follower's first fetch.</summary>
+    public long End => Fetches.IsEmpty ? Absent.Number : Fetches[^1].Request.Offset;
+
+    /// <summary>The broker epoch in the follower's last fetch, or 0 before the first fetch.</summary>
+    public BrokerEpoch Registration => Fetches.IsEmpty ? new(0) : Fetches[^1].Request.BrokerEpoch;
+
+    /// <summary>Returns whether the follower has been caught up at the given time or later (REPL-ISR-4).</summary>
+    public bool WasCaughtUpSince(long timeMs) => TrustedAtMs >= timeMs
+        || Enumerable.Range(0, Fetches.Length).Any(at => Fetches[at].Request.NowMs >= timeMs && WasCaughtUpAt(at));
+
+    /// <summary>A follower counts as caught up at a fetch if this fetch or the next one confirms all records that the
+    /// leader had then.</summary>
+    private bool WasCaughtUpAt(int at) =>
+        Fetches.Skip(at).Take(2).Any(fetch => fetch.Request.Offset >= Fetches[at].LeaderEnd);
+}

@@ -1,0 +1,85 @@
+using Reference.Checking;
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>Simulates the replica's broker, with its timers, flushes and restarts.</summary>
+internal sealed partial class OneReplicaWorld
+{
+    private void Give(ReplicaInput input)
+    {
+        var before = _host.State;
+        _model = _model.After(input, _host.Disk);
+        var step = Run(input, int.MaxValue);
+        if (input is LogStartMoved && step.Ignored is null) CarryOut(new MoveLogStart(step.State.Log.Start), input);
+        CheckStep(before, input, step);
+        CheckState();
+        if (Broken is null && step.Effects is [ReadProducers read])
+            Give(new ProducersRead(replica.ProducersIn(_host.Disk.Numbered), read.Waiting));
+    }
+
+    /// <summary>Passes an input to the replica, and carries out at most the given number of effects.</summary>
+    private Step<ReplicaState, ReplicaEffect> Run(ReplicaInput input, int maxEffects)
+    {
+        Say(() => $"{_nowMs} ms: {input}");
+        var step = replica.Take(_host.State, input);
+        _host = _host with { State = step.State };
+        foreach (var effect in step.Effects.Take(maxEffects)) CarryOut(effect, input);
+        return step;
+    }
+
+    private void CarryOut(ReplicaEffect effect, ReplicaInput input)
+    {
+        Say(() => $"effect: {effect}");
+        Report(EffectsFitTheFiles.Check(_host.Disk.Allows(effect), () => $"'{effect}' with log {_host.Disk.Read()}"));
+        if (GoalOf(effect) is { } goal) Reach(goal);
+        _host = _host.Run(effect, input);
+    }
+
+    private void Fire(ReplicaAlarm timer)
+    {
+        _host = _host with { Timers = _host.Timers.Remove(timer) };
+        Give(new AlarmRang(timer, _nowMs));
+    }
+
+    /// <summary>Begins a flush, or ends the running flush. A real broker also flushes without a request from the
+    /// replica, for example when a segment is full.</summary>
+    private void ContinueFlush()
+    {
+        if (_host.FlushingTo is not { } offset)
+        {
+            Say(() => "a flush begins");
+            _host = _host with { WantsFlush = false, FlushingTo = _host.Disk.End };
+            return;
+        }
+        _host = _host with { FlushingTo = null, Disk = _host.Disk with { Flushed = offset } };
+        Give(new Flushed(offset));
+    }
+
+    /// <summary>The broker carries out only the first effects of an input, and then crashes.</summary>
+    private void FailDuring(ReplicaInput input)
+    {
+        Run(input, maxEffects: Dice.Below(3));
+        Say(() => "a write fails, so the broker crashes");
+        Boot(_host.Disk, wasShutDown: false, _model.IsIncomplete);
+    }
+
+    private void Restart()
+    {
+        var (disk, losesPower) = (_host.Disk, Dice.OneIn(3));
+        var safe = Math.Max(disk.Start, disk.Flushed);
+        Say(() => losesPower ? "the power fails" : "the broker shuts down");
+        Boot(losesPower ? disk.LoseFrom(safe + Dice.Below((int)(disk.End - safe) + 1)) : disk,
+            wasShutDown: !losesPower, isIncomplete: _model.IsIncomplete || Dice.OneIn(6));
+    }
+
+    private void Boot(ReplicaDisk disk, bool wasShutDown, bool isIncomplete)
+    {
+        var settings = ReplicaInputs.Settings(Dice);
+        Say(() => $"the broker starts with {(isIncomplete ? "the damaged" : "the")} log {disk.Read()}; {settings}");
+        _host = new(replica.Recover(disk.Read(), settings, wasShutDown, isIncomplete), disk);
+        _model = new(disk, settings, wasShutDown, isIncomplete);
+        Report(StateIsSpecified.Same((ReplicaModel.Me, ReplicaModel.MaxLagMs), (replica.Me, replica.LagTimeMaxMs)));
+        CheckState();
+    }
+}

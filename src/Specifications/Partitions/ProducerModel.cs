@@ -1,0 +1,31 @@
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>Specifies which batches an idempotent producer can send next, given all batches in a log
+/// (REPL-IDEM).</summary>
+internal sealed class ProducerModel(ImmutableArray<ProducerBatch> log, long producerId)
+{
+    /// <summary>The number of batches that a producer can have in flight, and can therefore send again.</summary>
+    public const int MaxInFlight = 5;
+
+    private const long SequenceNumbers = 1L << 31;
+
+    public ImmutableArray<ProducerBatch> Batches { get; } = log.RemoveAll(batch => batch.ProducerId != producerId);
+
+    public short Epoch => Batches.LastOrDefault().Epoch;
+
+    public int NextSequence =>
+        Batches is [.., var last] ? (int)(((long)last.FirstSequence + last.Records) % SequenceNumbers) : 0;
+
+    /// <summary>If the batch repeats one of the producer's latest batches, returns the offset of the first copy.
+    /// Otherwise, returns null.</summary>
+    public long? OffsetOfCopy(ProducerBatch batch) => Batches.TakeLast(MaxInFlight)
+        .Where(copy => copy with { BaseOffset = batch.BaseOffset } == batch).Min(copy => (long?)copy.BaseOffset);
+
+    public bool CanContinueWith(ProducerBatch batch, long logStart)
+    {
+        var mayHaveBeenDeleted = Batches.IsEmpty && logStart > 0;
+        return mayHaveBeenDeleted || batch.FirstSequence == (batch.Epoch == Epoch ? NextSequence : 0);
+    }
+}

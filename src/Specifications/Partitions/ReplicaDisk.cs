@@ -1,0 +1,75 @@
+using Reference.Replication;
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>The simulated files of one replica. A restarted replica knows only what these files contain.</summary>
+/// <param name="Start">The offset of the first record.</param>
+/// <param name="End">The offset after the last record.</param>
+/// <param name="Flushed">The records below this offset survive a power failure.</param>
+/// <param name="Checkpoint">The stored high watermark.</param>
+/// <param name="Epochs">The entries of the file <c>leader-epoch-checkpoint</c>.</param>
+/// <param name="Numbered">The batches of idempotent producers, in the order of the log.</param>
+internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Checkpoint,
+    ImmutableArray<EpochStart> Epochs, ImmutableArray<ProducerBatch> Numbered)
+{
+    public static ReplicaDisk EmptyAt(long offset) => new(offset, offset, offset, 0, [], []);
+
+    /// <summary>Returns what a starting broker reads from the files.</summary>
+    public ReplicaLog Read() => new(LeaderEpochs.Of([.. Epochs]), Start, End, Flushed, Checkpoint);
+
+    public LogModel ToModel() =>
+        new(Start, [.. Enumerable.Range((int)Start, (int)(End - Start)).Select(offset => EpochAt(offset))]);
+
+    /// <summary>Returns whether an effect fits the present content of the files. An effect doesn't fit if it comes
+    /// before a write that it depends on, or if it deletes nothing although it should.</summary>
+    public bool Allows(ReplicaEffect effect) => effect switch
+    {
+        Append e => e.Batch.BaseOffset == End && e.Batch.Epoch == EpochAt(End),
+        AppendFetched e => e.From == End && e.End > End,
+        WriteEpoch e => e.StartOffset >= End,
+        Truncate e => Checkpoint <= e.End && Start <= e.End && e.End <= End
+            && (e.End < End || Epochs.Any(entry => entry.StartOffset >= End)),
+        TruncateFully e => Checkpoint <= e.Start,
+        MoveLogStart e => Start < e.Start && e.Start <= End,
+        Flush e => e.End == End,
+        Fetch e => e.From == End,
+        AnswerProduce e => e.BaseOffset < End,
+        _ => true,
+    };
+
+    public ReplicaDisk After(ReplicaEffect effect) => effect switch
+    {
+        Append e => this with { End = e.Batch.LastOffset + 1 },
+        AppendFetched e => this with { End = e.End },
+        WriteEpoch e => this with { Epochs = EpochsBelow(e.StartOffset).Add(new(e.Epoch, e.StartOffset)) },
+        Truncate e => LoseFrom(e.End) with { Epochs = EpochsBelow(e.End) },
+        TruncateFully e => EmptyAt(e.Start) with { Checkpoint = Checkpoint },
+        MoveLogStart e => DeleteBelow(e.Start),
+        CheckpointHighWatermark e => this with { Checkpoint = e.Offset },
+        DeleteLog => EmptyAt(0),
+        _ => this,
+    };
+
+    /// <summary>Removes the records from the given offset on. As in a power failure, the files with the leader epochs
+    /// and the high watermark don't change.</summary>
+    public ReplicaDisk LoseFrom(long offset) => this with
+    {
+        End = offset,
+        Flushed = Math.Min(Flushed, offset),
+        Numbered = Numbered.RemoveAll(batch => batch.BaseOffset + batch.Records > offset),
+    };
+
+    public ReplicaDisk DeleteBelow(long offset) => this with
+    {
+        Start = offset,
+        Epochs = [new(EpochAt(offset), offset), .. Epochs.Where(entry => entry.StartOffset > offset)],
+        Numbered = Numbered.RemoveAll(batch => batch.BaseOffset + batch.Records <= offset),
+    };
+
+    public ImmutableArray<EpochStart> EpochsBelow(long offset) =>
+        Epochs.RemoveAll(entry => entry.StartOffset >= offset);
+
+    private LeaderEpoch EpochAt(long offset) =>
+        Epochs.LastOrDefault(entry => entry.StartOffset <= offset, new(LeaderEpoch.None, 0)).Epoch;
+}

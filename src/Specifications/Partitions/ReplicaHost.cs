@@ -1,0 +1,45 @@
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>A simulated broker that carries out the effects of one replica.</summary>
+internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
+{
+    /// <summary>The timers that the replica has set, and that haven't fired yet.</summary>
+    public ImmutableArray<ReplicaAlarm> Timers { get; init; } = [];
+
+    /// <summary>The request that the replica keeps sending to its leader, or null.</summary>
+    public ReplicaEffect? Request { get; init; }
+
+    /// <summary>Whether the replica has sent a fetch since the broker started.</summary>
+    public bool HasFetched { get; init; }
+
+    /// <summary>Whether the replica has asked for a flush that hasn't begun yet.</summary>
+    public bool WantsFlush { get; init; }
+
+    /// <summary>The offset up to which the running flush writes the log, or null if no flush is running.</summary>
+    public long? FlushingTo { get; init; }
+
+    /// <summary>Returns the broker after it has carried out one effect of the given input.</summary>
+    public ReplicaHost Run(ReplicaEffect effect, ReplicaInput input) => effect switch
+    {
+        SetAlarm e => this with { Timers = Timers.Remove(e.Alarm).Add(e.Alarm) },
+        AskEpochEnd => this with { Request = effect },
+        Fetch => this with { Request = effect, HasFetched = true, Disk = WithoutLostEpochs() },
+        StopFetching => this with { Request = null },
+        Flush => this with { WantsFlush = true },
+        Truncate or TruncateFully or DeleteLog => this with { Disk = Disk.After(effect), FlushingTo = null },
+        Append => this with { Disk = Disk.After(effect) with { Numbered = NumberedWith(input) } },
+        _ => this with { Disk = Disk.After(effect) },
+    };
+
+    private ReplicaDisk WithoutLostEpochs() =>
+        Disk with { Epochs = Disk.Epochs.RemoveAll(entry => entry.Epoch > State.Log.Epochs.Last) };
+
+    private ImmutableArray<ProducerBatch> NumberedWith(ReplicaInput input) => input switch
+    {
+        ProducersRead read => NumberedWith(read.Waiting),
+        ProduceReceived { Numbered: { } batch } => Disk.Numbered.Add(batch with { BaseOffset = Disk.End }),
+        _ => Disk.Numbered,
+    };
+}

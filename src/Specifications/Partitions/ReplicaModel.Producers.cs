@@ -1,0 +1,69 @@
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>A producer's request that has no response yet. Its records reach from the offset <c>First</c> up to, but
+/// not including, <c>End</c>.</summary>
+internal sealed record WaitingProducer(long Token, Acks Acks, long First, long End);
+
+/// <summary>Specifies how a replica responds to producers (REPL-PRODUCE, REPL-ACK).</summary>
+internal sealed partial record ReplicaModel
+{
+    /// <summary>All batches of idempotent producers that the leader has read from its log or appended. The value is
+    /// null until the leader has read its log.</summary>
+    private ImmutableArray<ProducerBatch>? _numbered;
+
+    public ImmutableArray<WaitingProducer> Waiting { get; private set; } = [];
+
+    /// <summary>Whether the last input was a producer's batch that the replica must refuse.</summary>
+    public bool RefusesBatch { get; private set; }
+
+    private void Produce(ProduceReceived request)
+    {
+        var hasEnoughReplicas = request.Acks != Acks.All || Partition?.Isr.Count >= Settings.MinInSync;
+
+        if (!Leads) Refuse(request, ReplicaError.NotLeader);
+        else if (!hasEnoughReplicas) Refuse(request, ReplicaError.NotEnoughReplicas);
+        else if (request.Numbered is not { } batch) Append(request);
+        else if (_numbered is not { } known) Expect(new ReadProducers(request));
+        else ProduceOnce(request, batch, new(known, batch.ProducerId));
+    }
+
+    private void ProduceOnce(ProduceReceived request, ProducerBatch batch, ProducerModel producer)
+    {
+        if (batch.Epoch < producer.Epoch) Refuse(request, ReplicaError.InvalidProducerEpoch);
+        else if (producer.OffsetOfCopy(batch) is { } offset) Wait(request, offset);
+        else if (producer.CanContinueWith(batch, Log.Start)) Append(request);
+        else Refuse(request, ReplicaError.OutOfOrderSequence);
+    }
+
+    private void Append(ProduceReceived request)
+    {
+        var batch = new Batch(Epoch, Log.End, Log.End + request.Records - 1);
+        if (request.Numbered is { } numbered) _numbered = _numbered?.Add(numbered with { BaseOffset = Log.End });
+        Log = Log.Append(batch);
+        Expect(new Append(request.Token, batch));
+        Wait(request, batch.BaseOffset);
+    }
+
+    private void Wait(ProduceReceived request, long offset)
+    {
+        if (request.Acks == Acks.None) return;
+        Waiting = Waiting.Add(new(request.Token, request.Acks, offset, offset + request.Records));
+    }
+
+    private void Refuse(ProduceReceived request, ReplicaError error)
+    {
+        RefusesBatch = true;
+        if (request.Acks != Acks.None) Expect(new AnswerProduce(request.Token, error, Absent.Number));
+    }
+
+    private void Answer(Func<WaitingProducer, bool> isDue, ReplicaError error)
+    {
+        foreach (var due in Waiting.Where(isDue))
+        {
+            Expect(new AnswerProduce(due.Token, error, error == ReplicaError.None ? due.First : Absent.Number));
+            Waiting = Waiting.Remove(due);
+        }
+    }
+}

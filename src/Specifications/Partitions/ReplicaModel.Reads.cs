@@ -1,0 +1,45 @@
+using Reference.Replication;
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>Specifies what consumers and followers can read from a replica (REPL-READ, REPL-FENCE).</summary>
+internal sealed partial record ReplicaModel
+{
+    public Fetchable ForConsumer(LeaderEpoch epoch, long offset) => Read(offset, Committed, Admit(epoch, Leads));
+
+    public Fetchable ForFollower(LeaderEpoch epoch, long offset) =>
+        Read(offset, Log.End, epoch == LeaderEpoch.None ? ReplicaError.FencedLeaderEpoch : Admit(epoch, Leads));
+
+    public Fetchable ForDebugger(LeaderEpoch epoch, long offset) =>
+        Read(offset, Committed, Partition is null ? ReplicaError.NotLeader : Admit(epoch, mayServe: true));
+
+    public OffsetAnswer LatestOffset(LeaderEpoch epoch) => Admit(epoch, Leads) switch
+    {
+        ReplicaError.None when Committed >= EndAtElection => new(ReplicaError.None, Committed, Epoch),
+        ReplicaError.None => new(ReplicaError.OffsetNotAvailable, Absent.Number, LeaderEpoch.None),
+        var error => new(error, Absent.Number, LeaderEpoch.None),
+    };
+
+    public EpochEndAnswer EndOfEpoch(LeaderEpoch epoch, LeaderEpoch asked) => Admit(epoch, Leads) switch
+    {
+        ReplicaError.None => new(ReplicaError.None, Log.AnswerFor(asked)),
+        var error => new(error, Absent.EpochEnd),
+    };
+
+    /// <summary>Returns the error for a request that names the given leader epoch, or None.</summary>
+    private ReplicaError Admit(LeaderEpoch epoch, bool mayServe)
+    {
+        var namesEpoch = epoch != LeaderEpoch.None;
+        if (namesEpoch && (Partition is null || epoch > Epoch)) return ReplicaError.UnknownLeaderEpoch;
+        if (namesEpoch && epoch < Epoch) return ReplicaError.FencedLeaderEpoch;
+        return mayServe ? ReplicaError.None : ReplicaError.NotLeader;
+    }
+
+    private Fetchable Read(long offset, long upTo, ReplicaError error)
+    {
+        var isInLog = Log.Start <= offset && offset <= Log.End;
+        if (error == ReplicaError.None && !isInLog) error = ReplicaError.OffsetOutOfRange;
+        return new(error, upTo, Committed, Log.Start);
+    }
+}

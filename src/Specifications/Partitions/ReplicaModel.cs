@@ -1,0 +1,124 @@
+using Reference.Replication;
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>The specification of one replica. For each input, it says what the log must contain afterwards, and which
+/// messages the replica must send.</summary>
+/// <remarks>An input first changes what the replica knows. A leader's duties then follow from this knowledge alone,
+/// whatever the input was. The method <see cref="After"/> changes only a copy of the model.</remarks>
+internal sealed partial record ReplicaModel
+{
+    /// <summary>The value of replica.lag.time.max.ms.</summary>
+    public const long MaxLagMs = 4;
+
+    /// <summary>The broker that stores the replica.</summary>
+    public static readonly BrokerId Me = new(1);
+
+    private long _checkpoint;
+
+    /// <summary>Creates the model of a replica whose broker has just started with the given files.</summary>
+    public ReplicaModel(ReplicaDisk disk, ReplicaSettings settings, bool wasShutDown, bool isIncomplete)
+    {
+        (Log, Flushed, _checkpoint) = (disk.ToModel(), disk.Flushed, disk.Checkpoint);
+        Committed = Math.Clamp(disk.Checkpoint, disk.Start, disk.End);
+        Epoch = disk.Epochs.IsEmpty ? LeaderEpoch.None : disk.Epochs[^1].Epoch;
+        (Settings, IsIncomplete) = (settings, isIncomplete);
+        MayLackRecords = isIncomplete || !wasShutDown;
+    }
+
+    public LogModel Log { get; private set; }
+
+    /// <summary>The replica knows that the records below this offset are committed.</summary>
+    public long Committed { get; private set; }
+
+    /// <summary>The replica knows that the records below this offset are on disk.</summary>
+    public long Flushed { get; private set; }
+
+    /// <summary>Whether a disk failure has destroyed records of the log.</summary>
+    public bool IsIncomplete { get; private set; }
+
+    /// <summary>Whether the replica may have lost acknowledged records, and hasn't left the ISR since.</summary>
+    public bool MayLackRecords { get; private set; }
+
+    public ReplicaSettings Settings { get; private set; }
+
+    /// <summary>The effects that the last input must cause, in any order. The list omits the kinds of effect that
+    /// <see cref="IsJudgedByResult"/> names.</summary>
+    public ImmutableArray<ReplicaEffect> Expected { get; private set; } = [];
+
+    /// <summary>Whether the replica can't go on until its log is flushed to disk.</summary>
+    public bool NeedsFlush => Phase is ReplicaPhase.Leading or ReplicaPhase.Fetching && Stored < Log.End;
+
+    /// <summary>The replica may acknowledge the records below this offset (REPL-ACK-4).</summary>
+    private long Stored => Settings.Acknowledges == AcknowledgementPoint.Flushed ? Flushed : Log.End;
+
+    /// <summary>Returns whether the model leaves it to the replica when to use this kind of effect. The simulation then
+    /// checks only the resulting state of the broker and its files.</summary>
+    public static bool IsJudgedByResult(ReplicaEffect effect) =>
+        effect is WriteEpoch or AppendFetched or Truncate or TruncateFully or MoveLogStart or Flush or StopFetching;
+
+    /// <summary>Returns the model after an input. The model reads the disk only to find idempotent producers.</summary>
+    public ReplicaModel After(ReplicaInput input, ReplicaDisk disk)
+    {
+        var next = this with { Expected = [], RefusesBatch = false };
+        if (input is ProducersRead read) (next._numbered, input) = (disk.Numbered, read.Waiting);
+        next.Take(input);
+        if (next.Leads) next.DoLeadersDuties();
+        return next;
+    }
+
+    /// <summary>Handles an input. An input that matches no case must have no effect.</summary>
+    private void Take(ReplicaInput input)
+    {
+        switch (input)
+        {
+            case StateTold i: Obey(i); break;
+            case StopTold i: Stop(i); break;
+            case SettingsChanged i: Configure(i.Settings); break;
+            case Flushed i: NoteFlush(i.Offset); break;
+            case AlarmRang { Alarm: ReplicaAlarm.Checkpoint }: CheckpointRegularly(); break;
+            case ProduceReceived i: Produce(i); break;
+            case ProduceExpired i: Answer(w => w.Token == i.Token, ReplicaError.RequestTimedOut); break;
+            case FetchReceived i: Serve(i); break;
+            case LogStartMoved i: DeleteBelow(Math.Min(i.Offset, Committed)); break;
+            case var _ when Leads: TakeAsLeader(input); break;
+            case var _ when Follows: TakeAsFollower(input); break;
+        }
+    }
+
+    private void Configure(ReplicaSettings settings)
+    {
+        Settings = settings;
+        if (Phase == ReplicaPhase.Fetching) SendRequest();
+    }
+
+    private void NoteFlush(long offset)
+    {
+        var wasWaiting = Follows && NeedsFlush;
+        Flushed = Math.Clamp(offset, Flushed, Log.End);
+        if (wasWaiting) SendRequest();
+    }
+
+    private void CheckpointRegularly()
+    {
+        Checkpoint(Committed);
+        if (Phase != ReplicaPhase.Offline) Expect(new SetAlarm(ReplicaAlarm.Checkpoint));
+    }
+
+    private void Checkpoint(long offset)
+    {
+        if (offset != _checkpoint) Expect(new CheckpointHighWatermark(offset));
+        _checkpoint = offset;
+    }
+
+    private void DeleteBelow(long offset)
+    {
+        if (Log.Start < offset && offset <= Committed) Log = Log.DeleteBelow(offset);
+    }
+
+    private void EmptyLogAt(long offset) => (Log, Committed, Flushed, _checkpoint) =
+        (new(offset, []), offset, offset, offset);
+
+    private void Expect(ReplicaEffect effect) => Expected = Expected.Add(effect);
+}
