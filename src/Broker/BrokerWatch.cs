@@ -25,6 +25,7 @@ public sealed class BrokerWatch : IDisposable
             Replicas = (id, initial) => Of(TracedCores.OneReplica, id.ToString(), eachStep: false, identity, initial),
             Controller = (its, _) => Of(TracedCores.OneController, "controller", eachStep: true, its),
             Registrar = (its, initial) => Of(TracedCores.Registration, "registration", eachStep: true, its, initial),
+            Groups = (partition, its) => Of(TracedCores.GroupCoordinator, $"{partition}", eachStep: true, its),
             AfterBatch = _trace is null ? null : _trace.Flush,
         };
     }
@@ -50,8 +51,8 @@ public sealed class BrokerWatch : IDisposable
         return observers;
     }
 
-    /// <summary>Flushes the trace file after each step of a state machine. The broker does this for the controller and
-    /// for its own registration. The steps of replicas are written in batches instead.</summary>
+    /// <summary>Flushes the trace file after each step of a state machine. The broker does this for all state
+    /// machines except the replicas, whose steps are written in batches.</summary>
     private sealed class Flushing<TState, TInput, TEffect>(TraceWriter trace) : IStepObserver<TState, TInput, TEffect>
     {
         public void Stepped(TState before, TInput input, in Step<TState, TEffect> step) => trace.Flush();

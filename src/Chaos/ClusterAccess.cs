@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Clients.Kafka;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
+using Reference.Wire.Traces;
 
 namespace Reference.Chaos;
 
@@ -14,6 +15,9 @@ public sealed record ClusterAccess(INetwork Network, IClock Clock, IReadOnlyList
     IReadOnlyList<(string Host, int Port)> Brokers)
 {
     public const int SessionTimeoutMs = 10_000;
+
+    /// <summary>Records the steps of the consumer group's members. Null if the steps aren't recorded.</summary>
+    public TraceWriter? MemberTrace { get; init; }
 
     /// <summary>Creates a Kafka client.</summary>
     public ClusterClient ToBrokers() => new(Network, Clock, Brokers, "chaos");

@@ -18,7 +18,7 @@ public sealed class GroupMember(string name, string assignor, ClusterAccess acce
         while (!stop.IsCancellationRequested)
         {
             var reading = new GroupReaderSettings { FromEarliest = true, AutoCommitMs = CommitMs,
-                Committed = judge.Offsets.Acknowledge,
+                Committed = judge.Offsets.Acknowledge, Trace = access.MemberTrace,
                 Assigned = (generation, partitions) => judge.Owners.Assign(name, generation, partitions) };
             await using var reader = new GroupReader(cluster, access.ToBrokers(), Workload.Group,
                 new([Workload.Keyed, Workload.Plain, Workload.Compacted], [assignor]), reading, _ => { });

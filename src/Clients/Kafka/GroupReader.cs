@@ -1,8 +1,10 @@
+using Reference.Hosting;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Wire.Messages;
 using Reference.Wire.Offsets;
 using Reference.Wire.Protocol;
+using Reference.Wire.Traces;
 
 namespace Reference.Clients.Kafka;
 
@@ -30,6 +32,9 @@ public sealed record GroupReaderSettings
 
     /// <summary>Called after each rebalance, with the group's generation and all partitions of this member.</summary>
     public Action<int, IEnumerable<TopicPartition>>? Assigned { get; init; }
+
+    /// <summary>Records the member's steps for the command <c>replay</c>. The caller disposes the writer.</summary>
+    public TraceWriter? Trace { get; init; }
 }
 
 /// <summary>Reads topics as a member of a consumer group. It sends heartbeats, takes part in rebalances, and commits
@@ -46,7 +51,7 @@ public sealed class GroupReader : IAsyncDisposable
     private readonly ConsumerGroupSettings _membership;
     private readonly GroupReaderSettings _settings;
     private readonly Action<string> _say;
-    private readonly GroupConsumer _rules;
+    private readonly Core<ConsumerState, ConsumerInput, ConsumerEffect> _core;
     private readonly Consumer _reader;
     private readonly AdminClient _admin;
     private readonly object _gate = new();
@@ -55,7 +60,6 @@ public sealed class GroupReader : IAsyncDisposable
     private readonly Queue<ConsumedRecord> _read = [];                     // not returned by PollAsync yet
     private readonly SortedDictionary<TopicPartition, long> _given = [], _committed = [];
     private readonly CancellationTokenSource _ended = new();
-    private ConsumerState _state = ConsumerState.Start;
     private volatile int _coordinator = -1;
     private long _lastCommitMs;
 
@@ -70,7 +74,9 @@ public sealed class GroupReader : IAsyncDisposable
     {
         (_cluster, _coordination, _group, _membership, _settings, _say) =
             (cluster, coordination, group, membership, settings, say);
-        (_rules, _reader, _admin) = (new(membership), new(cluster, new() { MaxWaitMs = 200 }), new(cluster));
+        _core = new(ConsumerState.Start, new GroupConsumer(membership).Take,
+            settings.Trace is { } trace ? [trace.Of(TracedCores.GroupMember, $"of group {group}", membership)] : []);
+        (_reader, _admin) = (new(cluster, new() { MaxWaitMs = 200 }), new(cluster));
         _ = TickAsync();
     }
 
@@ -124,8 +130,8 @@ public sealed class GroupReader : IAsyncDisposable
     {
         lock (_gate)
         {
-            var step = _rules.Take(_state, input);
-            _state = step.State;
+            var step = _core.Take(input);
+            _settings.Trace?.Flush();
             foreach (var effect in step.Effects) Run(effect);
         }
     }
@@ -357,7 +363,7 @@ public sealed class GroupReader : IAsyncDisposable
 
     private bool OwnsAny(ImmutableSortedSet<TopicPartition> partitions)
     {
-        lock (_gate) return _state.Owned.Overlaps(partitions);
+        lock (_gate) return _core.State.Owned.Overlaps(partitions);
     }
 
     /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
@@ -399,7 +405,7 @@ public sealed class GroupReader : IAsyncDisposable
     {
         _lastCommitMs = NowMs;
         ConsumerState state;
-        lock (_gate) state = _state;
+        lock (_gate) state = _core.State;
         var due = offsets.Where(o => state.Owned.Contains(o.Key) && _committed.GetValueOrDefault(o.Key, -1) != o.Value)
             .ToList();
         if (due.Count == 0 || state.Generation < 0) return;

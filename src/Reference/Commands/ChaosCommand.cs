@@ -6,7 +6,7 @@ using Reference.Hosting;
 namespace Reference.Commands;
 
 /// <summary>The command <c>chaos</c> kills and pauses the processes of a cluster at random while clients write. Then it
-/// checks that no acknowledged data is lost.</summary>
+/// checks that no acknowledged data is lost, and replays the traces of all processes.</summary>
 public static class ChaosCommand
 {
     private const double LeastMinutes = 0.1, MostMinutes = 24 * 60;
@@ -40,21 +40,17 @@ public static class ChaosCommand
         {
             Description = "Delete some acknowledged records before the check, to show that the check notices the loss.",
         };
-        var trace = new Option<bool>("--trace")
-        {
-            Description = "Record every input of all servers. At the end, repeat the inputs, and check that the "
-                + "results are the same.",
-        };
         var dir = new Option<string?>("--dir")
         {
             Description = "The folder for data, logs and traces. Without this option, the command uses a temporary "
                 + "folder, and deletes it if nothing goes wrong.",
         };
         var command = new Command("chaos", "Run a cluster, and kill and pause its processes at random while clients "
-            + "write. Then check that nothing acknowledged is lost. Example: chaos --minutes 15 --seed 1. Exit code 0: "
-            + "the cluster kept all its promises. 1: the cluster broke a promise.")
+            + "write. Then check that nothing acknowledged is lost, and replay the traces of all processes. "
+            + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its promises. 1: the cluster "
+            + "broke a promise, or the replay failed.")
         {
-            minutes, seed, rate, acks, lose, trace, dir,
+            minutes, seed, rate, acks, lose, dir,
         };
         minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, LeastMinutes, MostMinutes);
         seed.CustomParser = argument => NumberRange.Read(argument, seed.Name, 0, int.MaxValue);
@@ -62,7 +58,7 @@ public static class ChaosCommand
         command.SetAction((parsed, _) => RunAsync(
             new(parsed.GetValue(seed) ?? Random.Shared.Next(100_000), TimeSpan.FromMinutes(parsed.GetValue(minutes)),
                 parsed.GetValue(rate), parsed.GetValue(acks) == "all" ? (short)-1
-                : (short)1, parsed.GetValue(lose), parsed.GetValue(trace)),
+                : (short)1, parsed.GetValue(lose)),
             parsed.GetValue(dir)));
         return command;
     }
@@ -76,11 +72,12 @@ public static class ChaosCommand
             throw new UserError($"--dir {dir}: the folder isn't empty: give a new folder");
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-chaos-").FullName;
         using var ending = new Ending(untilStdinEnds: false);
-        await using var cluster = LocalCluster.OnFreePorts(folder, options.Traces, checkInvariants: true);
+        await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
         Screen.Line($"seed {options.Seed}: the same seed gives the same faults again", "bold");
+        var run = new ChaosRun(cluster, options, ending.Token);
         try
         {
-            if (await new ChaosRun(cluster, options, ending.Token).RunAsync())
+            if (await run.RunAsync())
             {
                 if (dir is null) Directory.Delete(folder, recursive: true);
                 return 0;
@@ -93,19 +90,19 @@ public static class ChaosCommand
         catch (KafkaException e)
         {
             Screen.Error(e.Message);
+            await cluster.StopAsync();
+            run.ReplayTraces();
         }
-        Explain(cluster, options.Seed, options.Traces);
+        Explain(cluster);
         return 1;
     }
 
-    private static void Explain(LocalCluster cluster, int seed, bool trace)
+    private static void Explain(LocalCluster cluster)
     {
         var data = Path.Combine(cluster.Brokers.First().Folder, "data", "keyed-0", "00000000000000000000.log");
-        Screen.Line($"Everything is kept in {cluster.Folder}: the log and the data{(trace ? " and the traces" : "")} "
-            + "of each process. To examine it:");
+        Screen.Line($"Everything is kept in {cluster.Folder}: the log, the data and the traces of each process. "
+            + "To examine it:");
         Screen.Line($"  dump-log --print-data-log --files {data}");
-        if (trace) Screen.Line($"  replay {Path.Combine(cluster.Brokers.First().Folder, "trace.1")}");
-        else Screen.Line($"  chaos --seed {seed} --trace    # the same faults again, with traces for the command "
-            + "replay");
+        Screen.Line($"  replay {cluster.Folder}");
     }
 }

@@ -5,6 +5,7 @@ using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using Reference.Wire.Traces;
 
 namespace Reference.Commands;
 
@@ -14,11 +15,10 @@ namespace Reference.Commands;
 /// <param name="PerSecond">How many records all producers together send in a second.</param>
 /// <param name="Acks">Which replicas producers wait for: −1 for all in-sync replicas, 1 for the leader only.</param>
 /// <param name="Loses">Whether the run deletes acknowledged records on purpose.</param>
-/// <param name="Traces">Whether the processes write traces, which are replayed at the end.</param>
-public sealed record ChaosOptions(int Seed, TimeSpan Lasts, int PerSecond, short Acks, bool Loses, bool Traces);
+public sealed record ChaosOptions(int Seed, TimeSpan Lasts, int PerSecond, short Acks, bool Loses);
 
 /// <summary>Runs the command <c>chaos</c>. Clients write while processes are killed and paused. After the cluster has
-/// recovered, all data is read back and checked.</summary>
+/// recovered, all data is read back and checked, and all traces are replayed.</summary>
 public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, CancellationToken cancellation)
 {
     private static readonly TimeSpan BetweenReports = TimeSpan.FromSeconds(15), Healing = TimeSpan.FromSeconds(90);
@@ -37,7 +37,9 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             Say("starting three ensemble servers and three brokers, each in its own process");
             injector.StartAll();
             await ClusterProbe.WaitUntilServing(cluster, cancellation);
-            await using (var work = new Workload(Access, options.Acks, new(options.PerSecond), options.Seed, _judge))
+            using var memberTrace = StartMemberTrace();
+            var access = Access with { MemberTrace = memberTrace };
+            await using (var work = new Workload(access, options.Acks, new(options.PerSecond), options.Seed, _judge))
             {
                 await work.StartAsync();
                 Say($"five producers, three ZooKeeper clients, a consumer group of two and an administrator are "
@@ -58,9 +60,32 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         {
             injector.End();
         }
-        var conforms = !options.Traces || TraceCheck.Run(cluster, Say);
+        var conforms = ReplayTraces();
         Tell();
+        if (!conforms) Screen.Line("the run has failed, because the replay of its traces failed", "bold red");
         return _judge.IsSatisfied && conforms;
+    }
+
+    /// <summary>Replays the traces of all servers and group members, including the servers that were killed. Returns
+    /// true if the replay found no problem.</summary>
+    public bool ReplayTraces()
+    {
+        Say("replaying the traces of all servers and group members");
+        try
+        {
+            return TraceCheck.Run(cluster.Folder, Say);
+        }
+        catch (Exception e) when (e is IOException or InvalidDataException)
+        {
+            Say($"the traces can't be replayed: {e.Message}", "red");
+            return false;
+        }
+    }
+
+    private TraceWriter StartMemberTrace()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(cluster.Folder, "consumers"));
+        return TraceWriter.At(Path.Combine(folder.FullName, "trace.1"));
     }
 
     private async Task Attack(FaultInjector injector, Workload work)

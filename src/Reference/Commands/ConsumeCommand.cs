@@ -7,6 +7,7 @@ using Reference.Hosting;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Wire.Protocol;
+using Reference.Wire.Traces;
 
 namespace Reference.Commands;
 
@@ -62,6 +63,10 @@ public static class ConsumeCommand
         Description = "With --group: wait this many milliseconds after each record, like a slow application.",
         DefaultValueFactory = _ => 0,
     };
+    private static readonly Option<string?> Trace = new("--trace")
+    {
+        Description = "With --group: record the steps of the group member in this file, for the command replay.",
+    };
 
     public static Command Make()
     {
@@ -69,7 +74,7 @@ public static class ConsumeCommand
             + "--topic orders --from-beginning")
         {
             Bootstrap, Topic, Partition, Offset, Beginning, Most, ToEnd, PrintKey, PrintOffset, Group, Property,
-            Processing,
+            Processing, Trace,
         };
         command.SetAction((parsed, cancellation) => ClientCommands.WithCluster(parsed.GetValue(Bootstrap)!, cluster =>
             parsed.GetValue(Group) is { } group ? AsMember(parsed, cluster, group, cancellation)
@@ -82,6 +87,7 @@ public static class ConsumeCommand
         var name = parsed.GetValue(Topic)!;
         if (parsed.GetValue(Offset) is not null && parsed.GetValue(Partition) is null)
             throw new UserError("--offset needs --partition");
+        if (parsed.GetValue(Trace) is not null) throw new UserError("--trace needs --group");
         var admin = new AdminClient(cluster);
         var metadata = (await admin.MetadataAsync([name])).Topics[0];
         if (metadata.Error != ErrorCode.None) throw new KafkaException(metadata.Error, $"topic {name}");
@@ -124,8 +130,9 @@ public static class ConsumeCommand
         if (metadata.Error != ErrorCode.None) throw new KafkaException(metadata.Error, $"topic {topic}");
         var (membership, settings) =
             GroupProperties.Read(topic, parsed.GetValue(Property) ?? [], parsed.GetValue(Beginning));
+        using var trace = parsed.GetValue(Trace) is { } path ? TraceWriter.At(path) : null;
         await using var reader = new GroupReader(cluster, ClusterProbe.Client(parsed.GetValue(Bootstrap)!), group,
-            membership, settings, what => Screen.Error($"group {group}: {what}"));
+            membership, settings with { Trace = trace }, what => Screen.Error($"group {group}: {what}"));
         await using var output = Output();
         long seen = 0;
         while (!cancellation.IsCancellationRequested && seen != parsed.GetValue(Most))

@@ -50,7 +50,7 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
         var verdict = await ReadBack(admin, client);
         Say("stopping the remaining processes");
         await cluster.StopAsync();
-        var conforms = TraceCheck.Run(cluster, Say);
+        var conforms = TraceCheck.Run(cluster.Folder, Say);
         Screen.Line(verdict.Line, verdict.Holds ? "bold green" : "bold red");
         return verdict.Holds && conforms;
     }

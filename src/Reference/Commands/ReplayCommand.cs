@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Reference.Checking;
-using Reference.Wire.Traces;
 using Reference.Worlds.Breaking;
 
 namespace Reference.Commands;
@@ -13,7 +12,8 @@ public static class ReplayCommand
     {
         var files = new Argument<string[]>("file")
         {
-            Description = "Saved runs that break an invariant, or traces that processes wrote with --trace FILE.",
+            Description = "Saved runs that break an invariant, traces that processes wrote with --trace FILE, or "
+                + "the folder of a cluster that wrote traces.",
             Arity = ArgumentArity.OneOrMore,
         };
         var step = new Option<bool>("--step")
@@ -68,18 +68,8 @@ public static class ReplayCommand
     {
         try
         {
-            if (CounterexampleFile.IsOne(file)) return Redone(file, step, mermaid);
-            using var trace = File.OpenRead(file);
-            var report = Replay.Run(trace);
-            foreach (var core in report.Cores.GroupBy(c => c.Kind).OrderBy(k => k.Key, StringComparer.Ordinal))
-                Console.Out.WriteLine($"{file}: {core.Key}: {core.Count()} state machines, "
-                    + $"{core.Sum(c => c.Steps):N0} inputs");
-            if (report.TornBytes > 0)
-                Console.Out.WriteLine($"{file}: the last {report.TornBytes} bytes are incomplete, because the process "
-                    + $"was killed");
-            Console.Out.WriteLine(report.Conforms ? $"{file}: the results are the same as in the trace"
-                : $"{file}: the results DIFFER from the trace: {report.Difference}");
-            return report.Conforms ? 0 : 1;
+            if (!Directory.Exists(file) && CounterexampleFile.IsOne(file)) return Redone(file, step, mermaid);
+            return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;
         }
         catch (Exception e) when (
             e is IOException or InvalidDataException or UnauthorizedAccessException

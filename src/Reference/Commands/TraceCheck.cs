@@ -1,31 +1,68 @@
+using System.Diagnostics;
 using Reference.Wire.Traces;
 
 namespace Reference.Commands;
 
-/// <summary>Replays the traces of all processes of a cluster, including the processes that were killed.</summary>
-public static class TraceCheck
+/// <summary>Replays the traces of real processes. Reports each difference, the number of events, and the speed of the
+/// replay. An event is one input to one state machine.</summary>
+public sealed class TraceCheck
 {
-    /// <summary>Returns true if all replayed steps have the same results as in the traces. Reports each
-    /// difference.</summary>
-    /// <param name="cluster">The cluster, which has stopped.</param>
+    private const int BufferBytes = 64 * 1024;
+    private const double BytesPerMegabyte = 1e6;
+
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly Dictionary<string, long> _events = TracedCores.All.ToDictionary(core => core.Kind, _ => 0L);
+    private readonly Action<string, string> _say;
+    private long _bytes;
+    private int _files, _failures;
+
+    private TraceCheck(Action<string, string> say) => _say = say;
+
+    /// <summary>Replays one trace, or all traces in the folder of a cluster. Returns true if the replay gives the
+    /// recorded results, and violates no invariant.</summary>
+    /// <param name="path">A trace file, or a folder that has a subfolder for each process.</param>
     /// <param name="say">Receives a message and its style.</param>
-    public static bool Run(LocalCluster cluster, Action<string, string> say)
+    /// <exception cref="InvalidDataException">A file isn't a trace, or the folder contains no trace.</exception>
+    public static bool Run(string path, Action<string, string> say)
     {
-        var (files, steps, conforms) = (0, 0L, true);
-        foreach (var (process, trace) in cluster.Processes.SelectMany(p => p.Traces.Select(t => (p, t))))
-        {
-            using var stream = File.OpenRead(trace);
-            // the process was killed before it wrote anything
-            if (stream.Length < TraceWriter.Magic.Length) continue;
-            var report = Replay.Run(stream);
-            files++;
-            steps += report.Cores.Sum(c => c.Steps);
-            if (report.Conforms) continue;
-            conforms = false;
-            say($"{process.Name}: the results differ from the trace {trace}: {report.Difference}", "red");
-        }
-        var result = conforms ? "the results are the same" : "the results are NOT the same";
-        say($"replayed {steps} inputs of {files} processes: {result}", conforms ? "green" : "red");
-        return conforms;
+        var check = new TraceCheck(say);
+        foreach (var file in Directory.Exists(path) ? TracesIn(path) : [path]) check.ReplayFile(file);
+        if (check._files == 0) throw new InvalidDataException("the folder contains no trace");
+        check.Summarize(path);
+        return check._failures == 0;
+    }
+
+    /// <summary>Lists the traces in a folder and its direct subfolders. Empty files are left out, because a process can
+    /// be killed before it writes anything.</summary>
+    private static IEnumerable<string> TracesIn(string folder) => Directory.GetDirectories(folder).Append(folder)
+        .SelectMany(subfolder => Directory.GetFiles(subfolder, "trace.*"))
+        .Where(file => new FileInfo(file).Length > 0)
+        .Order(StringComparer.Ordinal);
+
+    private void ReplayFile(string file)
+    {
+        using var trace = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, BufferBytes);
+        var report = Replay.Run(trace);
+        _files++;
+        _bytes += trace.Length;
+        foreach (var core in report.Cores) _events[core.Kind] += core.Steps;
+        if (report.TornBytes > 0)
+            _say($"{file}: skipped the last {report.TornBytes} bytes, which are an unfinished write", "grey");
+        if (report.Conforms) return;
+
+        _failures++;
+        _say($"{file}: {report.Difference}", "red");
+    }
+
+    private void Summarize(string path)
+    {
+        var (events, seconds) = (_events.Values.Sum(), _clock.Elapsed.TotalSeconds);
+        var kinds = _events.Keys.Where(kind => _events[kind] > 0).Select(kind => $"{kind} {_events[kind]:N0}");
+        var traces = _files == 1 ? "1 trace" : $"{_files} traces";
+        _say($"replayed {events:N0} events from {traces} ({_bytes / BytesPerMegabyte:F1} MB) in {seconds:F1} s: "
+            + $"{events / seconds:N0} events a second", "default");
+        if (events > 0) _say($"events by state machine: {string.Join("; ", kinds)}", "grey");
+        if (_failures == 0) _say($"{path}: the replay gave the recorded results, and broke no invariant", "green");
+        else _say($"{path}: the replay FAILED for {_failures} of {traces}", "red");
     }
 }

@@ -3,6 +3,8 @@ using MessagePack;
 using Reference.Coordination;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
 using Reference.Replication.Replicas;
 using Reference.Wire.Peers;
 
@@ -19,7 +21,9 @@ namespace Reference.Wire.Traces;
     typeof(Coordination.Input), typeof(Settings), typeof(ServiceState),
     typeof(ReplicaInput), typeof(ReplicaIdentity), typeof(ReplicaState),
     typeof(Replication.Controllers.Input), typeof(ControllerSettings),
-    typeof(RegistrarSettings), typeof(RegistrarState))]
+    typeof(RegistrarSettings), typeof(RegistrarState),
+    typeof(GroupInput), typeof(GroupSettings), typeof(GroupEffect),
+    typeof(ConsumerInput), typeof(ConsumerGroupSettings), typeof(ConsumerEffect))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];
@@ -32,23 +36,33 @@ public sealed partial class TraceCodec
     /// <exception cref="InvalidDataException">This build doesn't know the type of the value.</exception>
     public partial object ReadAny(ref MessagePackReader r);
 
+    /// <summary>Returns the bytes of a single value, so that a value without a fingerprint can be hashed.</summary>
+    internal static ReadOnlySpan<byte> Encode(object value)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var writer = new MessagePackWriter(bytes);
+        new TraceCodec().WriteAny(ref writer, value);
+        writer.Flush();
+        return bytes.WrittenSpan;
+    }
+
     private static InvalidOperationException Unlisted(object value) =>
         new($"{value.GetType()} can't be written to a trace: add the type to the attribute of {nameof(TraceCodec)}");
 
     private static InvalidDataException Unknown(string name) => new($"a value has the unknown type '{name}'");
 
-    private void WriteName(ref MessagePackWriter w, string name)
+    internal void WriteName(ref MessagePackWriter w, string name)
     {
         var isNew = _numbers.TryAdd(name, _numbers.Count);
         w.Write(_numbers[name]);
         if (isNew) w.Write(name);
     }
 
-    private string ReadName(ref MessagePackReader r)
+    internal string ReadName(ref MessagePackReader r)
     {
         var number = r.ReadInt32();
         if (number == _names.Count) _names.Add(r.ReadString() ?? "");
-        return _names.ElementAtOrDefault(number) ?? throw Unknown($"{number}");
+        return number >= 0 && number < _names.Count ? _names[number] : throw Unknown($"{number}");
     }
 
     private static void Write(ref MessagePackWriter w, ReadOnlyMemory<byte> v) => w.Write(v.Span);

@@ -1,20 +1,15 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using MessagePack;
 using Reference.Hosting;
 
 namespace Reference.Wire.Traces;
 
-/// <summary>Records the inputs and effects of a process's state machines in a file. The option <c>--trace FILE</c>
+/// <summary>Records the steps of a process's state machines in a file. The option <c>--trace FILE</c>
 /// turns the recording on.</summary>
-/// <remarks>The file begins with <c>RFTRACE2</c>, followed by frames. A frame consists of its length (int32) and
-/// CRC-32C (uint32), both big-endian, and of its content in MessagePack. The first frame of a state machine contains 1,
-/// its number, kind and name, and its header values. The frame of a step contains 2, the number of the state machine,
-/// the input, hashes of the effects and of the new state, and the effects as text. If the process is killed, everything
-/// that it had flushed can still be read.</remarks>
+/// <remarks>Each flush writes one frame (see <see cref="TraceFormat"/>). If the process is killed, everything that it
+/// had flushed can still be read. Any thread may use the writer.</remarks>
 public sealed class TraceWriter : IDisposable
 {
-    internal const int CoreFrame = 1, StepFrame = 2, FrameHeader = 8;
     private const int FlushBytes = 32 * 1024;
 
     private readonly IFile _file;
@@ -23,15 +18,16 @@ public sealed class TraceWriter : IDisposable
     private readonly ArrayBufferWriter<byte> _frame = new();
     private readonly ArrayBufferWriter<byte> _waiting = new();
     private long _length;
+    private uint _checksum;
     private int _cores;
+    private bool _isDisposed;
 
     /// <summary>Starts a trace in an open file. The old content of the file is deleted.</summary>
     public TraceWriter(IFile file)
     {
         _file = file;
         file.SetLength(0);
-        _waiting.Write(Magic);
-        Flush();
+        Append(TraceFormat.Magic);
     }
 
     /// <summary>Starts a trace in the file with the given path.</summary>
@@ -49,11 +45,9 @@ public sealed class TraceWriter : IDisposable
         }
     }
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACE2"u8;
-
     /// <summary>Returns an observer that records the steps of one state machine.</summary>
     /// <param name="core">The kind of the state machine.</param>
-    /// <param name="name">The name of the state machine. It must be unique among state machines of this kind.</param>
+    /// <param name="name">The name by which a replay refers to the state machine.</param>
     /// <param name="header">The settings and the initial state of the state machine.</param>
     public IStepObserver<TState, TInput, TEffect> Of<TState, TInput, TEffect>(TracedCore<TState, TInput, TEffect> core,
         string name, params object[] header)
@@ -63,15 +57,13 @@ public sealed class TraceWriter : IDisposable
     {
         lock (_gate)
         {
-            var writer = new MessagePackWriter(_frame);
-            writer.Write(CoreFrame);
-            writer.Write(_cores);
+            var writer = new MessagePackWriter(_waiting);
+            writer.Write((int)EntryKind.Start);
             writer.Write(core.Kind);
             writer.Write(name);
             writer.WriteArrayHeader(header.Length);
             foreach (var value in header) _codec.WriteAny(ref writer, value);
             writer.Flush();
-            EndFrame();
             return new Observer<TState, TInput, TEffect>(this, core, _cores++);
         }
     }
@@ -81,29 +73,33 @@ public sealed class TraceWriter : IDisposable
     {
         lock (_gate)
         {
-            if (_waiting.WrittenCount == 0) return;
-            _file.Write(_length, _waiting.WrittenSpan);
-            _length += _waiting.WrittenCount;
+            if (_isDisposed || _waiting.WrittenCount == 0) return;
+            _frame.ResetWrittenCount();
+            var header = _frame.GetSpan(TraceFormat.HeaderBytes);
+            var checksum = TraceFormat.WriteHeader(header, _waiting.WrittenSpan, _checksum);
+            _frame.Advance(TraceFormat.HeaderBytes);
+            _frame.Write(_waiting.WrittenSpan);
+            Append(_frame.WrittenSpan);
+            _checksum = checksum;
             _waiting.ResetWrittenCount();
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>Writes all recorded steps, and closes the file. Later steps aren't written.</summary>
     public void Dispose()
     {
-        Flush();
-        _file.Dispose();
+        lock (_gate)
+        {
+            Flush();
+            _isDisposed = true;
+            _file.Dispose();
+        }
     }
 
-    private void EndFrame()
+    private void Append(ReadOnlySpan<byte> bytes)
     {
-        var header = _waiting.GetSpan(FrameHeader);
-        BinaryPrimitives.WriteInt32BigEndian(header, _frame.WrittenCount);
-        BinaryPrimitives.WriteUInt32BigEndian(header[4..], Crc32C.Of(_frame.WrittenSpan));
-        _waiting.Advance(FrameHeader);
-        _waiting.Write(_frame.WrittenSpan);
-        _frame.ResetWrittenCount();
-        if (_waiting.WrittenCount > FlushBytes) Flush();
+        _file.Write(_length, bytes);
+        _length += bytes.Length;
     }
 
     private sealed class Observer<TState, TInput, TEffect>(TraceWriter trace, TracedCore<TState, TInput, TEffect> core,
@@ -112,24 +108,23 @@ public sealed class TraceWriter : IDisposable
         where TInput : class
         where TEffect : class
     {
-        private long _steps;
+        private readonly StepHasher<TState, TInput, TEffect> _hasher = new(core);
 
         public void Stepped(TState before, TInput input, in Step<TState, TEffect> step)
         {
-            var effects = TracedCore<TState, TInput, TEffect>.HashOf(step.Effects);
-            var state = core.HashOf(step.State, _steps++);
+            var hashes = _hasher.Next(step);
             lock (trace._gate)
             {
-                var writer = new MessagePackWriter(trace._frame);
-                writer.Write(StepFrame);
+                var writer = new MessagePackWriter(trace._waiting);
+                writer.Write((int)EntryKind.Step);
                 writer.Write(number);
                 trace._codec.WriteAny(ref writer, input);
-                writer.Write(effects);
-                writer.Write(state);
+                writer.Write(hashes.Effects);
+                writer.Write(hashes.State);
                 writer.WriteArrayHeader(step.Effects.Length);
-                foreach (var effect in step.Effects) writer.Write(effect.ToString());
+                foreach (var effect in step.Effects) trace._codec.WriteName(ref writer, effect.GetType().Name);
                 writer.Flush();
-                trace.EndFrame();
+                if (trace._waiting.WrittenCount > FlushBytes) trace.Flush();
             }
         }
     }

@@ -5,45 +5,24 @@ namespace Reference.Wire.Traces;
 /// <param name="Kind">The name of this kind in a trace.</param>
 /// <param name="Begin">Creates a state machine from its header in a trace. Returns the initial state and the function
 /// that takes a step.</param>
-/// <param name="Sketch">Returns a hash of a state that is quick to compute. The hash leaves out the parts that grow
-/// without limit.</param>
 /// <param name="OfNodes">The invariants of a single state.</param>
 /// <param name="OfSteps">The invariants of a step, which compare the states before and after it.</param>
 public sealed record TracedCore<TState, TInput, TEffect>(
     string Kind,
     Func<IReadOnlyList<object>, (TState Initial, Func<TState, TInput, Step<TState, TEffect>> Take)> Begin,
-    Func<TState, ulong> Sketch,
-    IReadOnlyList<Invariant<TState>> OfNodes,
-    IReadOnlyList<Invariant<(TState Before, TState After)>> OfSteps) : ITracedCore
+    ImmutableArray<Invariant<TState>> OfNodes,
+    ImmutableArray<Invariant<(TState Before, TState After)>> OfSteps) : ITracedCore
     where TState : IFingerprinted
     where TInput : class
     where TEffect : class
 {
-    /// <summary>The number of steps after which a trace stores the next hash of the whole state. Hashing the whole
-    /// state after every step would take too long.</summary>
-    /// <remarks>A replay checks the invariants of a single state after the same steps.</remarks>
-    private const int WholeEvery = 256;
+    /// <summary>Returns a hash of a state that is quick to compute. The hash may leave out the parts that grow without
+    /// limit.</summary>
+    public Func<TState, ulong> Sketch { get; init; } = state => Fingerprint.Of(state);
 
-    /// <summary>Returns whether the trace contains a hash of the whole state after this step.</summary>
-    internal static bool IsWhole(long number) => number % WholeEvery == 0;
-
-    /// <summary>Returns the hash of a state, which the trace stores instead of the state itself. For most steps, the
-    /// hash leaves out the parts of the state that can grow without limit.</summary>
-    internal ulong HashOf(TState state, long number) => IsWhole(number) ? Fingerprint.Of(state) : Sketch(state);
-
-    /// <summary>Returns the hash that represents the effects of a step in the trace. Effects without a fingerprint are
-    /// hashed as text.</summary>
-    internal static ulong HashOf(ImmutableArray<TEffect> effects)
-    {
-        var fingerprint = new Fingerprint();
-        foreach (var effect in effects)
-        {
-            if (effect is IFingerprinted content) content.AddTo(ref fingerprint);
-            else fingerprint.Add(effect.ToString());
-        }
-        fingerprint.Add(effects.Length);
-        return fingerprint.Value;
-    }
+    /// <summary>Returns how many items of a state, such as transactions or znodes, <see cref="Sketch"/> doesn't
+    /// visit.</summary>
+    public Func<TState, int> CountItems { get; init; } = _ => 0;
 
     /// <inheritdoc/>
     IReplayedCore ITracedCore.Replay(string name, IReadOnlyList<object> header) =>

@@ -1,6 +1,8 @@
 using Reference.Coordination;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
 using Reference.Replication.Replicas;
 using Reference.Zab;
 
@@ -13,14 +15,23 @@ public static class TracedCores
     /// (<see cref="PeerSettings"/>) and the initial data on its disk (<see cref="Durable"/>).</summary>
     public static readonly TracedCore<NodeState, Zab.Input, Zab.Effect> Broadcast = new("broadcast",
         header => (Peer.Recover((Durable)header[1]), new Peer((PeerSettings)header[0]).Take),
-        Sketch, NodeState.Invariants, NodeState.StepInvariants);
+        NodeState.Invariants, NodeState.StepInvariants)
+    {
+        Sketch = Sketch,
+        CountItems = s => s.Durable.History.Entries.Count + s.Outstanding.Writes.Count,
+    };
 
     /// <summary>Describes how to trace and replay the state machine of the coordination service. A trace stores the
     /// server's <see cref="Settings"/> and its initial <see cref="ServiceState"/>.</summary>
     public static readonly TracedCore<ServerState, Coordination.Input, Coordination.Effect> Service = new("service",
         header =>
             (new Server((Settings)header[0]).Begin((ServiceState)header[1]), new Server((Settings)header[0]).Take),
-        Sketch, Invariants.OfServers, Invariants.OfSteps);
+        Invariants.OfServers, Invariants.OfSteps)
+    {
+        Sketch = Sketch,
+        CountItems = s => s.Committed.Tree.Count + s.Connections.Values.Sum(c => 1 + c.Waiting.Count)
+            + (s.Leadership?.Outstanding.Count ?? 0),
+    };
 
     /// <summary>Describes how to trace and replay the state machine of a partition's replica. The trace stores the
     /// <see cref="ReplicaIdentity"/> and the initial <see cref="ReplicaState"/>, which a replay needs.</summary>
@@ -28,14 +39,18 @@ public static class TracedCores
         header =>
             ((ReplicaState)header[1],
                 new Replica(((ReplicaIdentity)header[0]).Me, ((ReplicaIdentity)header[0]).LagTimeMaxMs).Take),
-        Sketch, ReplicaInvariants.OfState, ReplicaInvariants.OfStep);
+        ReplicaInvariants.OfState, ReplicaInvariants.OfStep)
+    {
+        Sketch = Sketch,
+        CountItems = s => s.Lead?.Producers?.States.Count ?? 0,
+    };
 
     /// <summary>The state machine of the controller. A trace stores the state machine's
     /// <see cref="ControllerSettings"/> for the replay.</summary>
     public static readonly TracedCore<ControllerState, Replication.Controllers.Input,
         Replication.Controllers.Effect> OneController = new("controller",
         header => (ControllerState.Initial, new Controller((ControllerSettings)header[0]).Take),
-        state => Fingerprint.Of(state), ControllerState.Invariants, ControllerState.StepInvariants);
+        ControllerState.Invariants, ControllerState.StepInvariants);
 
     /// <summary>Describes how to trace and replay the state machine that registers a broker in the ensemble. The trace
     /// stores the <see cref="RegistrarSettings"/> and the initial <see cref="RegistrarState"/>, which a replay
@@ -43,10 +58,26 @@ public static class TracedCores
     public static readonly TracedCore<RegistrarState, Replication.Controllers.Input,
         Replication.Controllers.Effect> Registration = new("registrar",
         header => ((RegistrarState)header[1], new Registrar((RegistrarSettings)header[0]).Take),
-        state => Fingerprint.Of(state), [], []);
+        [], []);
+
+    /// <summary>Describes how to trace and replay the state machine of a group coordinator. A trace stores the
+    /// coordinator's <see cref="GroupSettings"/>.</summary>
+    public static readonly TracedCore<CoordinatorState, GroupInput, GroupEffect> GroupCoordinator = new("coordinator",
+        header => (CoordinatorState.Start, new Coordinator((GroupSettings)header[0]).Take),
+        CoordinatorState.Invariants, CoordinatorState.StepInvariants)
+    {
+        Sketch = Sketch,
+        CountItems = s => s.Groups.Count,
+    };
+
+    /// <summary>Describes how to trace and replay the state machine of a consumer group's member. A trace stores the
+    /// member's <see cref="ConsumerGroupSettings"/>.</summary>
+    public static readonly TracedCore<ConsumerState, ConsumerInput, ConsumerEffect> GroupMember = new("member",
+        header => (ConsumerState.Start, new GroupConsumer((ConsumerGroupSettings)header[0]).Take),
+        [], []);
 
     public static readonly IReadOnlyList<ITracedCore> All =
-        [Broadcast, Service, OneReplica, OneController, Registration];
+        [Broadcast, Service, OneReplica, OneController, Registration, GroupCoordinator, GroupMember];
 
     private static ulong Sketch(NodeState s)
     {
@@ -66,6 +97,14 @@ public static class TracedCores
         var fingerprint = new Fingerprint();
         fingerprint.Add(s.Lead?.Producers is null ? s : s with { Lead = s.Lead with { Producers = null } });
         fingerprint.Add(s.Lead?.Producers?.States.Count ?? 0);
+        return fingerprint.Value;
+    }
+
+    private static ulong Sketch(CoordinatorState s)
+    {
+        var fingerprint = new Fingerprint();
+        fingerprint.Add(s with { Groups = s.Groups.Clear() });
+        fingerprint.Add(s.Groups.Count);
         return fingerprint.Value;
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Reference.Commands;
+using Reference.Wire.Traces;
 
 namespace Reference.Integration.Chaos;
 
@@ -14,18 +15,24 @@ public sealed class ChaosCommandTests
         Assert.Contains(" kill -9 ", output, StringComparison.Ordinal);
         Assert.Contains(" SIGSTOP ", output, StringComparison.Ordinal);
         Assert.Matches("acknowledged ([0-9]{3,}), read back \\1, lost 0, .* ended by themselves 0", output);
+        Assert.All(TracedCores.All, core => Assert.Matches($"events by state machine:.* {core.Kind} [1-9]", output));
     }
 
     [Fact]
-    public async Task The_command_reports_a_deliberate_loss_and_keeps_all_files()
+    public async Task The_command_reports_a_deliberate_loss_and_a_damaged_trace_and_keeps_all_files()
     {
         var folder = Directory.CreateTempSubdirectory("chaos-").FullName;
         try
         {
-            var (exitCode, output) = await RunAsync("--minutes", "0.1", "--seed", "1", "--lose", "--dir", folder);
+            var run = RunAsync("--minutes", "0.1", "--seed", "1", "--lose", "--dir", folder);
+            await AddDamagedTrace(Path.Combine(folder, "ensemble-1", "trace.1"), run);
+            var (exitCode, output) = await run;
             Assert.True(exitCode == 1, output);
             Assert.Matches("plain-0 at offset [0-9]+: record [0-9]+ of producer [23] was acknowledged, and is lost",
                 output);
+            Assert.Contains("trace.1.damaged: the file is damaged", output, StringComparison.Ordinal);
+            Assert.Contains("the replay FAILED for 1 of", output, StringComparison.Ordinal);
+            Assert.Contains("the run has failed, because the replay", output, StringComparison.Ordinal);
             Assert.Contains($"Everything is kept in {folder}", output, StringComparison.Ordinal);
             Assert.True(File.Exists(Path.Combine(folder, "broker-1", "server.log")));
         }
@@ -44,6 +51,20 @@ public sealed class ChaosCommandTests
         var (exitCode, output) = await RunAsync(option, value);
         Assert.Equal(2, exitCode);
         Assert.Equal($"{why} See chaos --help.\n", output);
+    }
+
+    /// <summary>Waits until a server has begun its trace, and saves a copy of the trace with one wrong bit.</summary>
+    private static async Task AddDamagedTrace(string trace, Task run)
+    {
+        const int CopiedBytes = 20_000, DamagedByte = 100;
+        while (new FileInfo(trace) is not { Exists: true, Length: >= CopiedBytes })
+            if (await Task.WhenAny(run, Task.Delay(50)) == run) return;
+
+        var bytes = new byte[CopiedBytes];
+        await using var file = new FileStream(trace, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        await file.ReadExactlyAsync(bytes);
+        bytes[DamagedByte] ^= 1;
+        await File.WriteAllBytesAsync($"{trace}.damaged", bytes);
     }
 
     private static async Task<(int ExitCode, string Output)> RunAsync(params string[] options)

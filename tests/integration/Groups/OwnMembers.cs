@@ -19,15 +19,18 @@ public sealed class OwnMembers(LocalClusterFixture fixture)
     public async Task A_slow_consumer_stays_in_its_group_until_it_exceeds_the_poll_interval()
     {
         var topic = await Filled(8);
+        using var traces = new Hosting.TemporaryFolder();
         await using var slow = Consume(topic, "slow", "--processing-time-ms", "7000", "--consumer-property",
             "session.timeout.ms=6000", "max.poll.records=1", "max.poll.interval.ms=60000");
         await using var overdue = Consume(topic, "overdue", "--processing-time-ms", "4000", "--consumer-property",
-            "session.timeout.ms=6000", "max.poll.records=1", "max.poll.interval.ms=2000");
+            "session.timeout.ms=6000", "max.poll.records=1", "max.poll.interval.ms=2000", "--trace",
+            traces.At("overdue"));
         await Until(() => slow.Records.Count >= 3 && overdue.Errors.Contains("max.poll.interval.ms (2000 ms) is "
             + "exceeded", StringComparison.Ordinal), slow, overdue);
         Assert.DoesNotContain("lost", slow.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain("goes on without", slow.Errors, StringComparison.Ordinal);
         await Until(() => overdue.Errors.Contains($"lost {topic}-0", StringComparison.Ordinal), overdue);
+        Assert.True(TraceCheck.Run(traces.At("overdue"), (_, _) => { }), "the member's trace must replay");
     }
 
     [Theory]

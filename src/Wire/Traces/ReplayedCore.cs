@@ -1,0 +1,85 @@
+namespace Reference.Wire.Traces;
+
+/// <summary>A state machine in a replay, which gets the recorded inputs of a trace.</summary>
+internal interface IReplayedCore
+{
+    string Kind { get; }
+
+    string Name { get; }
+
+    long Steps { get; }
+
+    /// <summary>Repeats a recorded step, and compares the result with the recorded hashes.</summary>
+    /// <exception cref="InvalidDataException">The result differs, or violates an invariant.</exception>
+    void Repeat(object input, StepHashes recorded, IReadOnlyList<string> effectNames);
+
+    /// <summary>Checks the invariants of the state in which the trace ends.</summary>
+    /// <exception cref="InvalidDataException">The state violates an invariant.</exception>
+    void CheckLastState();
+}
+
+/// <inheritdoc cref="IReplayedCore"/>
+internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
+    where TState : IFingerprinted
+    where TInput : class
+    where TEffect : class
+{
+    private readonly TracedCore<TState, TInput, TEffect> _core;
+    private readonly StepHasher<TState, TInput, TEffect> _hasher;
+    private readonly Func<TState, TInput, Step<TState, TEffect>> _take;
+    private object? _input;
+
+    public ReplayedCore(TracedCore<TState, TInput, TEffect> core, string name, IReadOnlyList<object> header)
+    {
+        (_core, _hasher, Name) = (core, new(core), name);
+        (State, _take) = core.Begin(header);
+    }
+
+    public string Kind => _core.Kind;
+
+    public string Name { get; }
+
+    public long Steps { get; private set; }
+
+    public TState State { get; private set; }
+
+    public void Repeat(object input, StepHashes recorded, IReadOnlyList<string> effectNames)
+    {
+        _input = input;
+        Steps++;
+        var step = Take(input);
+        var replayed = _hasher.Next(step);
+        if (replayed.Effects != recorded.Effects)
+        {
+            throw Failure($"the effects differ: the trace has effects of the types [{string.Join("; ", effectNames)}], "
+                + $"and the replay returned [{string.Join("; ", step.Effects)}]");
+        }
+        if (replayed.State != recorded.State) throw Failure($"the new state differs from the trace: {step.State}");
+
+        if (_hasher.HashedWholeState) Check(_core.OfNodes, step.State);
+        Check(_core.OfSteps, (State, step.State));
+        State = step.State;
+    }
+
+    public void CheckLastState() => Check(_core.OfNodes, State);
+
+    private Step<TState, TEffect> Take(object input)
+    {
+        try
+        {
+            return _take(State, (TInput)input);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw Failure($"the state machine throws {e}");
+        }
+    }
+
+    private void Check<T>(ImmutableArray<Invariant<T>> invariants, T value)
+    {
+        foreach (var invariant in invariants)
+            if (!invariant.Holds(value)) throw Failure($"violates {invariant}");
+    }
+
+    private InvalidDataException Failure(string what) => new($"{Kind} {Name}, step {Steps}, {_input}: {what}");
+}

@@ -1,0 +1,47 @@
+namespace Reference.Wire.Traces;
+
+/// <summary>The hashes that a trace stores instead of a step's effects and new state.</summary>
+internal readonly record struct StepHashes(uint Effects, uint State);
+
+/// <summary>Hashes the successive steps of one state machine, both for recording and for replaying a trace.</summary>
+/// <remarks>A small state is hashed completely after every step. The larger a state is, the more steps pass between two
+/// complete hashes, so the average cost of a step stays constant. The steps in between use
+/// <see cref="TracedCore{TState, TInput, TEffect}.Sketch"/>.</remarks>
+internal sealed class StepHasher<TState, TInput, TEffect>(TracedCore<TState, TInput, TEffect> core)
+    where TState : IFingerprinted
+    where TInput : class
+    where TEffect : class
+{
+    private const long MostItemsOfSmallState = 8, SketchesPerItem = 16;
+
+    private long _sketchesLeft;
+
+    /// <summary>Whether the state of the latest step was hashed completely.</summary>
+    public bool HashedWholeState { get; private set; }
+
+    public StepHashes Next(in Step<TState, TEffect> step) => new((uint)HashOf(step.Effects), (uint)HashOf(step.State));
+
+    private ulong HashOf(TState state)
+    {
+        HashedWholeState = _sketchesLeft == 0;
+        if (!HashedWholeState)
+        {
+            _sketchesLeft--;
+            return core.Sketch(state);
+        }
+        var items = core.CountItems(state);
+        if (items > MostItemsOfSmallState) _sketchesLeft = items * SketchesPerItem;
+        return Fingerprint.Of(state);
+    }
+
+    private static ulong HashOf(ImmutableArray<TEffect> effects)
+    {
+        var fingerprint = new Fingerprint();
+        foreach (var effect in effects)
+        {
+            if (effect is IFingerprinted content) content.AddTo(ref fingerprint);
+            else fingerprint.Add(TraceCodec.Encode(effect));
+        }
+        return fingerprint.Value;
+    }
+}

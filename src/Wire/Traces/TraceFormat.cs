@@ -1,0 +1,47 @@
+using System.Buffers.Binary;
+using Reference.Hosting;
+
+namespace Reference.Wire.Traces;
+
+/// <summary>The layout of a trace file: the text <c>RFTRACE3</c>, followed by frames.</summary>
+/// <remarks>A frame begins with three big-endian 32-bit numbers: the length of its content, the same length with all
+/// bits inverted, and a CRC-32C. The inverted length distinguishes a damaged length from a frame whose end is missing.
+/// The CRC covers the content of this frame and of all earlier frames, so it also reveals a removed frame. The content
+/// is a sequence of entries in MessagePack, each of which begins with its <see cref="EntryKind"/>.</remarks>
+internal static class TraceFormat
+{
+    public const int HeaderBytes = 12;
+    private const int InvertedLengthAt = 4, ChecksumAt = 8;
+
+    public static ReadOnlySpan<byte> Magic => "RFTRACE3"u8;
+
+    /// <summary>Writes a frame's header, and returns the checksum of the trace up to the end of this frame.</summary>
+    public static uint WriteHeader(Span<byte> header, ReadOnlySpan<byte> content, uint previousChecksum)
+    {
+        var checksum = Crc32C.Of(previousChecksum, content);
+        BinaryPrimitives.WriteInt32BigEndian(header, content.Length);
+        BinaryPrimitives.WriteInt32BigEndian(header[InvertedLengthAt..], ~content.Length);
+        BinaryPrimitives.WriteUInt32BigEndian(header[ChecksumAt..], checksum);
+        return checksum;
+    }
+
+    /// <summary>Reads a frame's header. Returns false if the length in the header is damaged.</summary>
+    public static bool TryReadHeader(ReadOnlySpan<byte> header, out int length, out uint checksum)
+    {
+        length = BinaryPrimitives.ReadInt32BigEndian(header);
+        checksum = BinaryPrimitives.ReadUInt32BigEndian(header[ChecksumAt..]);
+        return length >= 0 && BinaryPrimitives.ReadInt32BigEndian(header[InvertedLengthAt..]) == ~length;
+    }
+}
+
+/// <summary>The kinds of entries in a trace.</summary>
+internal enum EntryKind
+{
+    /// <summary>A state machine starts. The entry contains its kind, its name, its settings and its initial state. The
+    /// state machines of a trace are numbered from 0, in the order in which they start.</summary>
+    Start = 1,
+
+    /// <summary>A state machine takes a step. The entry contains the number of the state machine, the input, the
+    /// <see cref="StepHashes"/>, and the type names of the effects.</summary>
+    Step = 2,
+}
