@@ -13,7 +13,8 @@ internal static class Simulations
 
     /// <summary>The simulations in which random runs are made. The simulations of the command <c>explore</c> are
     /// included, because random runs reach deeper states than a short exhaustive search.</summary>
-    private static IEnumerable<Stage> Stages => SpecifiedWorlds.All.Concat(WorldCatalog.All).Concat(ProgressChecks.Recoveries)
+    private static IEnumerable<Stage> Stages => SpecifiedWorlds.All
+        .Concat(WorldCatalog.All).Concat(ProgressChecks.Recoveries)
         .Select(world => world.Unguarded(new(Rules.True, [], Tells: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 
