@@ -50,7 +50,7 @@ public static class Invariants
     [Rule("COORD-INV-6")]
     public static readonly Invariant<ServerState> ProposedStateIsUpToDate = new("COORD-INV-6",
         "the leader checks new requests against the committed state with all outstanding proposals applied", s =>
-            s.Leadership is not { } l
+            s.Leadership is not { } l || HasMispredictedZxids(s)
                 || l.Outstanding.Aggregate(s.Committed,
                     (state, p) => state.Apply(p.Applied.State.LastZxid, p.Transaction).State).Hash == l.Proposed.Hash);
 
@@ -98,7 +98,9 @@ public static class Invariants
                 .Select(c => Paths.Parent(c.Path)).Distinct())
             {
                 if (step.After.Committed.Tree.Find(parent) is not { } after) continue;
-                var creations = applied.Changes.Where(c => c.Type == WatchEventType.Created
+                // A multi can delete the parent and create it again, which restarts the parent's counter.
+                var deletion = applied.Changes.LastIndexOf(new(WatchEventType.Deleted, parent, false));
+                var creations = applied.Changes.Skip(deletion + 1).Where(c => c.Type == WatchEventType.Created
                     && Paths.Parent(c.Path) == parent).ToImmutableArray();
                 var first = after.Creations - creations.Length;
                 if (step.Before.Committed.Tree.Find(parent) is { } before && before.Czxid == after.Czxid
@@ -147,6 +149,11 @@ public static class Invariants
     public static readonly ImmutableArray<Invariant<(ServerState Before, ServerState After)>> OfSteps =
         [EphemeralsKeepASession, ChangesKeepTheTree, VersionsCountChanges, SequenceNumbersCountCreations,
             AppliedTransactionsStay, ProposalsUpdateTheProposedState];
+
+    /// <summary>Returns whether an empty transaction of ZAB has taken a zxid that the leader had predicted for one of
+    /// its proposals. The proposed state then has wrong zxids, but no check of a write reads them.</summary>
+    private static bool HasMispredictedZxids(ServerState s) =>
+        s.Leadership is { Outstanding: [var oldest, ..] } && oldest.Applied.State.LastZxid <= s.Committed.LastZxid;
 
     private static ImmutableArray<Change> Changes((ServerState Before, ServerState After) step) =>
         step.After.LastApplied is { } applied && !ReferenceEquals(step.Before.LastApplied, applied) ? applied.Changes

@@ -53,6 +53,7 @@ public static class IpPrefix
     private static byte[]? Version6(string text)
     {
         var gap = text.IndexOf("::", StringComparison.Ordinal);
+        if (text[..text.LastIndexOf(':')].Contains('.')) return null; // only the end can be an IPv4 address
         var head = Groups(gap < 0 ? text : text[..gap]);
         var tail = gap < 0 ? [] : Groups(text[(gap + 2)..]);
         if (head is null || tail is null || (gap < 0 ? head.Length != 16 : head.Length + tail.Length > 14)) return null;
@@ -64,27 +65,26 @@ public static class IpPrefix
 
     /// <summary>Returns the bytes of a part of an IPv6 address, such as <c>fe80:1:2</c>. Returns null if the text isn't
     /// valid.</summary>
-    /// <remarks>The last group may be an IPv4 address.</remarks>
+    /// <remarks>A group may also be an IPv4 address.</remarks>
     private static byte[]? Groups(string text)
     {
         if (text.Length == 0) return [];
         var bytes = ImmutableArray.CreateBuilder<byte>(16);
-        var parts = text.Split(':');
-        for (var i = 0; i < parts.Length; i++)
+        foreach (var part in text.Split(':'))
         {
-            if (i == parts.Length - 1 && parts[i].Contains('.'))
+            if (part.Contains('.'))
             {
-                if (Version4(parts[i]) is not { } last) return null;
+                if (Version4(part) is not { } last) return null;
                 bytes.AddRange(last);
                 continue;
             }
-            if (parts[i].Length is 0 or > 4
-                || !ushort.TryParse(parts[i], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture,
-                    out var group)) return null;
+            if (part.Length > 4
+                || !ushort.TryParse(part, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var group))
+                return null;
             bytes.Add((byte)(group >> 8));
             bytes.Add((byte)group);
         }
-        return bytes.Count <= 16 ? [.. bytes] : null;
+        return [.. bytes];
     }
 
     private static byte[]? Unmapped(byte[]? bytes) =>
