@@ -124,7 +124,8 @@ public sealed partial record ClientHistory : IFingerprinted
         if (Open.TryGetValue(key, out var asked) && asked.Request is WriteRequest request)
         {
             (now, var outcome) = operation is Fail { Error: ErrorCode.SessionMoved }
-                ? (before, new(ErrorCode.SessionMoved, "")) : before.Do(header.Session, request, d.Zxid);
+                ? (before, new(ErrorCode.SessionMoved, ""))
+                : before.Do(header.Session, request, d.Zxid, header.WallMs);
             next = this with { Open = Open.Remove(key), Done = Connections.ContainsKey(header.Connection)
                 ? Done.SetItem(key, (asked.Floor, d.Zxid, outcome)) : Done };
             if (request is not MultiRequest && (operation is Fail f ? f.Error : ErrorCode.Ok) != outcome.Error)
@@ -135,7 +136,7 @@ public sealed partial record ClientHistory : IFingerprinted
         }
         else
         {
-            now = operation is CloseSession ? before.Without(header.Session) : before;
+            now = operation is CloseSession ? before.End(header.Session, d.Zxid).After : before;
             next = this;
         }
         next = next with { Places = next.Places.Add(d.Zxid, now) };
@@ -196,9 +197,10 @@ public sealed partial record ClientHistory : IFingerprinted
         if (!Places.TryGetValue(zxid, out var there))
             return Contradicted("COORD-INV-19",
                 $"{read} of session {session} got a response at 0x{zxid:x}, but no transaction has this zxid");
-        var next = there.Read(read) == outcome ? this
+        var expected = there.Read(read);
+        var next = expected == outcome ? this
             : Contradicted("COORD-INV-19",
-                $"{read} of session {session} should give {there.Read(read)} at 0x{zxid:x}, "
+                $"{read} of session {session} should give {expected} at 0x{zxid:x}, "
                 + $"but the response was {outcome}");
         var path = read switch
         {

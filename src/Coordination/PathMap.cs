@@ -1,4 +1,7 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
+
+[assembly: InternalsVisibleTo("Reference.Specifications")]
 
 namespace Reference.Coordination;
 
@@ -13,18 +16,30 @@ internal sealed class Entry(string path, Node node)
     public ulong Fingerprint { get; } = Tree.HashOf(path, node);
 }
 
+/// <summary>A hash function for paths. Tests use a function of their own to cause hash collisions.</summary>
+internal interface IPathHash
+{
+    static abstract int Of(string path);
+}
+
+/// <summary>The string hash of .NET. It differs in each process, so clients can't choose paths that collide.</summary>
+internal readonly struct RandomizedHash : IPathHash
+{
+    public static int Of(string path) => path.GetHashCode();
+}
+
 /// <summary>An immutable map from paths to znodes. A change creates a new map, which shares most of its memory with the
 /// old map.</summary>
 /// <remarks>The map is a hash trie. Each branch has 16 places and stores only the used ones (Bagwell, "Ideal Hash
-/// Trees", 2001). The place of an entry depends on .NET's string hashes, which differ in each process. So the order of
-/// entries has no meaning, and the map can't be enumerated: <see cref="Tree.Nodes"/> follows the names of the children
+/// Trees", 2001). The place of an entry depends on the hash of its path, which differs in each process. So the order
+/// of entries means nothing, and the map can't be enumerated: <see cref="Tree.Nodes"/> follows the children's names
 /// instead. With ten thousand znodes, a change copies about half a kilobyte. A balanced tree would copy twice as much
 /// and compare more paths.</remarks>
-internal sealed class PathMap
+internal sealed class PathMap<THash> where THash : struct, IPathHash
 {
     private const int Bits = 4, Mask = (1 << Bits) - 1, HashBits = 32;
 
-    public static readonly PathMap Empty = new(new(0, []), 0);
+    public static readonly PathMap<THash> Empty = new(new(0, []), 0);
 
     private readonly Branch _root;
 
@@ -35,7 +50,7 @@ internal sealed class PathMap
     /// <summary>Returns the entry with this path, or null if there is no such entry.</summary>
     public Entry? Find(string path)
     {
-        var hash = path.GetHashCode();
+        var hash = THash.Of(path);
         object at = _root;
         for (var shift = 0; ; shift += Bits)
         {
@@ -51,16 +66,16 @@ internal sealed class PathMap
 
     /// <summary>Adds an entry, and returns the new map. If the map already has an entry with the same path, the new
     /// entry replaces it.</summary>
-    public PathMap With(Entry entry)
+    public PathMap<THash> With(Entry entry)
     {
         var added = true;
-        var root = (Branch)Put(_root, 0, entry, entry.Path.GetHashCode(), ref added);
+        var root = (Branch)Put(_root, 0, entry, THash.Of(entry.Path), ref added);
         return new(root, added ? Count + 1 : Count);
     }
 
     /// <summary>Removes the entry with this path, and returns the new map. The entry must exist.</summary>
-    public PathMap Without(string path) =>
-        new((Branch?)Remove(_root, 0, path, path.GetHashCode()) ?? Empty._root, Count - 1);
+    public PathMap<THash> Without(string path) =>
+        new((Branch?)Remove(_root, 0, path, THash.Of(path)) ?? Empty._root, Count - 1);
 
     private static object Put(object? at, int shift, Entry entry, int hash, ref bool added)
     {
@@ -75,7 +90,7 @@ internal sealed class PathMap
                 return entry;
             case Entry other when shift >= HashBits: return new[] { other, entry };
             case Entry other:
-                return Put(new Branch(0, []).With(other.Path.GetHashCode() >> shift & Mask, other), shift, entry, hash,
+                return Put(new Branch(0, []).With(THash.Of(other.Path) >> shift & Mask, other), shift, entry, hash,
                     ref added);
             default:
                 var same = (Entry[])at;

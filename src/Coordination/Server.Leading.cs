@@ -95,13 +95,11 @@ public partial class Server
         while (step.State.Leadership is { Looks.IsEmpty: false } l && l.Looks.Min is var look && look.AtMs <= at.NowMs)
         {
             var looks = l.Looks.Remove(look);
-            if (!l.Due.TryGetValue(look.Session, out var due))
-                step = step with { State = step.State with { Leadership = l with { Looks = looks } } };
-            else if (due > at.NowMs)
-                step = step
-                    with { State = step.State with { Leadership = l with { Looks = looks.Add((due, look.Session)) } } };
-            else step = (step with { State = step.State with { Leadership = l with { Looks = looks } } })
-                .Then(after => Expire(after, look.Session, at));
+            var isOpen = l.Due.TryGetValue(look.Session, out var due);
+            var isSilent = isOpen && due <= at.NowMs;
+            if (isOpen && !isSilent) looks = looks.Add((due, look.Session));
+            step = step with { State = step.State with { Leadership = l with { Looks = looks } } };
+            if (isSilent) step = step.Then(after => Expire(after, look.Session, at));
         }
         return step;
     }

@@ -35,7 +35,7 @@ public partial class Server
         foreach (var one in request.Operations)
         {
             var operation = one is CreateRequest or DeleteRequest or SetDataRequest or CheckRequest
-                ? Prepare(partly, header.Session, callers, one) : new Fail(ErrorCode.Unimplemented, -1);
+                ? Prepare(partly, header.Session, callers, one) : Refused(ErrorCode.Unimplemented);
             if (operation is Fail fail)
                 return new(fail with { At = operations.Count }, StateAfterFailedMulti(l.Proposed, partly));
             operations.Add(operation);

@@ -101,9 +101,9 @@ public sealed partial class ServiceState : IFingerprinted
         DeleteContainer o => On(o.Path, Tree.Delete(o.Path, zxid), zxid, WatchEventType.Deleted, false),
         SetAcl o => Unwatched(o.Path, Tree.SetAcl(o.Path, o.Acl, o.Aversion), zxid),
         Check o => Unwatched(o.Path, Tree, zxid),
-        CreateSession o => Quiet(Open(header.Session, new(o.TimeoutMs, o.Password)).At(zxid)),
-        CloseSession => End(header.Session, zxid),
-        Fail or Barrier => Quiet(At(zxid)),
+        CreateSession o => Quiet(Open(header.Session, new(o.TimeoutMs, o.Password), zxid)),
+        CloseSession when Sessions.TryGetValue(header.Session, out var session) => End(header.Session, session, zxid),
+        CloseSession or Fail or Barrier => Quiet(At(zxid)),
         _ => throw new InvalidOperationException($"a transaction can't contain the operation {operation}"),
     };
 
@@ -121,14 +121,13 @@ public sealed partial class ServiceState : IFingerprinted
 
     private ServiceState At(long zxid) => new(Tree, Sessions, _sessionsHash, zxid);
 
-    private ServiceState Open(SessionId id, Session session) =>
-        new(Tree, Sessions.Add(id, session), _sessionsHash + HashOf(id, session), LastZxid);
+    private ServiceState Open(SessionId id, Session session, long zxid) =>
+        new(Tree, Sessions.Add(id, session), _sessionsHash + HashOf(id, session), zxid);
 
     /// <summary>Ends a session and deletes its ephemeral znodes.</summary>
     [Rule("COORD-SESSION-4")]
-    private Applied End(SessionId id, long zxid)
+    private Applied End(SessionId id, Session session, long zxid)
     {
-        if (!Sessions.TryGetValue(id, out var session)) return Quiet(At(zxid));
         var tree = Tree;
         var paths = Tree.Ephemerals.GetValueOrDefault(id);
         var changes = ImmutableArray.CreateBuilder<Change>();

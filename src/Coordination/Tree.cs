@@ -12,17 +12,17 @@ public sealed partial class Tree : IFingerprinted
     /// <summary>The tree of a new ensemble. It contains the root and ZooKeeper's own znodes.</summary>
     public static readonly Tree Initial = Of(
     [
-        new("/", new(Blob.Of([]), AclList.Open, 0, 0, 0, 0, 0, 0, 0, 0, 0)),
-        new("/zookeeper", new(Blob.Of([]), AclList.Open, 0, 0, 0, 0, 0, 0, 0, 0, 0)),
-        new("/zookeeper/config", new(Blob.Of([]), AclList.ReadOnly, 0, 0, 0, 0, 0, 0, 0, 0, 0)),
-        new("/zookeeper/quota", new(Blob.Of([]), AclList.Open, 0, 0, 0, 0, 0, 0, 0, 0, 0)),
+        BuiltIn("/", AclList.Open),
+        BuiltIn("/zookeeper", AclList.Open),
+        BuiltIn("/zookeeper/config", AclList.ReadOnly),
+        BuiltIn("/zookeeper/quota", AclList.Open),
     ]);
 
     [NotInFingerprint("the hash counts each znode")]
-    private readonly PathMap _nodes;
+    private readonly PathMap<RandomizedHash> _nodes;
 
     private Tree(
-        PathMap nodes, ImmutableSortedDictionary<SessionId, ImmutableSortedSet<string>> ephemerals,
+        PathMap<RandomizedHash> nodes, ImmutableSortedDictionary<SessionId, ImmutableSortedSet<string>> ephemerals,
         ImmutableSortedSet<string> containers, ulong hash, long approximateSize)
     {
         _nodes = nodes;
@@ -88,7 +88,7 @@ public sealed partial class Tree : IFingerprinted
             siblings.Add(Paths.Name(path));
         }
 
-        var all = PathMap.Empty;
+        var all = PathMap<RandomizedHash>.Empty;
         ulong hash = 0;
         foreach (var (path, node) in given)
         {
@@ -145,6 +145,10 @@ public sealed partial class Tree : IFingerprinted
 
     /// <summary>Counts all znodes below a znode.</summary>
     public int CountBelow(string path) => path == "/" ? Count - 1 : From(path).Count() - 1;
+
+    /// <summary>Returns a znode that exists before the first transaction, so its zxids and times are 0.</summary>
+    private static KeyValuePair<string, Node> BuiltIn(string path, AclList acl) =>
+        new(path, new(Blob.Of([]), acl, 0, 0, 0, 0, 0, 0, 0, 0, 0));
 
     [Rule("COORD-INV-21")]
     private Entry There(string path) => _nodes.Find(path)

@@ -179,7 +179,7 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
         Znodes(data).Concat(data.Sessions.Select(View.Name).Order(StringComparer.Ordinal));
 
     private IEnumerable<string> Facts(Specification data) =>
-        Blocks(data).Append($"{data.Things["/"].Creations} as the number for the next znode");
+        Blocks(data).Append($"{data.Znodes["/"].Creations} as the number for the next znode");
 
     /// <summary>Describes the znodes and sessions in which <c>data</c> differs from <c>other</c>, for example "/a v2"
     /// or "no session 1".</summary>

@@ -20,7 +20,7 @@ internal static class ServiceWords
 
     /// <summary>Lists the znodes that clients have created, each with its version.</summary>
     public static IEnumerable<string> Znodes(Specification data) =>
-        data.Things.Where(znode => znode.Key != "/").Select(znode => ZnodeText(znode.Key, znode.Value.Version));
+        data.Znodes.Where(znode => znode.Key != "/").Select(znode => ZnodeText(znode.Key, znode.Value.Stat.Version));
 
     /// <summary>Returns the label that a diagram shows for a client's request.</summary>
     public static string Text(Request request) => request switch

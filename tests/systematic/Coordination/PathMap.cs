@@ -11,9 +11,9 @@ public class PathMapTests
     public void A_path_map_behaves_like_a_dictionary() =>
         Gen.Int[-300, 600].Array[0, 800].Sample(moves =>
         {
-            var map = PathMap.Empty;
+            var map = PathMap<RandomizedHash>.Empty;
             var model = new Dictionary<string, Node>();
-            var versions = new List<(PathMap Map, int Count)>();
+            var versions = new List<(PathMap<RandomizedHash> Map, int Count)>();
             foreach (var move in moves)
             {
                 var path = $"/{Math.Abs(move) % 301}";
@@ -35,7 +35,7 @@ public class PathMapTests
     [Fact]
     public void A_change_of_a_path_map_leaves_older_versions_as_they_were()
     {
-        var one = PathMap.Empty.With(new("/a", Any));
+        var one = PathMap<RandomizedHash>.Empty.With(new("/a", Any));
         var two = one.With(new("/b", Any)).Without("/a");
         Assert.Equal((1, 1), (one.Count, two.Count));
         Assert.NotNull(one.Find("/a"));

@@ -1,0 +1,56 @@
+using static Reference.Coordination.ErrorCode;
+
+namespace Reference.Coordination;
+
+public sealed partial record Specification
+{
+    /// <summary>The expected version with which a client accepts every version of a znode.</summary>
+    public const int AnyVersion = -1;
+
+    /// <summary>Returns why a write is refused, or null if it is allowed. For each kind of request, the conditions are
+    /// listed in the order in which ZooKeeper checks them.</summary>
+    private ErrorCode? ErrorOf(Caller caller, WriteRequest request) => request switch
+    {
+        OpenSessionRequest => Unless(!Sessions.Contains(caller.Session), SessionExpired),
+        _ when !Sessions.Contains(caller.Session) => SessionExpired,
+        CreateRequest r => Unless(Enum.IsDefined(r.Mode) && r.Path.Contains('/'), BadArguments)
+            ?? Unless(caller.Stored(r.Acl) is not null, InvalidAcl)
+            ?? Needs(caller, Permissions.Create, ParentOf(r.Path))
+            ?? Unless(IsPath(PathOf(r)), BadArguments)
+            ?? Unless(!Znodes.ContainsKey(PathOf(r)), NodeExists)
+            ?? Unless(Znodes[ParentOf(r.Path)].Stat.EphemeralOwner == 0, NoChildrenForEphemerals),
+        DeleteRequest r => Unless(IsDeletable(r.Path), BadArguments)
+            ?? Needs(caller, Permissions.Delete, ParentOf(r.Path))
+            ?? Unless(Znodes.ContainsKey(r.Path), NoNode)
+            ?? Expects(r.Version, Znodes[r.Path].Stat.Version)
+            ?? Unless(Znodes[r.Path].Stat.NumChildren == 0, NotEmpty),
+        DeleteContainerRequest r => Unless(IsDeletable(r.Path), BadArguments)
+            ?? Unless(Znodes.ContainsKey(r.Path), NoNode)
+            ?? Needs(caller, Permissions.Delete, ParentOf(r.Path))
+            ?? Unless(Znodes[r.Path].IsContainer, BadVersion)
+            ?? Unless(Znodes[r.Path].Stat.NumChildren == 0, NotEmpty),
+        SetDataRequest r => Unless(IsPath(r.Path), BadArguments)
+            ?? Needs(caller, Permissions.Write, r.Path)
+            ?? Expects(r.Version, Znodes[r.Path].Stat.Version),
+        SetAclRequest r => Unless(IsPath(r.Path), BadArguments)
+            ?? Unless(caller.Stored(r.Acl) is not null, InvalidAcl)
+            ?? Needs(caller, Permissions.Admin, r.Path)
+            ?? Expects(r.Version, Znodes[r.Path].Stat.Aversion),
+        CheckRequest r => Unless(IsPath(r.Path), BadArguments)
+            ?? Needs(caller, Permissions.Read, r.Path)
+            ?? Expects(r.Version, Znodes[r.Path].Stat.Version),
+        _ => null,
+    };
+
+    /// <summary>Returns an error unless the znode exists and its ACL gives the client the permission.</summary>
+    private ErrorCode? Needs(Caller caller, Permissions permission, string path) =>
+        Find(path) is { } znode ? Unless(caller.May(permission, znode.Acl), NoAuth) : NoNode;
+
+    private static ErrorCode? Expects(int expected, int version) =>
+        Unless(expected == AnyVersion || expected == version, BadVersion);
+
+    private static ErrorCode? Unless(bool isMet, ErrorCode error) => isMet ? null : error;
+
+    private static bool IsDeletable(string path) =>
+        path.Contains('/') && path is not ("/" or "/zookeeper" or "/zookeeper/config" or "/zookeeper/quota");
+}
