@@ -1,3 +1,4 @@
+using Reference.Coordination;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Services;
@@ -7,5 +8,12 @@ public static class ServiceChecks
 {
     public static ImmutableArray<WorldEntry> All { get; } =
     [
+        WorldEntry.Of("spec-service", Areas.Service,
+            () => "1 to 3 servers whose clients send every kind of request, compared with a model after each input",
+            SpecifiedService.MostServers, variant => new SpecifiedService(variant.Rules), typeof(Server)),
+        WorldEntry.Of("spec-service-values", Areas.Service,
+            () => "valid and invalid paths, IP networks, ACLs and passwords", 1, _ => new SpecifiedValues()),
+        WorldEntry.Of("spec-path-map", Areas.Service,
+            () => "the map from paths to znodes, with colliding hashes", 1, _ => new SpecifiedPathMap()),
     ];
 }

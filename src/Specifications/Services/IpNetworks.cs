@@ -1,0 +1,36 @@
+using System.Globalization;
+using System.Net;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>Specifies the IP addresses and networks in ACLs (COORD-ACL-5). Both are modelled as texts of zeros and
+/// ones, and a network contains the addresses that begin with the network's text.</summary>
+internal static class IpNetworks
+{
+    public static bool IsValid(string network) => NetworkBits(network) is not null;
+
+    public static bool Contains(string network, string address) =>
+        NetworkBits(network) is var (prefix, addressLength) && Bits(address) is { } bits
+        && bits.Length == addressLength && bits.StartsWith(prefix, StringComparison.Ordinal);
+
+    private static (string Prefix, int AddressLength)? NetworkBits(string network)
+    {
+        var parts = network.Split('/', count: 2);
+        if (Bits(parts[0]) is not { } bits) return null;
+        var length = parts is [_, var number] ? Number(number) : bits.Length;
+        return length <= bits.Length ? (bits[..length.Value], bits.Length) : null;
+    }
+
+    private static string? Bits(string address)
+    {
+        var withoutZone = address.Split('%')[0];
+        // .NET also accepts short forms of IPv4 addresses, such as 10.1, which ZooKeeper refuses.
+        if (!withoutZone.Contains(':') && withoutZone.Split('.').Length != 4) return null;
+        if (!IPAddress.TryParse(withoutZone, out var parsed)) return null;
+        if (parsed.IsIPv4MappedToIPv6) parsed = parsed.MapToIPv4();
+        return string.Concat(parsed.GetAddressBytes().Select(part => $"{part:B8}"));
+    }
+
+    private static int? Number(string digits) =>
+        int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+}

@@ -1,0 +1,55 @@
+using System.Security.Cryptography;
+using System.Text;
+using Reference.Coordination;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>Specifies what a client with the given identities is allowed to do (COORD-ACL-1 to COORD-ACL-4).</summary>
+internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> Identities)
+    : Specification.Caller(Session)
+{
+    public const string World = "world", Auth = "auth", Digest = "digest", Ip = "ip", Anyone = "anyone";
+
+    /// <summary>The client's identities without their password hashes.</summary>
+    public ImmutableArray<Identity> Names =>
+        [.. Identities.Select(identity => identity.Scheme == Digest ? new(Digest, UserIn(identity.Id)) : identity)];
+
+    /// <summary>Returns the identity that credentials of the form <c>user:password</c> prove.</summary>
+    public static Identity ProvedBy(ReadOnlySpan<byte> credentials) => new(Digest,
+        $"{UserIn(Encoding.UTF8.GetString(credentials))}:{Convert.ToBase64String(SHA1.HashData(credentials))}");
+
+    public static AclList WithoutHashes(AclList acl) =>
+        new([.. acl.Entries.Select(entry => entry.Scheme == Digest ? entry with { Id = $"{UserIn(entry.Id)}:x" }
+            : entry)]);
+
+    public KnownCaller With(Identity identity) => this with { Identities = [.. Identities.Union([identity])] };
+
+    public override bool May(Permissions permission, AclList acl) =>
+        acl.Entries.Any(entry => entry.Permissions.HasFlag(permission) && Matches(entry));
+
+    public override AclList? Stored(AclList acl) =>
+        acl.Entries.Any() && acl.Entries.All(IsValid) ? new([.. acl.Entries.SelectMany(Expand).Distinct()]) : null;
+
+    private bool Matches(Acl entry) => entry.Scheme switch
+    {
+        World => true,
+        Ip => Ids(Ip).Any(address => IpNetworks.Contains(entry.Id, address)),
+        _ => Ids(Digest).Contains(entry.Id),
+    };
+
+    private bool IsValid(Acl entry) => entry.Scheme switch
+    {
+        World => entry.Id == Anyone,
+        Auth => Ids(Digest).Any(),
+        Digest => entry.Id.Count(c => c == ':') == 1 && !entry.Id.EndsWith(':'),
+        Ip => IpNetworks.IsValid(entry.Id),
+        _ => false,
+    };
+
+    private IEnumerable<Acl> Expand(Acl entry) =>
+        entry.Scheme == Auth ? Ids(Digest).Select(id => new Acl(entry.Permissions, Digest, id)) : [entry];
+
+    private IEnumerable<string> Ids(string scheme) => Identities.Where(i => i.Scheme == scheme).Select(i => i.Id);
+
+    private static string UserIn(string id) => id.Split(':')[0];
+}

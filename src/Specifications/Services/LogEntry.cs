@@ -1,0 +1,48 @@
+using Reference.Coordination;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>A transaction in the model's log, with the state that every server must have after applying it.</summary>
+/// <param name="Zxid">The zxid of the transaction.</param>
+/// <param name="Header">The origin and the time of the transaction.</param>
+/// <param name="Written">The znodes after the transaction, and the response to the client.</param>
+/// <param name="Sessions">The timeout and the password of each session that is open after the transaction.</param>
+internal sealed record LogEntry(long Zxid, Header Header, Specification.Written Written,
+    ImmutableDictionary<SessionId, Session> Sessions)
+{
+    private const int NotInMulti = -1, CounterBits = 32;
+
+    /// <summary>The entry with the zxid 0, which contains the znodes of a new ensemble.</summary>
+    public static LogEntry First()
+    {
+        var znodes = ImmutableSortedDictionary.Create<string, Specification.Znode>(StringComparer.Ordinal)
+            .Add("/", BuiltIn(Permissions.All, children: 1))
+            .Add("/zookeeper", BuiltIn(Permissions.All, children: 2))
+            .Add("/zookeeper/config", BuiltIn(Permissions.Read, children: 0))
+            .Add("/zookeeper/quota", BuiltIn(Permissions.All, children: 0));
+        return new(0, default, new(new(znodes, []), DoneResult.Instance), []);
+    }
+
+    public Specification Data => Written.After;
+
+    /// <summary>Whether this is an empty transaction that ZAB has proposed by itself.</summary>
+    public bool IsEmpty => Zxid > 0 && Header == default;
+
+    /// <summary>The operation that the leader must propose for a refused write, or null if the write
+    /// succeeds.</summary>
+    public Fail? Refusal => Written.Result switch
+    {
+        ErrorResult r => new(r.Error, NotInMulti),
+        MultiResult r => r.Results.OfType<ErrorResult>().Select((one, at) => new Fail(one.Error, at))
+            .FirstOrDefault(fail => fail.Error != ErrorCode.Ok),
+        _ => null,
+    };
+
+    /// <summary>Returns the zxid that ZAB gives to the transaction after this one, in the given epoch.</summary>
+    public long NextZxid(long epoch) => Zxid >> CounterBits == epoch ? Zxid + 1 : (epoch << CounterBits) + 1;
+
+    /// <remarks>As in ZooKeeper, a znode with built-in children begins with a negative child version.</remarks>
+    private static Specification.Znode BuiltIn(Permissions permissions, int children) =>
+        new(Blob.Of([]), new([new(permissions, KnownCaller.World, KnownCaller.Anyone)]),
+            new Stat { NumChildren = children, Cversion = -children }, Creations: 0, IsContainer: false);
+}

@@ -1,0 +1,129 @@
+using Reference.Coordination;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>Makes up a client's requests. Most requests name existing znodes and their current versions, so that many
+/// of them succeed.</summary>
+internal sealed class RandomRequests(Dice dice, Specification data, ClientModel client)
+{
+    /// <summary>A number that is no valid mode or type in any request.</summary>
+    private const int Unknown = 9;
+
+    private const int CreateWithTtlOpcode = 21, MostOperations = 5, EnoughZnodes = 10;
+
+    public WriteRequest Write() => dice.Below(12) switch
+    {
+        0 or 1 or 2 => Multi(),
+        3 or 4 => WriteNotAllowedInMulti(),
+        _ => Operation(),
+    };
+
+    public Request Read() => dice.Below(12) switch
+    {
+        0 or 1 => new GetAclRequest(Path()),
+        2 => new GetAllChildrenNumberRequest(Path()),
+        3 => new GetEphemeralsRequest(dice.OneIn(2) ? null : Path()),
+        4 => new MultiReadRequest(dice.UpTo(3, DataOrChildren)),
+        5 => new WhoAmIRequest(),
+        6 => dice.OneIn(2) ? new PingRequest() : new RefusedRequest(CreateWithTtlOpcode, ErrorCode.Unimplemented),
+        7 => new AuthRequest(dice.OneIn(4) ? dice.AnyOf(KnownCaller.Ip, "x509") : KnownCaller.Digest,
+            dice.Credentials()),
+        8 => new ExistsRequest(dice.OneIn(2) ? Path() : ChildPath(), dice.OneIn(2)),
+        _ => DataOrChildren(),
+    };
+
+    public Request AboutWatches() => dice.Below(6) switch
+    {
+        0 => new AddWatchRequest(Path(), Any<WatchMode>()),
+        1 => new CheckWatchesRequest(WatchedPath(), Any<WatcherType>()),
+        2 or 3 => new RemoveWatchesRequest(WatchedPath(), Any<WatcherType>()),
+        4 => SetWatches(),
+        _ => DataOrChildren(),
+    };
+
+    private WriteRequest Operation()
+    {
+        var path = Path();
+        var version = Version(data.Find(path)?.Stat.Version);
+        return dice.Below(9) switch
+        {
+            0 or 1 => new SetDataRequest(path, Blob.Wrap(dice.Bytes()), version),
+            2 => new CheckRequest(path, version),
+            3 or 4 or 5 when data.Znodes.Count < EnoughZnodes => Create(),
+            6 => Create(),
+            _ => new DeleteRequest(path, version),
+        };
+    }
+
+    private CreateRequest Create() => new(dice.OneIn(8) ? Path() : ChildPath(), Blob.Wrap(dice.Bytes()),
+        dice.OneIn(3) ? dice.Acl() : AclList.Open,
+        dice.OneIn(4) ? CreateMode.Container : Any<CreateMode>(), dice.OneIn(2));
+
+    private WriteRequest WriteNotAllowedInMulti()
+    {
+        var path = Path();
+        return dice.Below(10) switch
+        {
+            0 => new CloseSessionRequest(),
+            1 => new SyncRequest(path),
+            2 or 3 or 4 or 5 => new DeleteContainerRequest(path),
+            _ => new SetAclRequest(path, dice.Acl(), Version(data.Find(path)?.Stat.Aversion)),
+        };
+    }
+
+    /// <summary>Returns a multi request in which later operations often depend on earlier ones.</summary>
+    private MultiRequest Multi()
+    {
+        var (after, mayFail, operations) = (data, dice.OneIn(3), new List<WriteRequest>());
+        for (var left = dice.Below(2 * MostOperations); left > 0 && operations.Count < MostOperations; left--)
+        {
+            var operation = mayFail && dice.OneIn(12) ? WriteNotAllowedInMulti()
+                : new RandomRequests(dice, after, client).Operation();
+            var written = after.Write(client.Caller, operation, zxid: 0, wallMs: 0);
+            if (mayFail || written.Result is not ErrorResult) operations.Add(operation);
+            after = written.After;
+        }
+        return new([.. operations]);
+    }
+
+    private Request DataOrChildren() => dice.OneIn(2) ? new GetDataRequest(Path(), !dice.OneIn(3))
+        : new GetChildrenRequest(Path(), !dice.OneIn(3), dice.OneIn(2));
+
+    /// <summary>Returns the watches of a client that lost its connection at about the time when a znode
+    /// changed.</summary>
+    private SetWatchesRequest SetWatches()
+    {
+        var (path, znode) = dice.AnyIn(data.Znodes);
+        var seenZxid = dice.Near(dice.AnyOf(znode.Stat.Mzxid, znode.Stat.Pzxid));
+        return new(seenZxid, Paths(2), Paths(2), Paths(2), Paths(1), Paths(1));
+
+        ImmutableArray<string> Paths(int most) => dice.UpTo(most, () => dice.OneIn(2) ? path : Path());
+    }
+
+    private string Path() => dice.Below(12) switch
+    {
+        0 => dice.OddPath(),
+        1 => ChildPath(),
+        2 => dice.AnyIn(data.Znodes).Key,
+        _ => CreatedPath(),
+    };
+
+    /// <summary>Returns the path of a znode that a client has created, or <c>/a</c> if there is none.</summary>
+    private string CreatedPath() => dice.AnyIn<string>([.. data.Znodes.Keys.Where(IsCreated).DefaultIfEmpty("/a")]);
+
+    private static bool IsCreated(string path) =>
+        path != "/" && !path.StartsWith("/zookeeper", StringComparison.Ordinal);
+
+    private string ChildPath() => (dice.OneIn(3) ? "" : Path()) + dice.AnyOf("/a", "/ab");
+
+    private string WatchedPath() => client.Watches.IsEmpty || dice.OneIn(6) ? Path() : dice.AnyIn(client.Watches).Path;
+
+    private int Version(int? current)
+    {
+        var right = dice.OneIn(3) ? Specification.AnyVersion : current ?? 0;
+        return dice.OneIn(4) ? (int)dice.Near(right) : right;
+    }
+
+    private T Any<T>() where T : struct, Enum =>
+        dice.OneIn(20) ? (T)Enum.ToObject(typeof(T), Unknown) : dice.AnyIn(Enum.GetValues<T>());
+}

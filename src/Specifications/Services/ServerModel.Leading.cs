@@ -1,0 +1,91 @@
+using Reference.Coordination;
+
+namespace Reference.Specifications.Services;
+
+internal sealed partial class ServerModel
+{
+    /// <summary>The server at which each session was last opened or continued in this epoch.</summary>
+    private ImmutableDictionary<SessionId, ServerId> _serverOf = [];
+
+    /// <summary>The time at which each open session expires if the leader hears nothing more of its client.</summary>
+    public ImmutableDictionary<SessionId, long> Deadlines { get; private set; } = [];
+
+    private LogEntry Proposed => Log[^1];
+
+    private long NextZxid => Proposed.NextZxid(Epoch!.Epoch);
+
+    /// <summary>Each write takes effect at the end of the log, unless its session has moved to another
+    /// server.</summary>
+    private void Decide(ServerId from, Forward m, Moment at)
+    {
+        var hasMoved = m.Request is not OpenSessionRequest && _serverOf.GetValueOrDefault(m.Session, from) != from;
+        var written = hasMoved ? new(Proposed.Data, new ErrorResult(ErrorCode.SessionMoved))
+            : Proposed.Data.Write(new KnownCaller(m.Session, m.Identities), m.Request, NextZxid, at.WallMs);
+        var header = new Header(m.Session, from, m.Connection, m.Xid, at.WallMs);
+        switch (m.Request, written.Result)
+        {
+            case (OpenSessionRequest r, DoneResult):
+                Propose(header, written, Proposed.Sessions.Add(m.Session, new(r.TimeoutMs, r.Password)));
+                Attach(m.Session, from, at);
+                break;
+            case (CloseSessionRequest, DoneResult): EndSession(header); break;
+            default: Propose(header, written, Proposed.Sessions); break;
+        }
+    }
+
+    private void MoveSession(ServerId to, Revalidate m, Moment at)
+    {
+        var timeoutMs = RefusedTimeoutMs;
+        if (Proposed.Sessions.TryGetValue(m.Session, out var open) && open.Password.Span.SequenceEqual(m.Password.Span))
+        {
+            if (_serverOf.TryGetValue(m.Session, out var old) && old != to) Send(old, new Moved(m.Session), at);
+            Attach(m.Session, to, at);
+            timeoutMs = open.TimeoutMs;
+        }
+        Send(to, new Revalidated(m.Connection, m.Session, timeoutMs), at);
+    }
+
+    private void Attach(SessionId session, ServerId server, Moment at)
+    {
+        _serverOf = _serverOf.SetItem(session, server);
+        RestartTimeouts([session], at);
+    }
+
+    private void RestartTimeouts(IEnumerable<SessionId> sessions, Moment at)
+    {
+        foreach (var id in sessions.Where(Proposed.Sessions.ContainsKey))
+            Deadlines = Deadlines.SetItem(id, at.NowMs + Proposed.Sessions[id].TimeoutMs + timing.HeartbeatMs);
+    }
+
+    private void ExpireSilentSessions(Moment at, ImmutableArray<Effect> realEffects)
+    {
+        var order = realEffects.OfType<Propose>().Select(effect => effect.Transaction.Header.Session).ToList();
+        var silent = Deadlines.Where(deadline => deadline.Value <= at.NowMs).Select(deadline => deadline.Key);
+        foreach (var session in silent.OrderBy(order.IndexOf)) EndSession(OwnHeader(session, at));
+    }
+
+    private void EndSession(Header header)
+    {
+        Propose(header, Proposed.Data.End(header.Session, NextZxid), Proposed.Sessions.Remove(header.Session));
+        (Deadlines, _serverOf) = (Deadlines.Remove(header.Session), _serverOf.Remove(header.Session));
+    }
+
+    private void DeleteEmptiedContainers(Moment at)
+    {
+        foreach (var (path, _) in Applied.Data.Znodes.Where(znode => znode.Value.IsContainer))
+        {
+            if (Proposed.Data.Find(path) is { IsContainer: true, Stat: { NumChildren: 0, Cversion: > 0 } })
+                Propose(OwnHeader(SessionId.None, at), Proposed.Data.Delete(path, NextZxid), Proposed.Sessions);
+        }
+        Expect(new SetAlarm(Alarm.Containers, timing.ContainerCheckMs));
+    }
+
+    /// <summary>Returns the header of a transaction that no client has requested.</summary>
+    private Header OwnHeader(SessionId session, Moment at) => new(session, me, ConnectionId.None, Xid: 0, at.WallMs);
+
+    private void Propose(Header header, Specification.Written written, ImmutableDictionary<SessionId, Session> sessions)
+    {
+        Log = Log.Add(new(NextZxid, header, written, sessions));
+        Expect(EffectComparison.Proposal(header, Proposed.Refusal));
+    }
+}

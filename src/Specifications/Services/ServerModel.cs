@@ -1,0 +1,114 @@
+using Reference.Coordination;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>Specifies what one server must send to clients and to other servers, and which timers it must
+/// set.</summary>
+/// <remarks>A model server has no znodes of its own. All model servers share one log that contains the state after each
+/// transaction, and each of them has only a position in this log. <see cref="After"/> changes a copy of the
+/// model.</remarks>
+internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableArray<LogEntry> log, int position)
+{
+    /// <summary>The sessions whose activity this server hasn't reported to the leader yet.</summary>
+    private ImmutableArray<SessionId> _active = [];
+
+    /// <summary>The shared log after this server's last step. It includes proposals that aren't committed.</summary>
+    public ImmutableArray<LogEntry> Log { get; private set; } = log;
+
+    /// <summary>The index of the last log entry that this server has applied.</summary>
+    public int Position { get; private set; } = position;
+
+    public LogEntry Applied => Log[Position];
+
+    /// <summary>The epoch in which this server leads or follows, or null if the server has no leader.</summary>
+    public Activated? Epoch { get; private set; }
+
+    public bool Leads => Epoch?.Leader == me;
+
+    public ImmutableArray<ClientModel> Clients { get; private set; } = [];
+
+    /// <summary>The effects that the real server's last step must have.</summary>
+    public ImmutableArray<Effect> Effects { get; private set; } = [];
+
+    /// <summary>Returns the model after an input. The model looks at the real server's step only for two choices that
+    /// the rules leave open: the id of a new session, and the order in which sessions expire.</summary>
+    public ServerModel After(Input input, ImmutableArray<LogEntry> sharedLog, Step<ServerState, Effect> real)
+    {
+        var next = (ServerModel)MemberwiseClone();
+        (next.Log, next.Effects) = (sharedLog, []);
+        next.Take(input, real);
+        return next;
+    }
+
+    private void Take(Input input, Step<ServerState, Effect> real)
+    {
+        switch (input)
+        {
+            case Activated i: Activate(i); break;
+            case Deposed: Deactivate(); break;
+            case Restored i: Position = Log.Count(entry => entry.Zxid < i.Service.LastZxid); break;
+            case Delivered i when i.Zxid > Applied.Zxid: ApplyNext(); break;
+            case ConnectRequested i when Find(i.Connection) is null: Connect(i, real.State); break;
+            case Requested i when Find(i.Connection) is { } client: Accept(client, i); break;
+            case ConnectionClosed i: Forget(i.Connection); break;
+            case Received i: Receive(i.From, i.Message, i.At); break;
+            case AlarmRang { Alarm: Alarm.Heartbeat } i when Epoch is not null: Beat(i.At, real.Effects); break;
+            case AlarmRang { Alarm: Alarm.Containers } i when Leads: DeleteEmptiedContainers(i.At); break;
+        }
+    }
+
+    private void Receive(ServerId from, Message message, Moment at)
+    {
+        switch (message)
+        {
+            case Forward m when Leads: Decide(from, m, at); break;
+            case Revalidate m when Leads: MoveSession(from, m, at); break;
+            case Touched m when Leads: RestartTimeouts(m.Sessions, at); break;
+            case Revalidated m when from == Epoch?.Leader: FinishConnecting(m); break;
+            case Moved m when from == Epoch?.Leader: Disconnect(m.Session); break;
+        }
+    }
+
+    private void Activate(Activated epoch)
+    {
+        Epoch = epoch;
+        Expect(new SetAlarm(Alarm.Heartbeat, timing.HeartbeatMs));
+        if (!Leads) return;
+        Expect(new SetAlarm(Alarm.Containers, timing.ContainerCheckMs));
+        RestartTimeouts(Applied.Sessions.Keys, epoch.At);
+    }
+
+    private void Deactivate()
+    {
+        foreach (var client in Clients) Disconnect(client.Id);
+        (Epoch, _active, _serverOf, Deadlines) = (null, [], [], []);
+    }
+
+    private void ApplyNext()
+    {
+        var before = Log[Position++];
+        foreach (var (type, path) in Applied.Written.Changes)
+        {
+            Fire(type, path);
+            if (type != WatchEventType.DataChanged) Fire(WatchEventType.ChildrenChanged, Specification.ParentOf(path));
+        }
+        if (Applied.Header.Origin == me) AnswerWrite(Applied);
+        if (Applied.Sessions.Count < before.Sessions.Count) Disconnect(Applied.Header.Session);
+    }
+
+    private void Beat(Moment at, ImmutableArray<Effect> realEffects)
+    {
+        if (!_active.IsEmpty) Send(Epoch!.Leader, new Touched([.. _active.OrderBy(session => session.Value)]), at);
+        _active = [];
+        if (Leads) ExpireSilentSessions(at, realEffects);
+        Expect(new SetAlarm(Alarm.Heartbeat, timing.HeartbeatMs));
+    }
+
+    private void Send(ServerId to, Message message, Moment at)
+    {
+        if (to == me) Receive(me, message, at);
+        else Expect(new SendServer(to, message));
+    }
+
+    private void Expect(Effect effect) => Effects = Effects.Add(effect);
+}

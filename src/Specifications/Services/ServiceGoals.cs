@@ -1,0 +1,48 @@
+using Reference.Coordination;
+using static Reference.Coordination.ErrorCode;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>The situations that the runs of <see cref="SpecifiedService"/> must reach.</summary>
+internal static class ServiceGoals
+{
+    private const string Expired = "a session expires", Moves = "a session moves", Refused = "a session is refused",
+        MovedWrite = "a write arrives through a session's old server", Container = "an emptied container is deleted",
+        LongMulti = "a multi of several operations succeeds", FailedMulti = "a later operation of a multi fails",
+        Missed = "a client gets a missed event", Waited = "a read waits for a write",
+        Hidden = "a password hash is hidden";
+
+    private static readonly ErrorCode[] Errors =
+    [
+        MarshallingError, Unimplemented, BadArguments, NoNode, NoAuth, BadVersion, NoChildrenForEphemerals, NodeExists,
+        NotEmpty, SessionExpired, InvalidAcl, AuthFailed, NoWatcher,
+    ];
+
+    public static IReadOnlyList<string> All { get; } =
+    [
+        Expired, Moves, Refused, MovedWrite, Container, LongMulti, FailedMulti, Missed, Waited, Hidden,
+        .. Errors.Select(Name), .. Enum.GetValues<WatchEventType>().Select(Name),
+    ];
+
+    /// <summary>Returns the goal that a server reaches if it reacts to an input with an effect, or null.</summary>
+    public static string? ReachedBy(Input input, Effect effect) => (input, effect) switch
+    {
+        (AlarmRang, Propose { Transaction.Operation: CloseSession }) => Expired,
+        (AlarmRang, Propose) => Container,
+        (_, SendServer { Message: Moved }) => Moves,
+        (_, AnswerConnect { TimeoutMs: 0 }) => Refused,
+        (_, Propose { Transaction.Operation: Fail { Error: SessionMoved } }) => MovedWrite,
+        (_, Propose { Transaction.Operation: Fail { At: > 0 } }) => FailedMulti,
+        (_, Propose { Transaction.Operation: Multi { Operations.Length: > 1 } }) => LongMulti,
+        (Requested, Notify) => Missed,
+        (_, Notify e) => Name(e.Type),
+        (Delivered, Reply { Result: DataResult }) => Waited,
+        (_, Reply { Result: AclResult r }) when r.Acl.Entries.Any(entry => entry.Id is [.., ':', 'x']) => Hidden,
+        (_, Reply { Result: ErrorResult r }) => Name(r.Error),
+        _ => null,
+    };
+
+    private static string Name(ErrorCode error) => $"a client gets the error {error}";
+
+    private static string Name(WatchEventType type) => $"a watch reports {type}";
+}

@@ -1,0 +1,116 @@
+using Reference.Coordination;
+using Barrier = Reference.Coordination.Barrier;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>This part of the simulation plays the role of ZAB. It chooses leaders, and delivers the same transactions
+/// to all servers.</summary>
+internal sealed partial class SpecifiedService
+{
+    private static readonly Transaction Empty = new(default, new Barrier());
+
+    private static readonly Requirement Snapshots = new("COORD-INV-10",
+        "a state has the same hash after it was written to a snapshot and read again");
+
+    private static readonly Requirement RoleIsFixed = new("COORD-ROLE-1",
+        "a server that serves clients throws an exception if it is given a snapshot or a second epoch");
+
+    private ImmutableArray<LogEntry> _log = [];
+
+    /// <summary>The real transaction for each entry of the model's log.</summary>
+    private ImmutableArray<Transaction> _transactions = [Empty];
+
+    /// <summary>The index of the last committed entry of the log.</summary>
+    private int _committed;
+
+    private int _epoch;
+
+    private SimulatedServer? Leader => _servers.FirstOrDefault(server => server.Model.Leads);
+
+    private SimulatedServer Boot(ServerId id, ServiceState snapshot, int position)
+    {
+        var core = rules.New<Server>(_timing.For(id));
+        var state = core.Begin(snapshot);
+        Report(StateComparison.CompareData(_log[position], state.Committed));
+        return new(id, core, state, new(id, _timing, _log, position));
+    }
+
+    /// <summary>A server catches up and follows the leader. If there is no leader, the server becomes leader.</summary>
+    private void Join(int node)
+    {
+        if (_servers[node].Model.Position < _committed && Dice.OneIn(2)) Apply(node);
+        if (Leader is null) BeginEpoch();
+        else if (Dice.OneIn(2)) Give(node, new Restored(ThroughSnapshot(Leader.State.Committed)));
+
+        var repeated = Dice.Below(3);
+        for (var i = Math.Max(1, _servers[node].Model.Position + 1 - repeated); i <= _committed; i++) Deliver(node, i);
+        Give(node, new Activated(_epoch, (Leader ?? _servers[node]).Id, Now));
+        if (Dice.OneIn(16)) CheckThatRoleIsFixed(_servers[node]);
+    }
+
+    private void CheckThatRoleIsFixed(SimulatedServer active)
+    {
+        var input = Dice.AnyOf<Input>(new Restored(active.State.Committed), new Activated(_epoch + 1, active.Id, Now));
+        try
+        {
+            active.Core.Take(active.State, input);
+            Report(RoleIsFixed.Check(false, () => $"server {active.Id} accepts {input}"));
+        }
+        catch (InvalidOperationException)
+        {
+            Say(() => $"server {active.Id} rightly rejects {input}");
+        }
+    }
+
+    /// <summary>Commits the first few of the old leader's uncommitted proposals, and drops the others.</summary>
+    private void BeginEpoch()
+    {
+        _epoch += 1 + Dice.Below(2);
+        _committed += Dice.Below(_log.Length - _committed);
+        (_log, _transactions) = (_log[..(_committed + 1)], _transactions[..(_committed + 1)]);
+    }
+
+    /// <summary>A server leaves its epoch, and may restart. If the server was leader, its followers leave,
+    /// too.</summary>
+    private void Leave(int node)
+    {
+        var server = _servers[node];
+        foreach (var leaving in server.Model.Leads ? Nodes : [node]) Give(leaving, new Deposed());
+        if (Dice.OneIn(2)) return;
+        Say(() => $"server {server.Id} restarts from a snapshot");
+        Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Model.Position));
+    }
+
+    private bool CanApply(SimulatedServer server) =>
+        server.IsActive && server.Model.Position < (server.Model.Leads ? _log.Length - 1 : _committed);
+
+    private void Apply(int node) => Deliver(node, _servers[node].Model.Position + 1);
+
+    private void Deliver(int node, int index)
+    {
+        _committed = Math.Max(_committed, index);
+        Give(node, new Delivered(_log[index].Zxid, _transactions[index]));
+    }
+
+    /// <summary>ZAB uses a zxid for a transaction of its own, without telling the leader's service
+    /// (ZAB-VOTE-3).</summary>
+    private void ProposeEmptyTransaction()
+    {
+        var last = _log[^1];
+        _log = _log.Add(new(last.NextZxid(_epoch), Empty.Header, new(last.Data, DoneResult.Instance), last.Sessions));
+        _transactions = _transactions.Add(Empty);
+        Say(() => "ZAB proposes an empty transaction");
+    }
+
+    /// <summary>Rebuilds a state from only those fields that a real snapshot contains.</summary>
+    private ServiceState ThroughSnapshot(ServiceState state)
+    {
+        var nodes = state.Tree.Nodes.Select(znode => KeyValuePair.Create(znode.Key, Copy(znode.Value)));
+        var restored = ServiceState.Restore(nodes, state.Sessions, state.LastZxid);
+        Report(Snapshots.Same(state.Hash, restored.Hash));
+        return restored;
+
+        static Node Copy(Node n) => new(n.Data, new(n.Acl.Entries), n.Czxid, n.Mzxid, n.Pzxid, n.CtimeMs, n.MtimeMs,
+            n.Version, n.Aversion, n.Creations, n.EphemeralOwner);
+    }
+}

@@ -1,0 +1,62 @@
+using Reference.Coordination;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>This part of the simulation carries the messages between servers.</summary>
+internal sealed partial class SpecifiedService
+{
+    private static readonly Requirement AllAreAnswered = new("COORD-LIVE-2",
+        "when all messages and transactions are delivered, no client waits for a response");
+
+    private ImmutableArray<Message> _recentMessages = [];
+
+    private void Send(ServerId from, int to, Message message)
+    {
+        Store(to, _servers[to] with { Inbox = _servers[to].Inbox.Add((from, message)) });
+        _recentMessages = WithNewest(_recentMessages, message);
+    }
+
+    /// <summary>Delivers the oldest message from a random sender.</summary>
+    private void Receive(int node)
+    {
+        var server = _servers[node];
+        var from = Dice.AnyIn(server.Inbox).From;
+        var oldest = server.Inbox.First(sent => sent.From == from);
+        Store(node, server with { Inbox = server.Inbox.Remove(oldest) });
+        Give(node, new Received(from, oldest.Message, Now));
+    }
+
+    /// <summary>Delivers a copy of a recent message. The copy may have the wrong sender, receiver or session.</summary>
+    private void RepeatMessage(int node)
+    {
+        SessionId? other = _recentSessions.IsEmpty || Dice.OneIn(2) ? null : Dice.AnyIn(_recentSessions).Session;
+        var message = Dice.AnyIn(_recentMessages) switch
+        {
+            Forward m => m with { Session = other ?? m.Session },
+            Touched when other is { } session => new Moved(session),
+            var unchanged => unchanged,
+        };
+        ReceiveStray(node, message);
+    }
+
+    private void ReceiveStray(int node, Message message)
+    {
+        Say(() => "the simulation makes up the next message");
+        Give(node, new Received(Dice.AnyIn(_servers.RemoveAt(node)).Id, message, Now));
+    }
+
+    private bool HasWork(SimulatedServer server) => !server.Inbox.IsEmpty || CanApply(server);
+
+    /// <summary>Delivers all messages and transactions, and checks that every client has its responses.</summary>
+    private void Settle()
+    {
+        while (Broken is null && _servers.FirstOrDefault(HasWork) is { } server)
+        {
+            if (server.Inbox.IsEmpty) Apply(NodeOf(server.Id));
+            else Receive(NodeOf(server.Id));
+        }
+        var stuck = _servers.SelectMany(server => server.State.Connections.Values)
+            .FirstOrDefault(connection => connection.Phase != ConnectionPhase.Open || !connection.Waiting.IsEmpty);
+        Report(AllAreAnswered.Check(stuck is null, () => $"the connection {stuck}"));
+    }
+}

@@ -1,0 +1,49 @@
+using Reference.Coordination;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>This part of the simulation advances the clock and fires the servers' timers.</summary>
+internal sealed partial class SpecifiedService
+{
+    private static readonly Requirement SilentSessionsEnd = new("COORD-LIVE-3",
+        "if all clients fall silent, every server that has a leader ends all sessions");
+
+    /// <summary>Whether all clients have already fallen silent in this run. This happens at most once, so that sessions
+    /// can grow old.</summary>
+    private bool _hasBeenSilent;
+
+    /// <summary>Fires a timer, which may be early or late. Sometimes the clock first jumps to within a millisecond of
+    /// the next session's deadline.</summary>
+    private void RingAnyTimer(int node)
+    {
+        var (alarm, deadlines) = (Dice.AnyIn(_servers[node].Timers), _servers[node].Model.Deadlines);
+        if (alarm == Alarm.Heartbeat && !deadlines.IsEmpty && Dice.OneIn(4))
+            _nowMs = Math.Max(_nowMs, Dice.Near(deadlines.Values.Min()));
+        Ring(node, alarm);
+    }
+
+    private void Ring(int node, Alarm alarm)
+    {
+        var server = _servers[node];
+        if (!server.Timers.Contains(alarm)) return;
+        Store(node, server with { Timers = server.Timers.Remove(alarm) });
+        Give(node, new AlarmRang(alarm, Now));
+    }
+
+    private void FallSilent()
+    {
+        _hasBeenSilent = true;
+        Settle();
+        BeatEverywhere();
+        _nowMs += _timing.MaxTimeoutMs + _timing.HeartbeatMs;
+        BeatEverywhere();
+        var open = _servers.Where(server => server.IsActive).SelectMany(server => server.State.Committed.Sessions.Keys);
+        Report(SilentSessionsEnd.SameItems([], open));
+    }
+
+    private void BeatEverywhere()
+    {
+        foreach (var node in Nodes) Ring(node, Alarm.Heartbeat);
+        Settle();
+    }
+}

@@ -1,0 +1,21 @@
+using Reference.Coordination;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>The timeouts and intervals of a simulated ensemble, in milliseconds.</summary>
+internal sealed record Timing(int MinTimeoutMs, int MaxTimeoutMs, int HeartbeatMs, int ContainerCheckMs)
+{
+    /// <summary>ZooKeeper's defaults. A server must use these values if its settings contain no others.</summary>
+    private static readonly Timing Default = new(4_000, 40_000, 1_000, 60_000);
+
+    public static Timing Draw(Dice dice) => dice.OneIn(4) ? Default
+        : new(1 + dice.Below(8), 8 + dice.Below(30), 1 + dice.Below(3), 1 + dice.Below(50));
+
+    public Settings For(ServerId server) => this == Default ? new(server) : new(server)
+    {
+        MinSessionTimeoutMs = MinTimeoutMs,
+        MaxSessionTimeoutMs = MaxTimeoutMs,
+        HeartbeatMs = HeartbeatMs,
+        ContainerCheckMs = ContainerCheckMs,
+    };
+}

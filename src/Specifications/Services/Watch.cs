@@ -1,0 +1,32 @@
+using Reference.Coordination;
+using static Reference.Coordination.WatchEventType;
+
+namespace Reference.Specifications.Services;
+
+/// <summary>Specifies which events a client's watch reports (COORD-WATCH-1), and which requests remove the watch
+/// (COORD-WATCH-4).</summary>
+internal sealed record Watch(WatchKind Kind, string Path)
+{
+    public bool FiresOnce => Kind is WatchKind.Data or WatchKind.Child;
+
+    /// <summary>Returns whether a znode is the given root of a subtree, or lies anywhere below this root.</summary>
+    public static bool IsInSubtree(string path, string root) =>
+        path == root || path != "/" && IsInSubtree(Specification.ParentOf(path), root);
+
+    public bool Reports(WatchEventType type, string path) => Kind switch
+    {
+        WatchKind.Data => path == Path && type is Created or Deleted or DataChanged,
+        WatchKind.Child => path == Path && type is Deleted or ChildrenChanged,
+        WatchKind.Persistent => path == Path,
+        _ => type != ChildrenChanged && IsInSubtree(path, Path),
+    };
+
+    public bool HasType(WatcherType type) => type switch
+    {
+        WatcherType.Data => Kind != WatchKind.Child,
+        WatcherType.Children => Kind != WatchKind.Data,
+        WatcherType.Persistent => Kind == WatchKind.Persistent,
+        WatcherType.PersistentRecursive => Kind == WatchKind.Recursive,
+        _ => type == WatcherType.Any,
+    };
+}
