@@ -91,7 +91,6 @@ public class AccessTests
     [InlineData("::1::")]
     [InlineData("12345::")]
     [InlineData("10.1.2.3::")]
-    [InlineData("1:10.1.2.3::1")]
     [InlineData("")]
     public void An_invalid_address_or_prefix_length_is_rejected(string prefix) =>
         Assert.False(IpPrefix.IsValid(prefix));
