@@ -34,9 +34,8 @@ public partial class Coordinator
         if (i.ProtocolType.Length == 0 || i.Protocols.IsEmpty) return false;
         var others = group.Members.Values.Where(m => m.Id != i.Member
             && (m.Instance is null || m.Instance != i.Instance)).ToList();
-        return others.Count == 0
-            || (group.ProtocolType == i.ProtocolType
-                && i.Protocols.Any(p => others.TrueForAll(m => m.Protocols.Any(q => q.Name == p.Name))));
+        return (group.Members.IsEmpty || group.ProtocolType == i.ProtocolType)
+            && i.Protocols.Any(p => others.TrueForAll(m => m.Protocols.Any(q => q.Name == p.Name)));
     }
 
     private Step OnNewcomer(CoordinatorState s, Group group, JoinRequested i)
@@ -76,15 +75,21 @@ public partial class Coordinator
     /// <summary>A static member that restarts gets a new member id, but keeps its place in the group. If the member's
     /// subscription hasn't changed, the group doesn't rebalance.</summary>
     [Rule("GROUP-STATIC-1")]
-    protected virtual Step Replace(CoordinatorState s, Group group, Member former, JoinRequested i)
-    {
-        var next = Replaced(group, former, i, i.NowMs);
-        return SaysTheSame(group, former, next.Members[i.NewMember])
-            ? Append(s, new StoreReplacement(group.Name, group.Generation, former.Id, i),
-                [Stored(next, next.Members.ToImmutableSortedDictionary(m => m.Key, m => m.Value.Assignment,
-                    StringComparer.Ordinal))])
+    protected virtual Step Replace(CoordinatorState s, Group group, Member former, JoinRequested i) =>
+        SaysTheSame(group, former, former with { Protocols = i.Protocols })
+            ? Append(s, new StoreReplacement(group.Name, group.Generation, former.Id, i), [WithNewIds(s, group, i)])
             : PutInPlace(s, group, former, i, i.NowMs)
                 .Then(after => PrepareRebalance(after, after.Groups[group.Name], i.NowMs));
+
+    /// <summary>Returns the log record of a group in which a restarted static member has its new id. Only a group's
+    /// last record counts, so the record also contains the new ids that are still being written.</summary>
+    private static GenerationRecord WithNewIds(CoordinatorState s, Group group, JoinRequested i)
+    {
+        var earlier = s.Appends.Values.OfType<StoreReplacement>().Where(p => p.Group == i.Group).Select(p => p.Join);
+        foreach (var join in earlier.Append(i))
+            if (group.OfInstance(join.Instance) is { } former) group = Replaced(group, former, join, i.NowMs);
+        return Stored(group,
+            group.Members.ToImmutableSortedDictionary(m => m.Key, m => m.Value.Assignment, StringComparer.Ordinal));
     }
 
     private static bool SaysTheSame(Group group, Member former, Member member) =>
@@ -117,7 +122,7 @@ public partial class Coordinator
             ? PutInPlace(s, group, former, p.Join, nowMs)
                 .Then(after =>
                     AnswerJoin(after, after.Groups[p.Group], after.Groups[p.Group].Members[p.Join.NewMember]))
-            : OnJoinRequested(s, p.Join with { NowMs = nowMs });
+            : Take(s, p.Join with { NowMs = nowMs });
 
     /// <summary>A member has joined again. If the request only repeats an earlier request, the coordinator responds
     /// with the current generation. Otherwise, the group rebalances.</summary>

@@ -45,7 +45,7 @@ public partial class Coordinator
     {
         if (s.Phase != CoordinatorPhase.Active || !s.Groups.TryGetValue(i.Group, out var group))
             return new(s, [], Ignored: "the coordinator has no such group");
-        if (group is { Phase: GroupPhase.Empty, Unsaved: true }) return SaveEmpty(s, group);
+        if (group is { Phase: GroupPhase.Empty, Unsaved: true }) return SaveEmptyAgain(s, group, i.NowMs);
         if (group.Phase is GroupPhase.Empty or GroupPhase.Stable) return new(s, [], Ignored: "not in a rebalance");
         if (i.NowMs < group.RebalanceMs)
             return new(s, [new SetRebalanceAlarm(group.Name, group.RebalanceMs)], Ignored: "the timer fired too early");
@@ -79,7 +79,7 @@ public partial class Coordinator
 
     private Step Complete(CoordinatorState s, Group group, long nowMs)
     {
-        var next = group with { Generation = group.Generation + 1, SinceMs = nowMs, InitialUntilMs = null };
+        var next = group with { Generation = group.Generation + 1, SinceMs = nowMs };
         return group.Members.IsEmpty ? EndGeneration(s, next) : BeginGeneration(s, next, nowMs);
     }
 
@@ -92,6 +92,11 @@ public partial class Coordinator
             with { Phase = GroupPhases.After(group.Phase, GroupTrigger.NobodyLeft), Protocol = null, Leader = null };
         return SaveEmpty(s, empty);
     }
+
+    /// <summary>Repeats the failed write of an empty group. While the group is being deleted, the write is postponed,
+    /// because it would bring the group back.</summary>
+    private Step SaveEmptyAgain(CoordinatorState s, Group empty, long nowMs) => empty.Deleting
+        ? new(s, [new SetRebalanceAlarm(empty.Name, nowMs + settings.StoreRetryMs)]) : SaveEmpty(s, empty);
 
     private Step SaveEmpty(CoordinatorState s, Group empty) =>
         Append(s.With(empty with { Unsaved = false }), new StoreEmpty(empty.Name),

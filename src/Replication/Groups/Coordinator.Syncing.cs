@@ -32,7 +32,7 @@ public partial class Coordinator
 
         var member = group.Members[i.Member];
         var waiting = group.With(member with { Sync = i.Token });
-        var step = new Step(s.With(waiting), Dismiss(member with { Join = null }, GroupError.RebalanceInProgress))
+        var step = new Step(s.With(waiting), Dismiss(member, GroupError.RebalanceInProgress))
             .Then(after => Beat(after, group.Name, i.Member, i.NowMs));
         if (group.Phase == GroupPhase.Stable) return step.Then(after => AnswerSyncs(after, group.Name, i.NowMs));
         if (group.Leader != i.Member

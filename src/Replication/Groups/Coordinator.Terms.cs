@@ -100,6 +100,6 @@ public partial class Coordinator
             if (purpose is StoreDeletion deletion)
                 answers.Add(new Answer(deletion.Token, new(GroupError.NotCoordinator)));
         }
-        return new(CoordinatorState.Start with { Epoch = s.Epoch, LastAppend = s.LastAppend }, answers.ToImmutable());
+        return new(CoordinatorState.Start with { LastAppend = s.LastAppend }, answers.ToImmutable());
     }
 }

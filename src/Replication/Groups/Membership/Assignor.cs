@@ -116,7 +116,7 @@ public static class Assignor
         {
             foreach (var partition in subscription.Owned)
             {
-                if (!subscription.Topics.Contains(partition.Topic)
+                if (!subscription.Topics.Contains(partition.Topic) || partition.Partition < 0
                     || partition.Partition >= partitions.GetValueOrDefault(partition.Topic)) continue;
                 if (claimed.Add(partition)) owners[partition] = id;
                 else owners.Remove(partition);

@@ -63,7 +63,7 @@ public class GroupConsumer(ConsumerGroupSettings settings)
     }
 
     private Step OnCoordinatorFound(ConsumerState s) =>
-        s.Phase == ConsumerPhase.Finding ? Release(s with { Phase = ConsumerPhase.Outside }) : new(s, []);
+        s.Phase == ConsumerPhase.Finding ? Release(s) : new(s, []);
 
     /// <summary>The member has lost its coordinator, and must find the new coordinator. If the member was joining its
     /// group, it tries again when the application polls next.</summary>

@@ -44,7 +44,7 @@ public static class ConsumerProtocol
     public static Subscription? ReadSubscription(Opaque bytes)
     {
         var from = new Reader(bytes.Bytes.AsSpan());
-        if (!from.TryInt16(out var version) || version < 0 || !from.TryCount(2, out var count)) return null;
+        if (!from.TryInt16(out var version) || version < 0 || !from.TryCount(out var count)) return null;
         var topics = ImmutableArray.CreateBuilder<string>();
         for (var i = 0; i < count; i++)
         {
@@ -122,10 +122,9 @@ public static class ConsumerProtocol
             return true;
         }
 
-        /// <summary>Reads how many elements follow. Returns false if the remaining bytes can't contain so many
-        /// elements.</summary>
-        public bool TryCount(int elementBytes, out int count) =>
-            TryInt32(out count) && count >= 0 && (long)count * elementBytes <= _rest.Length;
+        /// <summary>Reads how many elements follow. Returns false if the count is negative, or greater than the
+        /// number of remaining bytes.</summary>
+        public bool TryCount(out int count) => TryInt32(out count) && count >= 0 && count <= _rest.Length;
 
         public bool TryText(out string text)
         {
@@ -146,11 +145,11 @@ public static class ConsumerProtocol
         public bool TryPartitions(out ImmutableSortedSet<TopicPartition> partitions)
         {
             partitions = [];
-            if (!TryCount(6, out var topics)) return false;
+            if (!TryCount(out var topics)) return false;
             var all = ImmutableSortedSet.CreateBuilder<TopicPartition>();
             for (var t = 0; t < topics; t++)
             {
-                if (!TryText(out var topic) || !TryCount(4, out var count)) return false;
+                if (!TryText(out var topic) || !TryCount(out var count)) return false;
                 for (var i = 0; i < count; i++)
                 {
                     if (!TryInt32(out var partition)) return false;

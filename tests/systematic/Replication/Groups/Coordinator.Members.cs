@@ -45,6 +45,13 @@ public class CoordinatorMembersTests
         Assert.Same(before, g.State);
     }
 
+    [Fact, Trait("Rule", "GROUP-JOIN-2")]
+    public void The_only_member_of_a_group_cannot_change_its_protocol_type()
+    {
+        var g = SmallGroup.Stable("a");
+        Assert.Equal(GroupError.InconsistentProtocol, g.Error(g.Join("", "a", type: "connect")));
+    }
+
     [Fact, Trait("Rule", "GROUP-JOIN-3")]
     public void A_new_member_first_gets_its_id()
     {

@@ -206,6 +206,14 @@ public class MembershipTests
         }, iter: 2_000);
     }
 
+    [Fact, Trait("Rule", "GROUP-MEMBER-6")]
+    public void A_member_does_not_keep_partitions_that_do_not_exist()
+    {
+        var members = Group.ByName<Subscription>().Add("a", new(["t"], Set(-1, 0, 1)));
+        var shares = Assignor.Share(Assignor.CooperativeSticky, members, Group.ByName<int>().Add("t", 1));
+        Assert.Equal(Set(0), shares["a"]);
+    }
+
     /// <summary>Repeats the assignment of partitions until no member has to give up a partition.</summary>
     private static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> Settled(string name,
         ImmutableSortedDictionary<string, Subscription> group, ImmutableSortedDictionary<string, int> partitions)
