@@ -356,7 +356,21 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
         if (!IsTimeUp && Group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance } g
             && g.Members.Values.Any(m => m.IsWaiting) && Breaks(RebalancesEnd, (-g.SinceMs, _setup.LongestRebalanceMs)))
             return Failed(RebalancesEnd, Verdicts.EndlessRebalance(g, _setup.LongestRebalanceMs));
+        return JudgedOwners();
+    }
+
+    /// <summary>Checks that each partition has at most one owner in each generation.</summary>
+    private TimedGroup JudgedOwners()
+    {
+        for (var a = 0; a < _members.Length; a++)
+            for (var b = a + 1; b < _members.Length; b++)
+                if (Breaks(OneOwnerPerPartition, (Of(a), Of(b))))
+                    return Failed(OneOwnerPerPartition,
+                        GroupVerdicts.TwoOwners(a, b, Of(a).Generation, Of(a).Owned.Intersect(Of(b).Owned).Min));
         return this;
+
+        (int Generation, ImmutableSortedSet<TopicPartition> Owned) Of(int m) =>
+            _members[m] is { IsUp: true, State: var state } ? (state.Generation, state.Owned) : (-1, []);
     }
 
     /// <summary>Returns true if the given invariant is enabled and violated, unless the simulation has already recorded
