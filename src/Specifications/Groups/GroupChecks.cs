@@ -1,3 +1,8 @@
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using Reference.Specifications.Groups.Assignments;
+using Reference.Specifications.Groups.Consumers;
+using Reference.Specifications.Groups.Coordinators;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Groups;
@@ -7,5 +12,14 @@ public static class GroupChecks
 {
     public static ImmutableArray<WorldEntry> All { get; } =
     [
+        WorldEntry.Of("spec-group-coordinator", Areas.Groups,
+            () => "a group coordinator with random requests, inexact timers, failing writes and restarts",
+            nodes: 2, variant => new CoordinatorWorld(variant.Rules), typeof(Coordinator)),
+        WorldEntry.Of("spec-group-consumer", Areas.Groups,
+            () => "a group member with a slow application, and a coordinator that sends random responses",
+            nodes: 1, variant => new ConsumerWorld(variant.Rules), typeof(GroupConsumer)),
+        WorldEntry.Of("spec-group-assignments", Areas.Groups,
+            () => "the assignors and the encoding of subscriptions, with random groups and damaged bytes",
+            nodes: 1, _ => new AssignmentWorld(), typeof(GroupConsumer)),
     ];
 }

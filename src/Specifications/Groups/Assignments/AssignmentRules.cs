@@ -1,0 +1,87 @@
+using Reference.Checking;
+using Reference.Replication.Groups;
+using Reference.Specifications.Groups.Printing;
+
+namespace Reference.Specifications.Groups.Assignments;
+
+/// <summary>Specifies how a group leader may divide partitions (GROUP-MEMBER-6). The model is a map that gives each
+/// partition at most one owner.</summary>
+internal static class AssignmentRules
+{
+    public const string Range = "range", RoundRobin = "roundrobin", Sticky = "cooperative-sticky";
+
+    private static readonly Requirement IsValid = new("GROUP-MEMBER-6",
+        "an assignment lists every member, and gives each existing partition to at most one of its subscribers");
+
+    private static readonly Requirement IsAsInKafka = new("GROUP-MEMBER-6",
+        "range gives each member consecutive partitions, and roundrobin serves the members in turn");
+
+    private static readonly Requirement IsCooperative = new("GROUP-MEMBER-7",
+        "a free partition gets an owner, and an owned partition never goes directly to another member");
+
+    private static readonly Requirement IsSticky = new("GROUP-MEMBER-6",
+        "if all members read the same topics, they keep as many partitions as an even division allows");
+
+    private static readonly Requirement IsEven = new("GROUP-MEMBER-6",
+        "when all partitions have owners, no owner has two partitions more than another subscriber of the topic");
+
+    /// <summary>Returns null if the assignor with the given name may produce these shares, and otherwise a
+    /// failure.</summary>
+    public static Broken? Check(string assignor, AssignmentTask task,
+        IReadOnlyDictionary<string, ImmutableSortedSet<TopicPartition>> shares)
+    {
+        var wanted = task.Wanted.ToList();
+        Dictionary<TopicPartition, string> owners = [];
+        var isValid = task.Members.Keys.ToHashSet().SetEquals(shares.Keys);
+        foreach (var (id, share) in shares)
+            foreach (var p in share)
+                isValid &= wanted.Contains(p) && task.Readers(p.Topic).Contains(id) && owners.TryAdd(p, id);
+
+        return IsValid.Check(isValid, Facts) ?? assignor switch
+        {
+            Range => IsAsInKafka.SameItems(OwnersByRange(task), wanted.Select(p => owners.GetValueOrDefault(p))),
+            RoundRobin => IsAsInKafka.SameItems(OwnersInTurn(task), wanted.Select(p => owners.GetValueOrDefault(p))),
+            _ => IsCooperative.Check(wanted.All(IsHandedOverSafely), Facts)
+                ?? IsSticky.Check(KeepsMost(task, owners), Facts)
+                ?? IsEven.Check(owners.Count < wanted.Count || wanted.All(HasFairOwner), Facts),
+        };
+
+        bool IsHandedOverSafely(TopicPartition p) =>
+            task.Owner(p) is { } former ? owners.GetValueOrDefault(p, former) == former : owners.ContainsKey(p);
+
+        bool HasFairOwner(TopicPartition p) =>
+            task.Readers(p.Topic).All(other => shares[owners[p]].Count <= shares[other].Count + 1);
+
+        string Facts() => $"{task}, assignment {Print.List(shares.Select(s => $"{s.Key}: {Print.List(s.Value)}"))}";
+    }
+
+    /// <summary>Returns the owners that the assignor <c>range</c> chooses. Dealing out a topic's partitions like cards
+    /// gives each member the right number, and sorting makes each member's partitions consecutive.</summary>
+    private static IEnumerable<string> OwnersByRange(AssignmentTask task) =>
+        from topic in task.Wanted.GroupBy(partition => partition.Topic)
+        let readers = task.Readers(topic.Key)
+        from owner in topic.Select(p => readers[p.Partition % readers.Count]).Order(StringComparer.Ordinal)
+        select owner;
+
+    /// <summary>Returns the owners that the assignor <c>roundrobin</c> chooses. Each partition goes to the next
+    /// subscriber after the previous partition's owner.</summary>
+    private static IEnumerable<string> OwnersInTurn(AssignmentTask task)
+    {
+        var previous = "";
+        foreach (var readers in task.Wanted.Select(partition => task.Readers(partition.Topic)))
+        {
+            previous = readers.Find(id => string.CompareOrdinal(id, previous) > 0) ?? readers[0];
+            yield return previous;
+        }
+    }
+
+    private static bool KeepsMost(AssignmentTask task, Dictionary<TopicPartition, string> owners)
+    {
+        var wanted = task.Wanted.ToList();
+        if (wanted.Any(partition => task.Readers(partition.Topic).Count < task.Members.Count)) return true;
+        var (quota, spare) = Math.DivRem(wanted.Count, task.Members.Count);
+        var owned = wanted.Select(task.Owner).OfType<string>().CountBy(id => id).Select(count => count.Value).ToList();
+        var most = owned.Sum(count => Math.Min(count, quota)) + Math.Min(spare, owned.Count(count => count > quota));
+        return owners.Count(owner => task.Owner(owner.Key) == owner.Value) == most;
+    }
+}

@@ -1,0 +1,48 @@
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using Reference.Specifications.Groups.Printing;
+
+namespace Reference.Specifications.Groups.Assignments;
+
+/// <summary>What a group leader knows when it divides the partitions among the members.</summary>
+/// <param name="Members">The members' subscriptions, by member id.</param>
+/// <param name="Topics">The number of partitions of each topic.</param>
+internal sealed record AssignmentTask(
+    ImmutableSortedDictionary<string, Subscription> Members, ImmutableSortedDictionary<string, int> Topics)
+{
+    private const int MostPartitions = 6;
+
+    private static readonly ImmutableArray<string> TopicNames = ["t", "u"];
+
+    /// <summary>The partitions of all topics to which a member subscribes, in sorted order.</summary>
+    public IEnumerable<TopicPartition> Wanted =>
+        from topic in Topics
+        where Readers(topic.Key).Count > 0
+        from number in Enumerable.Range(0, topic.Value)
+        select new TopicPartition(topic.Key, number);
+
+    /// <summary>Makes up topics and subscriptions. Members may claim partitions that don't exist, or that another
+    /// member claims too.</summary>
+    public static AssignmentTask Draw(Dice dice, ImmutableArray<string> ids)
+    {
+        var topics = TopicNames.Where(_ => !dice.OneIn(8))
+            .ToImmutableSortedDictionary(name => name, _ => dice.Below(MostPartitions + 1), StringComparer.Ordinal);
+        var allReadTheSame = dice.OneIn(2);
+        return new(ids.ToImmutableSortedDictionary(id => id, _ => AnySubscription(), StringComparer.Ordinal), topics);
+
+        Subscription AnySubscription() => new(allReadTheSame ? TopicNames : dice.SomeOf(TopicNames),
+            [.. Enumerable.Range(0, dice.AnyOf(0, 2, 10)).Select(_ => AnyPartition())]);
+
+        TopicPartition AnyPartition() => new(dice.AnyIn(TopicNames), dice.Below(MostPartitions + 1) - 1);
+    }
+
+    public List<string> Readers(string topic) =>
+        [.. Members.Where(member => member.Value.Topics.Contains(topic)).Select(member => member.Key)];
+
+    /// <summary>Returns the subscriber that claims a partition, or null unless there is exactly one.</summary>
+    public string? Owner(TopicPartition partition) =>
+        Readers(partition.Topic).FindAll(id => Members[id].Owned.Contains(partition)) is [var owner] ? owner : null;
+
+    public override string ToString() =>
+        $"topics {Print.List(Topics)}, members {Print.List(Members.Select(m => $"{m.Key} {Print.Of(m.Value)}"))}";
+}

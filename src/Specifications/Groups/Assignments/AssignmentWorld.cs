@@ -1,0 +1,145 @@
+using Reference.Checking;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using Reference.Specifications.Groups.Printing;
+
+namespace Reference.Specifications.Groups.Assignments;
+
+/// <summary>Calls the assignors, and the code that encodes subscriptions and assignments, with random arguments. The
+/// results are compared with <see cref="AssignmentRules"/> and <see cref="WireFormat"/>.</summary>
+internal sealed class AssignmentWorld : DrawnWorld<AssignmentWorld>, IWorld<AssignmentWorld>
+{
+    private const int MostGenerations = 5;
+    private const string Moved = "a partition moves to another member", Refused = "invalid bytes are refused",
+        Decoded = "valid bytes are decoded";
+
+    private static readonly string LongTopic = new('x', byte.MaxValue + 2);
+
+    private static readonly Requirement AssignmentSettles = new("GROUP-LIVE-2",
+        $"after at most {MostGenerations} generations, every partition has an owner and no partition moves any more");
+
+    private static readonly Requirement BytesAreAsInKafka = new("GROUP-MEMBER",
+        "subscriptions and assignments have Kafka's format, and invalid bytes are refused");
+
+    private static readonly Requirement ValuesCompare = new("GROUP",
+        "partitions are ordered by topic and then by number, and byte strings are compared by content");
+
+    private enum Event { Start, Assign, Subscription, Assignment, Compare }
+
+    public static IReadOnlyList<string> Kinds { get; } =
+        ["start", "assign partitions", "send a subscription", "send an assignment", "compare values"];
+
+    public static IReadOnlyList<string> Goals { get; } = [Moved, Refused, Decoded];
+
+    protected override void Start() => Say(() => "each event of this run is independent of the others");
+
+    protected override void Offer(List<Move> moves)
+    {
+        for (var kind = Event.Assign; kind <= Event.Compare; kind++) moves.Add(new((int)kind, 0));
+    }
+
+    protected override void Take(Move move)
+    {
+        switch ((Event)move.Kind)
+        {
+            case Event.Assign: AssignUntilStable(); break;
+            case Event.Subscription: SendSubscription(new([.. Several(AnyTopic)], [.. Several(AnyPartition)])); break;
+            case Event.Assignment: SendAssignment([.. Several(AnyPartition)]); break;
+            case Event.Compare:
+                Compare(AnyPartition(), AnyPartition());
+                Compare(AnyBytes(), AnyBytes());
+                break;
+        }
+    }
+
+    private void AssignUntilStable()
+    {
+        var assignor = Dice.AnyOf(AssignmentRules.Range, AssignmentRules.RoundRobin, AssignmentRules.Sticky);
+        var task = Assign(assignor, AssignmentTask.Draw(Dice, ["a", .. Dice.SomeOf(["B", "c", "d"])]));
+        for (var generation = 1; generation < MostGenerations && !IsComplete(); generation++)
+        {
+            task = Assign(assignor, task);
+            Reach(Moved);
+        }
+        Report(AssignmentSettles.Check(IsComplete(), task.ToString));
+        if (assignor == AssignmentRules.Sticky) Report(AssignmentSettles.Same($"{task}", $"{Assign(assignor, task)}"));
+
+        bool IsComplete() => task.Members.Values.Sum(member => member.Owned.Count) == task.Wanted.Count();
+    }
+
+    /// <summary>Divides the partitions, and returns the subscriptions with which the members would join
+    /// again.</summary>
+    private AssignmentTask Assign(string assignor, AssignmentTask task)
+    {
+        if (Broken is not null) return task;
+        Say(() => $"the assignor {assignor} gets {task}");
+        var shares = Assignor.Share(assignor, task.Members, task.Topics);
+        Report(AssignmentRules.Check(assignor, task, shares));
+        var members = task.Members.ToImmutableSortedDictionary(m => m.Key,
+            m => m.Value with { Owned = shares.GetValueOrDefault(m.Key, []) }, StringComparer.Ordinal);
+        return task with { Members = members };
+    }
+
+    private void SendSubscription(Subscription subscription)
+    {
+        Say(() => $"a member {Print.Of(subscription)}");
+        CheckEncoding(WireFormat.Encode(subscription), ConsumerProtocol.Write(subscription));
+        var bytes = Transmit(WireFormat.Encode(subscription, AnyVersion(), Dice.OneIn(2) ? null : AnyBytes()));
+        var specified = WireFormat.DecodeSubscription(bytes);
+        Report(BytesAreAsInKafka.Same(Print.Of(specified), Print.Of(ConsumerProtocol.ReadSubscription(bytes))));
+        Reach(specified is null ? Refused : Decoded);
+    }
+
+    private void SendAssignment(ImmutableSortedSet<TopicPartition> assignment)
+    {
+        Say(() => $"the group leader assigns {Print.List(assignment)}");
+        CheckEncoding(WireFormat.Encode(assignment), ConsumerProtocol.Write(assignment));
+        var bytes = Transmit(WireFormat.Encode(assignment, AnyVersion()));
+        Report(BytesAreAsInKafka.Same(
+            Text(WireFormat.DecodeAssignment(bytes)), Text(ConsumerProtocol.ReadAssignment(bytes))));
+
+        static string? Text(IEnumerable<TopicPartition>? decoded) => decoded is null ? null : Print.List(decoded);
+    }
+
+    private void CheckEncoding(Opaque specified, Opaque actual) =>
+        Report(BytesAreAsInKafka.Same(Print.Of(specified), Print.Of(actual)));
+
+    /// <summary>Returns the given bytes, which may have been changed, cut off or extended.</summary>
+    private Opaque Transmit(Opaque sent)
+    {
+        var bytes = sent.Bytes;
+        if (Dice.OneIn(3) && !bytes.IsEmpty) bytes = bytes.SetItem(Dice.Below(bytes.Length), AnyByte());
+        if (Dice.OneIn(3)) bytes = bytes[..Dice.Below(bytes.Length)];
+        if (Dice.OneIn(4)) bytes = bytes.AddRange(AnyBytes());
+        var received = new Opaque(bytes);
+        Say(() => $"another client sends {Print.Of(received)}");
+        return received;
+    }
+
+    private void Compare(TopicPartition a, TopicPartition b)
+    {
+        Say(() => $"{a} is compared with {b}");
+        var order = a.Topic == b.Topic ? (long)a.Partition - b.Partition : string.CompareOrdinal(a.Topic, b.Topic);
+        Report(ValuesCompare.Same(Math.Sign(order), Math.Sign(a.CompareTo(b))));
+        Report(ValuesCompare.SameItems([order < 0, order <= 0, order >= 0, order > 0], [a < b, a <= b, a >= b, a > b]));
+    }
+
+    private void Compare(byte[] one, byte[] other)
+    {
+        var (a, b, isSame) = (new Opaque([.. one]), new Opaque([.. other]), one.SequenceEqual(other));
+        Say(() => $"{Print.Of(a)} is compared with {Print.Of(b)}");
+        Report(ValuesCompare.SameItems([isSame, !isSame, isSame], [a == b, a != b, a.Equals((object)b)]));
+    }
+
+    private IEnumerable<T> Several<T>(Func<T> draw) => Enumerable.Range(0, Dice.Below(4)).Select(_ => draw());
+
+    private string AnyTopic() => Dice.OneIn(32) ? LongTopic : Dice.AnyOf("", "t", "u", "Zürich");
+
+    private TopicPartition AnyPartition() => new(AnyTopic(), Dice.AnyOf(-1, 0, 1, Dice.Below(int.MaxValue)));
+
+    private int AnyVersion() => Dice.AnyOf(-1, 0, 0, 1, 1, 2);
+
+    private byte AnyByte() => Dice.AnyOf<byte>(0, 1, 2, (byte)sbyte.MaxValue, byte.MaxValue);
+
+    private byte[] AnyBytes() => [.. Several(AnyByte)];
+}

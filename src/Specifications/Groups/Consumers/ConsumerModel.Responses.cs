@@ -1,0 +1,75 @@
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using Reference.Specifications.Groups.Assignments;
+
+namespace Reference.Specifications.Groups.Consumers;
+
+internal sealed partial class ConsumerModel
+{
+    private void Joined(JoinAnswer response)
+    {
+        switch (response.Error)
+        {
+            case GroupError.None:
+                (Id, Generation) = (response.Member, response.Generation);
+                ExtendSession();
+                // Several assignments can be correct, so the simulation checks the assignment separately.
+                Await(new SendSync(++_requests, Generation, Id, ImmutableSortedDictionary<string, Opaque>.Empty));
+                break;
+            case GroupError.MemberIdRequired:
+                Id = response.Member;
+                Join();
+                break;
+            default: Refused(response.Error); break;
+        }
+    }
+
+    private void Synced(SyncAnswer response)
+    {
+        if (response.Error != GroupError.None) Refused(response.Error);
+        else if (WireFormat.DecodeAssignment(response.Assignment) is { } partitions) Own(partitions);
+        else Stop(GroupError.InconsistentProtocol);
+    }
+
+    /// <summary>The application learns how a new assignment differs from the old one (GROUP-MEMBER-7).</summary>
+    private void Own(ImmutableSortedSet<TopicPartition> partitions)
+    {
+        (_awaited, _isAssigned, _knowsOfRebalance) = (null, true, false);
+        (_awaitsHeartbeat, _heartbeatDueMs) = (false, _nowMs + settings.HeartbeatMs);
+        ExtendSession();
+        if (!Owned.IsSubsetOf(partitions)) Await(new Revoke(Owned.Except(partitions)));
+        _effects.Add(new Assign(partitions.Except(Owned)));
+        Owned = partitions;
+    }
+
+    private void Heard(GroupError error)
+    {
+        _knowsOfRebalance |= error == GroupError.RebalanceInProgress;
+        if (error is GroupError.None or GroupError.RebalanceInProgress) ExtendSession();
+        else Refused(error);
+    }
+
+    /// <summary>An error ends the member's current attempt to join. Some errors also cost the member its id or its
+    /// partitions, and unexpected errors are fatal (GROUP-MEMBER-4).</summary>
+    private void Refused(GroupError error)
+    {
+        if (error is GroupError.NotCoordinator or GroupError.NotAvailable) LoseCoordinator();
+        else if (error is GroupError.UnknownMemberId or GroupError.IllegalGeneration) DropOut(new Say($"{error}"));
+        else if (error is not (GroupError.LoadInProgress or GroupError.RebalanceInProgress)) Stop(error);
+        if (error == GroupError.UnknownMemberId) Id = "";
+        if (IsJoining) _awaited = null;
+    }
+
+    /// <summary>A member that was joining looks for the new coordinator at the next poll. Any other member looks at
+    /// once (GROUP-MEMBER-8).</summary>
+    private void LoseCoordinator()
+    {
+        if (IsJoining) _awaited = null;
+        else if (_knowsCoordinator) _effects.Add(new FindCoordinator());
+        (_knowsCoordinator, _awaitsHeartbeat) = (false, false);
+    }
+
+    private void Stop(GroupError error) => DropOut(new Fail(error, ""));
+
+    private void ExtendSession() => _sessionEndMs = _nowMs + settings.SessionTimeoutMs;
+}

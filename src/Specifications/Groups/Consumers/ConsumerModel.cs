@@ -1,0 +1,139 @@
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using Reference.Specifications.Groups.Assignments;
+
+namespace Reference.Specifications.Groups.Consumers;
+
+/// <summary>The specification of a group member. It says which requests the coordinator gets, and which instructions
+/// the application gets.</summary>
+/// <remarks>The specification has no phases. It remembers which result the member awaits, and three
+/// deadlines.</remarks>
+internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
+{
+    private const int NoGeneration = -1;
+
+    private List<ConsumerEffect> _effects = [];
+
+    /// <summary>The effect whose result the member needs before it can continue to join its group, or null.</summary>
+    private ConsumerEffect? _awaited;
+
+    /// <summary>Whether the member has received an assignment, and has neither lost it nor joined again.</summary>
+    private bool _isAssigned;
+
+    private bool _knowsCoordinator, _knowsOfRebalance, _awaitsHeartbeat;
+    private long _nowMs, _requests, _polledMs, _heartbeatDueMs, _sessionEndMs;
+
+    public string Id { get; private set; } = "";
+
+    public int Generation { get; private set; } = NoGeneration;
+
+    public ImmutableSortedSet<TopicPartition> Owned { get; private set; } = [];
+
+    public bool IsClosed { get; private set; }
+
+    /// <summary>What the member must do for the last input. A message for the user has only the words that the real
+    /// message must contain.</summary>
+    public IReadOnlyList<ConsumerEffect> Effects => _effects;
+
+    public ImmutableArray<long> Deadlines => [PollDueMs, _heartbeatDueMs, _sessionEndMs];
+
+    private long PollDueMs => _polledMs + settings.MaxPollMs;
+
+    private bool IsEager => !settings.Assignors.Contains(AssignmentRules.Sticky);
+
+    private bool IsJoining => _awaited is SendJoin or SendSync;
+
+    /// <summary>Returns the specification after an input. This object doesn't change.</summary>
+    public ConsumerModel After(ConsumerInput input, long nowMs)
+    {
+        var next = (ConsumerModel)MemberwiseClone();
+        (next._effects, next._nowMs) = ([], nowMs);
+        if (!IsClosed) next.Take(input);
+        return next;
+    }
+
+    private void Take(ConsumerInput input)
+    {
+        _knowsCoordinator |= input is CoordinatorFound;
+        _awaitsHeartbeat &= input is not BeatTold;
+        switch (input, _awaited)
+        {
+            case (Polled, _): Poll(); break;
+            case (Ticked, _): CheckDeadlines(); break;
+            case (CoordinatorFound, FindCoordinator) or (Released, Revoke): Join(); break;
+            case (JoinTold told, SendJoin sent) when told.Request == sent.Request: Joined(told.Answer); break;
+            case (SyncTold told, SendSync sent) when told.Request == sent.Request: Synced(told.Answer); break;
+            case (BeatTold told, _) when _isAssigned && told.Generation == Generation: Heard(told.Error); break;
+            case (CoordinatorLost, _): LoseCoordinator(); break;
+            case (Closing, _):
+                Leave();
+                (IsClosed, Owned) = (true, []);
+                break;
+        }
+    }
+
+    /// <summary>Only a poll makes a member start to join its group (GROUP-MEMBER-1). An eager member first gives up its
+    /// partitions (GROUP-MEMBER-7).</summary>
+    private void Poll()
+    {
+        _polledMs = _nowMs;
+        if (_awaited is not null || (_isAssigned && !_knowsOfRebalance)) return;
+        if (!_isAssigned && !_knowsCoordinator) Await(new FindCoordinator());
+        else if (IsEager && !Owned.IsEmpty) Await(new Revoke(Owned));
+        else Join();
+    }
+
+    private void Join()
+    {
+        if (IsEager) Owned = [];
+        _isAssigned = false;
+        var subscription = WireFormat.Encode(new Subscription(settings.Topics, Owned));
+        var protocols = settings.Assignors.Select(assignor => new GroupProtocol(assignor, subscription));
+        Await(new SendJoin(++_requests, Id, [.. protocols]));
+    }
+
+    /// <summary>Checks the deadlines for the next poll (GROUP-MEMBER-3), for the session (GROUP-MEMBER-5) and for the
+    /// next heartbeat (GROUP-MEMBER-2).</summary>
+    private void CheckDeadlines()
+    {
+        if (_isAssigned && _nowMs > PollDueMs)
+        {
+            DropOut(new Say($" {_nowMs - _polledMs} ms ago"));
+            Leave();
+        }
+        if (!Owned.IsEmpty && !IsJoining && _nowMs >= _sessionEndMs)
+        {
+            DropOut(new Say("session.timeout.ms"));
+            _knowsCoordinator = false;
+        }
+        if (_isAssigned && _knowsCoordinator && !_awaitsHeartbeat && _nowMs >= _heartbeatDueMs)
+        {
+            _effects.Add(new SendBeat(Generation, Id));
+            (_awaitsHeartbeat, _heartbeatDueMs) = (true, _nowMs + settings.HeartbeatMs);
+        }
+    }
+
+    /// <summary>Only a dynamic member with an id sends LeaveGroup (GROUP-MEMBER-9).</summary>
+    private void Leave()
+    {
+        if (settings.Instance is not null || Id == "") return;
+        _effects.Add(new SendLeave(Id));
+        Id = "";
+    }
+
+    /// <summary>The member no longer belongs to a generation. The member loses its partitions, and reports the
+    /// reason.</summary>
+    private void DropOut(ConsumerEffect report)
+    {
+        if (!Owned.IsEmpty) _effects.Add(new Lose(Owned));
+        _effects.Add(report);
+        (Owned, Generation, _isAssigned, _awaited) = ([], NoGeneration, false, null);
+        IsClosed = report is Fail;
+    }
+
+    private void Await(ConsumerEffect effect)
+    {
+        _effects.Add(effect);
+        _awaited = effect;
+    }
+}

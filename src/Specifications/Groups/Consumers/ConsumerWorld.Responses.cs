@@ -1,0 +1,81 @@
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using Reference.Specifications.Groups.Assignments;
+
+namespace Reference.Specifications.Groups.Consumers;
+
+internal sealed partial class ConsumerWorld
+{
+    private const string OtherMember = "other", UnreadableMember = "unreadable";
+
+    private static readonly ImmutableArray<TopicPartition> Partitions = [new("t", 0), new("t", 1), new("u", 0)];
+    private static readonly ImmutableArray<byte> InvalidBytes = [0];
+
+    private static readonly ImmutableArray<GroupError> CommonErrors =
+    [
+        GroupError.RebalanceInProgress, GroupError.LoadInProgress, GroupError.NotCoordinator, GroupError.NotAvailable,
+        GroupError.UnknownMemberId, GroupError.IllegalGeneration,
+    ];
+
+    private static readonly Requirement OnlyLeaderAssigns = new("GROUP-MEMBER-6",
+        "only the group leader sends an assignment");
+
+    /// <summary>Completes an effect as a healthy coordinator would, whose group often rebalances.</summary>
+    private void Respond(ConsumerEffect effect)
+    {
+        var error = effect switch
+        {
+            SendJoin { Member: "" } when Dice.OneIn(2) => GroupError.MemberIdRequired,
+            SendBeat or SendSync when Dice.OneIn(3) => GroupError.RebalanceInProgress,
+            _ => GroupError.None,
+        };
+        Complete(effect, error, WireFormat.Encode(Dice.SomeOf(Partitions)));
+    }
+
+    /// <summary>Completes an effect with any error code, and with a missing or invalid assignment.</summary>
+    private void Refuse(ConsumerEffect effect)
+    {
+        var error = Dice.OneIn(2) ? Dice.AnyIn(CommonErrors)
+            : Dice.AnyOf(GroupError.None, Dice.AnyIn(Enum.GetValues<GroupError>()));
+        Complete(effect, error, Dice.OneIn(2) ? default : new(InvalidBytes));
+    }
+
+    private void Complete(ConsumerEffect effect, GroupError error, Opaque assignment)
+    {
+        _open = _open.Remove(effect);
+        switch (effect)
+        {
+            case FindCoordinator: Give(new CoordinatorFound(_nowMs)); break;
+            case Revoke: Give(new Released(_nowMs)); break;
+            case SendBeat heartbeat: Give(new BeatTold(heartbeat.Generation, error, _nowMs)); break;
+            case SendSync sync: Give(new SyncTold(sync.Request, new(error, assignment), _nowMs)); break;
+            case SendJoin join: CompleteJoin(join, error); break;
+        }
+    }
+
+    private void CompleteJoin(SendJoin join, GroupError error)
+    {
+        var id = join.Member == "" ? Dice.AnyOf("m", $"m{join.Request}") : join.Member;
+        var response = new JoinAnswer(error, Dice.Below(4), Dice.AnyIn(_settings.Assignors), OtherMember, id, []);
+        if (Dice.OneIn(5)) MakeLeader(join, response with { Leader = id });
+        else if (Give(new JoinTold(join.Request, response, ImmutableSortedDictionary<string, int>.Empty, _nowMs))
+            is [SendSync sync]) Report(OnlyLeaderAssigns.SameItems([], sync.Assignments.Keys));
+    }
+
+    /// <summary>Makes the member the leader of a random group, and checks how it divides the partitions.</summary>
+    private void MakeLeader(SendJoin join, JoinAnswer response)
+    {
+        var task = AssignmentTask.Draw(Dice, [response.Member, OtherMember]);
+        var members = task.Members.Select(m => new JoinedMember(m.Key, null, WireFormat.Encode(m.Value))).ToList();
+        if (Dice.OneIn(3))
+        {
+            members.Add(new(UnreadableMember, null, new(InvalidBytes)));
+            task = task with { Members = task.Members.Add(UnreadableMember, new([], [])) };
+        }
+        var effects = Give(new JoinTold(join.Request, response with { Members = [.. members] }, task.Topics, _nowMs));
+        if (effects is not [SendSync sync]) return;
+        var shares = sync.Assignments.ToDictionary(a => a.Key, a => WireFormat.DecodeAssignment(a.Value) ?? []);
+        Report(AssignmentRules.Check(response.Protocol!, task, shares));
+        Reach(Led);
+    }
+}

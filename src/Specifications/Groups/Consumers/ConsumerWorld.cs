@@ -1,0 +1,141 @@
+using Reference.Checking;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using Reference.Specifications.Groups.Assignments;
+using Reference.Specifications.Groups.Printing;
+
+namespace Reference.Specifications.Groups.Consumers;
+
+/// <summary>Simulates the application, the clock and the coordinator of one group member. Each step of the member is
+/// compared with <see cref="ConsumerModel"/>.</summary>
+internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWorld>, IWorld<ConsumerWorld>
+{
+    private const int MostRoundsToRecover = 30;
+    private const string Led = "the member assigns partitions", Moved = "a cooperative member gives up a partition",
+        Lost = "a timeout costs the member its partitions", Left = "the member leaves because of a late poll",
+        Failed = "the member stops after a fatal error", Recovered = "the member recovers after the faults stop";
+
+    private static readonly Requirement EffectsAreSpecified = new("GROUP-MEMBER",
+        "a member sends exactly the specified requests, and gives its application exactly the specified instructions");
+
+    private static readonly Requirement CommitsAsSpecified = new("GROUP-MEMBER",
+        "a member has the specified id, generation and partitions, which it needs to commit offsets");
+
+    private static readonly Requirement UserLearnsWhy = new("GROUP-MEMBER",
+        "a member that drops out of its group tells the user why");
+
+    private static readonly Requirement MemberRecovers = new("GROUP-LIVE-2",
+        "after the faults stop, a member that keeps polling gets an assignment and sends heartbeats");
+
+    private ConsumerGroupSettings _settings = null!;
+    private GroupConsumer _consumer = null!;
+    private ConsumerState _state = null!;
+    private ConsumerModel _model = null!;
+    private long _nowMs;
+
+    /// <summary>The member's effects whose results haven't arrived yet.</summary>
+    private ImmutableArray<ConsumerEffect> _open = [];
+
+    private enum Event { Start, Poll, Tick, Respond, Restart, Refuse, Pause, Disconnect, Close, Recover }
+
+    public static IReadOnlyList<string> Kinds { get; } =
+    [
+        "start", "poll", "tick", "respond", "restart", "!refuse", "!pause", "!disconnect", "!close", "!stop all faults",
+    ];
+
+    public static IReadOnlyList<string> Goals { get; } = [Led, Moved, Lost, Left, Failed, Recovered];
+
+    protected override void Start()
+    {
+        ImmutableArray<string> assignors = Dice.OneIn(2) ? [AssignmentRules.Sticky]
+            : Dice.AnyOf<ImmutableArray<string>>(
+                [AssignmentRules.Range], [AssignmentRules.RoundRobin, AssignmentRules.Range]);
+        _settings = new(Dice.OneIn(2) ? ["t"] : ["u", "t"], assignors, Dice.OneIn(3) ? "i" : null,
+            SessionTimeoutMs: Dice.AnyOf(12, 30), HeartbeatMs: Dice.AnyOf(1, 4), MaxPollMs: Dice.AnyOf(10, 50));
+        _consumer = rules.New<GroupConsumer>(_settings);
+        (_state, _model, _open) = (ConsumerState.Start, new(_settings), []);
+        Say(() => $"a consumer starts with {Print.List(assignors)}, instance '{_settings.Instance}', session timeout "
+            + $"{_settings.SessionTimeoutMs} ms, heartbeat interval {_settings.HeartbeatMs} ms and poll interval "
+            + $"{_settings.MaxPollMs} ms");
+    }
+
+    protected override void Offer(List<Move> moves)
+    {
+        for (var kind = Event.Poll; kind <= Event.Recover; kind++)
+            for (var copies = Weight(kind); copies > 0; copies--) moves.Add(new((int)kind, 0));
+    }
+
+    /// <summary>Returns how likely an event is now, relative to the other events. The weight 0 means that the event
+    /// can't happen.</summary>
+    private int Weight(Event kind) => kind switch
+    {
+        Event.Respond or Event.Refuse => _open.IsEmpty ? 0 : 4,
+        Event.Restart => _model.IsClosed ? 4 : 0,
+        Event.Recover => _model.IsClosed ? 0 : 1,
+        Event.Close => 1,
+        _ => 2,
+    };
+
+    protected override void Take(Move move)
+    {
+        _nowMs += Dice.Below(2);
+        switch ((Event)move.Kind)
+        {
+            case Event.Poll: Give(new Polled(_nowMs)); break;
+            case Event.Tick: Give(new Ticked(_nowMs)); break;
+            case Event.Respond: Respond(Dice.OneIn(3) ? Dice.AnyIn(_open) : _open[^1]); break;
+            case Event.Refuse: Refuse(Dice.AnyIn(_open)); break;
+            case Event.Restart: Start(); break;
+            case Event.Disconnect: Give(new CoordinatorLost(_nowMs)); break;
+            case Event.Close: Give(new Closing(_nowMs)); break;
+            case Event.Recover: RunWithoutFaults(); break;
+            case Event.Pause:
+                _nowMs = Math.Max(_nowMs, Dice.Near(Dice.AnyIn(_model.Deadlines)));
+                Give(new Ticked(_nowMs));
+                break;
+        }
+    }
+
+    /// <summary>Passes an input to the member and to the specification, and compares the results. Returns the member's
+    /// effects.</summary>
+    private ImmutableArray<ConsumerEffect> Give(ConsumerInput input)
+    {
+        if (Broken is not null) return [];
+        (_state, var effects, _) = _consumer.Take(_state, input);
+        _model = _model.After(input, _nowMs);
+        _open = _open.AddRange(effects.Where(e => e is FindCoordinator or SendJoin or SendSync or SendBeat or Revoke));
+        Say(() => $"{Print.Of(input)}; effects: {Print.List(effects.Select(Print.Of))}");
+        Compare(effects);
+        Reach(Moved, effects is [Revoke, Assign]);
+        Reach(Lost, input is Ticked && effects is [Lose, ..]);
+        Reach(Left, input is Ticked && effects is [.., SendLeave]);
+        Reach(Failed, effects is [.., Fail]);
+        return effects;
+    }
+
+    private void Compare(ImmutableArray<ConsumerEffect> effects)
+    {
+        Report(EffectsAreSpecified.SameItems(_model.Effects.Select(Print.Of), effects.Select(Print.Of)));
+        foreach (var (reason, message) in _model.Effects.OfType<Say>().Zip(effects.OfType<Say>()))
+            Report(UserLearnsWhy.Check(message.What.Contains(reason.What, StringComparison.Ordinal),
+                () => $"'{reason.What}' is missing in '{message.What}'"));
+        Report(CommitsAsSpecified.SameItems(_model.Owned, _state.Owned));
+        if (!_model.IsClosed)
+            Report(CommitsAsSpecified.Same((_model.Id, _model.Generation), (_state.Member, _state.Generation)));
+    }
+
+    private void RunWithoutFaults()
+    {
+        Say(() => "the faults stop");
+        var sendsHeartbeat = false;
+        for (var round = 0; round < MostRoundsToRecover && !sendsHeartbeat; round++)
+        {
+            _nowMs += _settings.HeartbeatMs;
+            Give(new Polled(_nowMs));
+            foreach (var effect in _open) Complete(effect, GroupError.None, WireFormat.Encode(Partitions));
+            sendsHeartbeat = Give(new Ticked(_nowMs)) is [SendBeat];
+        }
+        Report(MemberRecovers.Check(sendsHeartbeat, () => $"the member stays in the phase {_state.Phase}"));
+        Reach(Recovered);
+    }
+}

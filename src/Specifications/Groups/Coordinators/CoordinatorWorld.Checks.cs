@@ -1,0 +1,134 @@
+using Reference.Replication.Groups;
+using Reference.Specifications.Groups.Printing;
+
+namespace Reference.Specifications.Groups.Coordinators;
+
+internal sealed partial class CoordinatorWorld
+{
+    /// <summary>A coordinator without clients must finish all its work within this number of inputs.</summary>
+    private const int MostInputsWithoutClients = 2_000;
+
+    private static readonly Requirement EffectsAreSpecified = new("GROUP",
+        "a coordinator sends exactly the specified responses, and writes exactly the specified records");
+
+    private static readonly Requirement OneResponse = new("GROUP",
+        "a coordinator responds only to requests that have no response yet");
+
+    private static readonly Requirement TimersMatchDeadlines = new("GROUP",
+        "a coordinator has a timer for each deadline of a session or a rebalance, and only for existing groups");
+
+    private static readonly Requirement GroupsAreSpecified = new("GROUP-DESCRIBE-1",
+        "each group has the specified phase, generation, members and offsets");
+
+    private static readonly Requirement LogIsCurrent = new("GROUP-APPEND-1",
+        "when all writes are committed, the log has the current offsets and assignments, and no deleted group");
+
+    private static readonly Requirement EverythingEnds = new("GROUP-LIVE-1",
+        "after all clients have stopped, every request gets a response, and every group eventually disappears");
+
+    private void CheckEffects(GroupInput input, ImmutableArray<GroupEffect> effects)
+    {
+        var actual = effects.Where(effect => TimerOf(effect) is null);
+        Report(EffectsAreSpecified.SameItems(Sorted(_model.Expected.Effects), Sorted(actual)));
+        if (input is DescribeRequested request
+            && effects is [Answer { Body: DescribeAnswer { Error: GroupError.None } response }])
+            CheckGroup(_model[request.Group], response.Group);
+
+        // The order of responses doesn't matter, but the order of appends does.
+        static IEnumerable<string> Sorted(IEnumerable<GroupEffect> effects) =>
+            effects.OrderBy(effect => (effect as Answer)?.Token ?? 0).Select(Print.Of);
+    }
+
+    private void CheckTimers(ImmutableArray<GroupEffect> effects)
+    {
+        foreach (var timer in _model.Groups.SelectMany(group => group.Timers()))
+            Report(TimersMatchDeadlines.Check(_timers.Contains(timer), () => $"{timer} is missing"));
+        foreach (var timer in effects.Select(TimerOf).OfType<GroupTimer>())
+            Report(TimersMatchDeadlines.Check(_model.Groups.Any(group => group.Exists && group.Name == timer.Group),
+                () => $"{timer} belongs to no group"));
+    }
+
+    /// <summary>Compares the groups that the last input has touched, in the coordinator or in the
+    /// specification.</summary>
+    private void CheckGroups(CoordinatorState before, CoordinatorModel modelBefore)
+    {
+        Report(GroupsAreSpecified.Same(_model.Phase, _state.Phase));
+        if (_model.Phase == CoordinatorPhase.Loading) return;
+        Report(GroupsAreSpecified.Same(_model.Groups.Count(group => group.Exists), _state.Groups.Count));
+        foreach (var specified in _model.Groups)
+        {
+            var actual = _state.Groups.GetValueOrDefault(specified.Name);
+            var isUntouched = specified == modelBefore[specified.Name]
+                && ReferenceEquals(actual, before.Groups.GetValueOrDefault(specified.Name));
+            if (!isUntouched) CheckGroup(specified, actual);
+        }
+    }
+
+    private void CheckGroup(GroupModel specified, Group? actual)
+    {
+        Report(GroupsAreSpecified.Same(specified.Exists ? specified.Name : null, actual?.Name));
+        if (actual is null) return;
+        var snapshot = specified.Snapshot();
+        Report(GroupsAreSpecified.Same(
+            (specified.Phase, snapshot.Generation, snapshot.ProtocolType, snapshot.Protocol, snapshot.Leader),
+            (actual.Phase, actual.Generation, actual.ProtocolType, actual.Protocol, actual.Leader)));
+        if (snapshot.ProtocolType is not null) Report(GroupsAreSpecified.Same(snapshot.SinceMs, actual.SinceMs));
+        Report(GroupsAreSpecified.SameItems(specified.Offsets, actual.Offsets));
+        Report(GroupsAreSpecified.SameItems(snapshot.Members, actual.Members.Values.Select(m => new StoredMember(
+            m.Id, m.Instance, m.ClientId, m.ClientHost, m.SessionTimeoutMs, m.RebalanceTimeoutMs,
+            m.MetadataFor(actual.Protocol), m.Assignment))));
+    }
+
+    private void CheckInvariants(CoordinatorState before)
+    {
+        if (ReferenceEquals(before, _state)) return;
+        foreach (var invariant in CoordinatorState.Invariants) Check(invariant, _state);
+        foreach (var invariant in CoordinatorState.StepInvariants) Check(invariant, (before, _state));
+
+        void Check<T>(Invariant<T> invariant, T value)
+        {
+            if (!invariant.Holds(value)) Report(new(invariant.Rule, invariant.Claim, "after the last input"));
+        }
+    }
+
+    /// <summary>Checks that a new coordinator would know everything that clients have been promised. This check also
+    /// finds mistakes that the coordinator and the specification have in common.</summary>
+    private void CheckLog()
+    {
+        if (_isLogInDoubt || !_appends.IsEmpty || _model.Phase != CoordinatorPhase.Active) return;
+        foreach (var served in _model.Groups)
+        {
+            var stored = new GroupModel(served.Name, _settings);
+            stored.Restore(_log);
+            Report(LogIsCurrent.Check(served.Exists || !stored.Exists, () => $"the log has the group {served.Name}"));
+            Report(LogIsCurrent.SameItems(served.Offsets, stored.Offsets));
+            if (served.Phase == GroupPhase.Stable) Report(LogIsCurrent.Same(Assignments(served), Assignments(stored)));
+        }
+
+        static string Assignments(GroupModel group) =>
+            Print.Set(group.Members.Select(member => (group.Generation, member.Id, Print.Of(member.Assignment))));
+    }
+
+    /// <summary>Lets the coordinator run without requests and faults until it has nothing left to do.</summary>
+    private void RunWithoutClients()
+    {
+        Say(() => "all clients stop");
+        for (var inputs = 0; inputs < MostInputsWithoutClients && Broken is null; inputs++)
+        {
+            if (_model.Phase != CoordinatorPhase.Active) ContinueLoading();
+            else if (!_appends.IsEmpty) CommitAppend();
+            else if (_state.Groups.IsEmpty) break;
+            else WaitForNextTimeout();
+        }
+        Report(EverythingEnds.SameItems([], _unanswered));
+        Report(EverythingEnds.SameItems([], _state.Groups.Keys));
+    }
+
+    private void WaitForNextTimeout()
+    {
+        var timer = _timers.MinBy(t => t.AtMs);
+        _nowMs = Math.Max(_nowMs + 1, timer?.AtMs ?? 0);
+        if (timer is null) ExpireOffsets(_model.Groups.First(group => group.Exists));
+        else Fire(timer);
+    }
+}

@@ -1,0 +1,40 @@
+using Reference.Replication.Groups;
+
+namespace Reference.Specifications.Groups.Coordinators;
+
+/// <summary>Collects the responses and log operations that the specification expects for one input of a
+/// coordinator.</summary>
+internal sealed class Expectation(long nowMs, long lastAppend)
+{
+    private const int NoGeneration = -1;
+
+    public long NowMs => nowMs;
+
+    public long LastAppend { get; private set; } = lastAppend;
+
+    public List<GroupEffect> Effects { get; } = [];
+
+    /// <summary>The coverage goals that the input has reached.</summary>
+    public List<string> Goals { get; } = [];
+
+    public void Respond(GroupRequest request, GroupAnswer response) => Effects.Add(new Answer(request.Token, response));
+
+    /// <summary>Expects a response that contains an error code and no data.</summary>
+    public void Respond(GroupRequest request, GroupError error) => Respond(request, request switch
+    {
+        JoinRequested join => new JoinAnswer(error, NoGeneration, null, null, join.Member, []),
+        SyncRequested => new SyncAnswer(error, default),
+        LeaveRequested leave => new LeaveAnswer(error, [.. Enumerable.Repeat(error, leave.Members.Length)]),
+        OffsetsRequested => new OffsetsAnswer(error, []),
+        DescribeRequested => new DescribeAnswer(error, null),
+        _ => new GroupAnswer(error),
+    });
+
+    /// <summary>Expects an append to the coordinator's log, and returns this append.</summary>
+    public Append Append(IEnumerable<GroupRecord> records)
+    {
+        var append = new Append(++LastAppend, [.. records]);
+        Effects.Add(append);
+        return append;
+    }
+}

@@ -1,0 +1,121 @@
+using Reference.Replication.Groups;
+
+namespace Reference.Specifications.Groups.Coordinators;
+
+internal sealed partial class GroupModel
+{
+    private ImmutableArray<Write> _writes = [];
+
+    public bool IsWriting(long append) => _writes.Any(write => write.Append.Number == append);
+
+    /// <summary>Fills a new group with the last record of each key in a log (GROUP-LOAD-2, GROUP-LOAD-3).</summary>
+    public void Restore(IEnumerable<GroupRecord> log)
+    {
+        var records = log.Where(record => record.Group == name).ToList();
+        ApplyOffsets(records);
+        if (records.OfType<GenerationRecord>().LastOrDefault()?.Value is not { } stored) return;
+        (ProtocolType, Generation, _protocol, _leader, _sinceMs, _) = stored;
+        _members = [.. stored.Members.Select(member => MemberModel.Restored(member, _protocol!, NowMs))];
+        Phase = _members.Count == 0 ? GroupPhase.Empty : GroupPhase.Stable;
+        Exists |= Generation > 0 || ProtocolType is not null;
+        Reach(CoordinatorGoals.Restored, _members.Count > 0);
+    }
+
+    /// <summary>When a coordinator's term ends, all waiting requests get an error (GROUP-LOAD-4).</summary>
+    public void EndTerm()
+    {
+        foreach (var member in _members) Reject(member, GroupError.NotCoordinator);
+        foreach (var request in Writing<GroupRequest>().Where(request => request is not SyncRequested))
+            _expect.Respond(request, GroupError.NotCoordinator);
+    }
+
+    /// <summary>Returns the inputs of the given type whose records are still being written.</summary>
+    private IEnumerable<T> Writing<T>() => _writes.Select(write => write.Cause).OfType<T>();
+
+    private void Store(GroupInput? cause, IEnumerable<GroupRecord> records, string? formerId = null) =>
+        _writes = _writes.Add(new(_expect.Append(records), cause, formerId));
+
+    /// <summary>Returns a record of the group as it would be after a change. The group itself doesn't change.</summary>
+    private GenerationRecord RecordAfter(Action<GroupModel> change)
+    {
+        var future = Copy(new(NowMs, 0));
+        change(future);
+        return new(name, future.Snapshot());
+    }
+
+    /// <summary>Writes the new id of a restarted static member. The record replaces the group's earlier records, so it
+    /// must also contain the new ids that are still being written.</summary>
+    private void StoreNewId(MemberModel member, JoinRequested join)
+    {
+        List<JoinRequested> restarts = [.. Writing<JoinRequested>(), join];
+        Store(join, [RecordAfter(group => restarts.ForEach(group.GiveNewId))], member.Id);
+        Reach(CoordinatorGoals.RestartsOverlap, restarts.Any(other => other.Instance != join.Instance));
+    }
+
+    private void StoreEmptyGroup() => Store(null, [new GenerationRecord(name, Snapshot())]);
+
+    /// <summary>Repeats the failed write of an empty group. No record may follow the group's deletion, so the write is
+    /// postponed during a deletion.</summary>
+    private void StoreEmptyGroupAgain()
+    {
+        _dueMs = IsBeingDeleted ? NowMs + settings.StoreRetryMs : null;
+        if (!IsBeingDeleted) StoreEmptyGroup();
+        Reach(IsBeingDeleted ? CoordinatorGoals.DeletedInRetry : CoordinatorGoals.Retried);
+    }
+
+    private Write Finish(long append)
+    {
+        var finished = _writes.Single(write => write.Append.Number == append);
+        _writes = _writes.Remove(finished);
+        return finished;
+    }
+
+    /// <summary>A change takes effect when its records are committed (GROUP-APPEND-1).</summary>
+    private void Committed(Write write)
+    {
+        ApplyOffsets(write.Append.Records);
+        switch (write.Cause)
+        {
+            case CommitRequested commit: _expect.Respond(commit, GroupError.None); break;
+            case ExpiryDue when IsUnused && _offsets.IsEmpty && _writes.IsEmpty: Disappear(); break;
+            case DeleteRequested delete:
+                Disappear();
+                _expect.Respond(delete, GroupError.None);
+                Reach(CoordinatorGoals.Deleted);
+                break;
+            case SyncRequested sync when NeedsAssignment(sync):
+                Assign(sync);
+                Enter(GroupPhase.Stable);
+                Reach(CoordinatorGoals.Assigned, _members.Count > 1);
+                break;
+            case JoinRequested join when Phase == GroupPhase.Stable && WithId(write.FormerId) is not null:
+                GiveNewId(join);
+                Reach(CoordinatorGoals.Restarted);
+                break;
+            case JoinRequested join:
+                Take(join);
+                Reach(IsBeingDeleted ? CoordinatorGoals.DeletedInRestart : CoordinatorGoals.RestartOvertaken);
+                break;
+        }
+    }
+
+    /// <summary>A change whose records can't be written has no effect (GROUP-APPEND-2).</summary>
+    private void Failed(Write write, GroupError error)
+    {
+        switch (write.Cause)
+        {
+            case GroupRequest request and not SyncRequested: _expect.Respond(request, error); break;
+            case null when Phase == GroupPhase.Empty: _dueMs = NowMs + settings.StoreRetryMs; break;
+            case SyncRequested sync when NeedsAssignment(sync):
+                Rebalance();
+                Reach(CoordinatorGoals.AssignmentFailed);
+                break;
+        }
+    }
+
+    /// <summary>An append to the coordinator's log that has no result yet.</summary>
+    /// <param name="Append">The number and the records of the append.</param>
+    /// <param name="Cause">The input that caused the append, or null if the append stores an empty group.</param>
+    /// <param name="FormerId">The old id of a restarted static member, if the append stores the new id.</param>
+    private sealed record Write(Append Append, GroupInput? Cause, string? FormerId);
+}

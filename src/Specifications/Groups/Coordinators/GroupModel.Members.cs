@@ -1,0 +1,122 @@
+using Reference.Replication.Groups;
+using Reference.Specifications.Groups.Printing;
+
+namespace Reference.Specifications.Groups.Coordinators;
+
+internal sealed partial class GroupModel
+{
+    private void Join(JoinRequested join)
+    {
+        Exists = true;
+        if (WithId(join.Member) is { } member) Rejoin(member, join);
+        else if (WithInstance(join.Instance) is { } restarted) Restart(restarted, join);
+        else if (join is { Member: "", Instance: null, MustKnowId: true }) Invite(join);
+        else Add(new(join.Member == "" ? join.NewMember : join.Member, join.Instance), join);
+    }
+
+    /// <summary>A new member gets an id, with which it must join within its session timeout (GROUP-JOIN-3).</summary>
+    private void Invite(JoinRequested join)
+    {
+        Invited = Invited.Add(join.NewMember, NowMs + join.SessionTimeoutMs);
+        _expect.Respond(join with { Member = join.NewMember }, GroupError.MemberIdRequired);
+    }
+
+    private void Add(MemberModel member, JoinRequested join)
+    {
+        member.Join(join, NowMs);
+        _members.Add(member);
+        (Invited, ProtocolType) = (Invited.Remove(member.Id), join.ProtocolType);
+        if (_initialDelay is not null) _initialDelay = _initialDelay with { HasNewMembers = true };
+        Rebalance();
+    }
+
+    /// <summary>A known member's JoinGroup causes a rebalance only if the member has changed its protocols, or leads a
+    /// stable group (GROUP-JOIN-5).</summary>
+    private void Rejoin(MemberModel member, JoinRequested join)
+    {
+        var hasChanged = Print.Of(member.Protocols) != Print.Of(join.Protocols);
+        Reject(member, GroupError.RebalanceInProgress);
+        member.Join(join, NowMs);
+        if (hasChanged || (Phase == GroupPhase.Stable && member.Id == _leader)) Rebalance();
+    }
+
+    /// <summary>A static member's restart causes a rebalance, unless the group is stable and the member's subscription
+    /// is unchanged (GROUP-STATIC-1).</summary>
+    private void Restart(MemberModel member, JoinRequested join)
+    {
+        var subscription = Print.Of(member.Subscription(_protocol));
+        var isUnchanged = join.Protocols.Any(p => p.Name == _protocol && Print.Of(p.Metadata) == subscription);
+        if (Phase == GroupPhase.Stable && isUnchanged)
+        {
+            StoreNewId(member, join);
+            return;
+        }
+        GiveNewId(join);
+        Rebalance();
+    }
+
+    private void GiveNewId(JoinRequested join)
+    {
+        var member = WithInstance(join.Instance)!;
+        Reject(member, GroupError.FencedInstanceId);
+        if (_leader == member.Id) _leader = join.NewMember;
+        member.Id = join.NewMember;
+        member.Join(join, NowMs);
+    }
+
+    /// <summary>Only the group leader's first SyncGroup in a generation is written to the log (GROUP-SYNC-1).</summary>
+    private void Sync(SyncRequested sync)
+    {
+        var member = WithId(sync.Member)!;
+        Reject(member, GroupError.RebalanceInProgress);
+        (member.Waiting, member.SeenMs) = (sync, NowMs);
+        if (member.Id == _leader && NeedsAssignment(sync) && !Writing<SyncRequested>().Any(NeedsAssignment))
+            Store(sync, [RecordAfter(group => group.Assign(sync))]);
+    }
+
+    private bool NeedsAssignment(SyncRequested sync) =>
+        Phase == GroupPhase.CompletingRebalance && sync.Generation == Generation;
+
+    private void Assign(SyncRequested sync) =>
+        _members.ForEach(member => member.Assignment = sync.Assignments.GetValueOrDefault(member.Id));
+
+    private void Heartbeat(HeartbeatReceived heartbeat)
+    {
+        WithId(heartbeat.Member)!.SeenMs = NowMs;
+        _expect.Respond(heartbeat, IsPreparing ? GroupError.RebalanceInProgress : GroupError.None);
+    }
+
+    /// <summary>The members in a LeaveGroup request leave one after the other (GROUP-LEAVE-2).</summary>
+    private void Leave(LeaveRequested leave)
+    {
+        List<GroupError> results = [];
+        foreach (var (named, instance) in leave.Members)
+        {
+            var id = named == "" && WithInstance(instance) is { } member ? member.Id : named;
+            var error = IsInvited(id, instance) ? null : IdentityError(id, instance);
+            results.Add(error ?? GroupError.None);
+            if (error is null) Remove(id);
+            Settle();
+        }
+        _expect.Respond(leave, new LeaveAnswer(GroupError.None, [.. results]));
+    }
+
+    /// <summary>A member whose session timeout is over is removed, unless it waits for a response (GROUP-BEAT-2,
+    /// GROUP-JOIN-6).</summary>
+    private void CheckSession(string id)
+    {
+        if (!Timers().Any(timer => timer.Member == id && timer.AtMs <= NowMs)) return;
+        if (WithId(id) is { Waiting: not null } member) member.SeenMs = NowMs;
+        else Remove(id);
+        Reach(CoordinatorGoals.SessionEnded, WithId(id) is null);
+    }
+
+    private void Remove(string id)
+    {
+        Invited = Invited.Remove(id);
+        if (WithId(id) is not { } member) return;
+        Reject(member, GroupError.UnknownMemberId);
+        _members.Remove(member);
+        Rebalance();
+    }
+}

@@ -1,0 +1,89 @@
+using Reference.Replication.Groups;
+
+namespace Reference.Specifications.Groups.Coordinators;
+
+internal sealed partial class GroupModel
+{
+    private InitialDelay? _initialDelay;
+
+    private bool IsPreparing => Phase == GroupPhase.PreparingRebalance;
+
+    /// <summary>When the members' longest rebalance timeout would end if it started now.</summary>
+    private long TimeoutEndMs => NowMs + _members.Select(m => m.Timeouts.RebalanceMs).DefaultIfEmpty().Max();
+
+    /// <summary>Changes the group's phase. Both phases of a rebalance have a time limit (GROUP-REBALANCE-3).</summary>
+    private void Enter(GroupPhase phase)
+    {
+        (Phase, _sinceMs) = (phase, NowMs);
+        _dueMs = phase is GroupPhase.Empty or GroupPhase.Stable ? null : TimeoutEndMs;
+    }
+
+    private void Rebalance()
+    {
+        var wasEmpty = Phase == GroupPhase.Empty;
+        if (!IsPreparing) Enter(GroupPhase.PreparingRebalance);
+        if (wasEmpty && settings.InitialDelayMs > 0) WaitForNewMembers(TimeoutEndMs);
+    }
+
+    private void WaitForNewMembers(long limitMs)
+    {
+        _initialDelay = new(limitMs, HasNewMembers: false);
+        _dueMs = Math.Min(limitMs, NowMs + settings.InitialDelayMs);
+    }
+
+    private void CheckDeadline()
+    {
+        if (_dueMs is null) return;
+        if (Phase == GroupPhase.Empty) StoreEmptyGroupAgain();
+        else if (NowMs < _dueMs) return;
+        else if (IsPreparing) StopWaitingForJoins();
+        else if (_writes.IsEmpty) StopWaitingForSyncs();
+        else _dueMs = TimeoutEndMs; // A slow log is no reason to remove members.
+    }
+
+    private void StopWaitingForJoins()
+    {
+        if (_initialDelay is { HasNewMembers: true, LimitMs: var limitMs } && NowMs < limitMs)
+        {
+            WaitForNewMembers(limitMs);
+            Reach(CoordinatorGoals.DelayExtended);
+            return;
+        }
+        _initialDelay = null;
+        _members.RemoveAll(m => !m.HasJoined && m.Instance is null);
+        var lacksLeader = _members.Count > 0 && !_members.Any(m => m.HasJoined);
+        if (lacksLeader) _dueMs = TimeoutEndMs;
+        else StartGeneration();
+        Reach(CoordinatorGoals.StaticAwaited, lacksLeader);
+    }
+
+    private void StopWaitingForSyncs()
+    {
+        _members.RemoveAll(m => m.Waiting is null);
+        Rebalance();
+        Reach(CoordinatorGoals.SyncMissed);
+    }
+
+    /// <summary>Starts the next generation (GROUP-REBALANCE-4). A generation without members has no group leader and no
+    /// protocol, and is written to the log at once (GROUP-REBALANCE-5).</summary>
+    private void StartGeneration()
+    {
+        Generation++;
+        if (WithId(_leader) is not { HasJoined: true }) _leader = MembersById.FirstOrDefault(m => m.HasJoined)?.Id;
+        _protocol = MostPopularProtocol();
+        Enter(_members.Count == 0 ? GroupPhase.Empty : GroupPhase.CompletingRebalance);
+        if (Phase == GroupPhase.Empty) StoreEmptyGroup();
+    }
+
+    private string? MostPopularProtocol()
+    {
+        var votes = _members.ConvertAll(voter => voter.Protocols.First(IsCommon).Name);
+        return votes.Order(StringComparer.Ordinal).MaxBy(protocol => votes.Count(vote => vote == protocol));
+
+        bool IsCommon(GroupProtocol protocol) => _members.All(m => m.Supports(protocol.Name));
+    }
+
+    /// <summary>The time in which a group that was empty waits for more members (GROUP-REBALANCE-1). New members extend
+    /// this time, but not beyond <c>LimitMs</c>.</summary>
+    private sealed record InitialDelay(long LimitMs, bool HasNewMembers);
+}

@@ -1,0 +1,129 @@
+using Reference.Replication.Groups;
+
+namespace Reference.Specifications.Groups.Coordinators;
+
+/// <summary>The specification of one consumer group at its coordinator.</summary>
+/// <remarks>An input first changes simple facts, such as who is a member. Afterwards, <see cref="Settle"/> derives from
+/// these facts whether a generation starts, and which waiting requests get a response.</remarks>
+internal sealed partial class GroupModel(string name, GroupSettings settings)
+{
+    private Expectation _expect = new(0, 0);
+    private List<MemberModel> _members = [];
+    private string? _protocol, _leader;
+    private long _sinceMs;
+
+    /// <summary>When the group's timer must fire, or null if the group needs no timer.</summary>
+    private long? _dueMs;
+
+    public string Name => name;
+
+    public bool Exists { get; private set; }
+
+    public GroupPhase Phase { get; private set; }
+
+    public string? ProtocolType { get; private set; }
+
+    public int Generation { get; private set; }
+
+    public IReadOnlyList<MemberModel> Members => _members;
+
+    /// <summary>The new members that have got an id but haven't joined yet, each with its deadline.</summary>
+    public ImmutableSortedDictionary<string, long> Invited { get; private set; } =
+        ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+
+    private long NowMs => _expect.NowMs;
+
+    private IEnumerable<MemberModel> MembersById => _members.OrderBy(m => m.Id, StringComparer.Ordinal);
+
+    /// <summary>Returns a copy of the group that reports its responses and writes to the given object.</summary>
+    public GroupModel Copy(Expectation expect)
+    {
+        var copy = (GroupModel)MemberwiseClone();
+        (copy._expect, copy._members) = (expect, _members.ConvertAll(member => member with { }));
+        return copy;
+    }
+
+    public StoredGeneration Snapshot() =>
+        new(ProtocolType, Generation, _protocol, _leader, _sinceMs, [.. MembersById.Select(m => m.Stored(_protocol))]);
+
+    /// <summary>Returns the timers that must be running now.</summary>
+    public IEnumerable<GroupTimer> Timers()
+    {
+        if (_dueMs is { } dueMs) yield return new(name, null, dueMs);
+        foreach (var member in _members) yield return new(name, member.Id, member.SessionEndMs);
+        foreach (var (id, deadlineMs) in Invited) yield return new(name, id, deadlineMs);
+    }
+
+    public void Take(GroupInput input)
+    {
+        switch (input)
+        {
+            case GroupRequest request when ErrorFor(request) is { } error: _expect.Respond(request, error); break;
+            case JoinRequested join: Join(join); break;
+            case SyncRequested sync: Sync(sync); break;
+            case HeartbeatReceived heartbeat: Heartbeat(heartbeat); break;
+            case LeaveRequested leave: Leave(leave); break;
+            case CommitRequested commit: Commit(commit); break;
+            case OffsetsRequested fetch: Fetch(fetch); break;
+            case DeleteRequested delete: Delete(delete); break;
+            case DescribeRequested describe: _expect.Respond(describe, GroupError.None); break;
+            case SessionDue timer: CheckSession(timer.Member); break;
+            case RebalanceDue: CheckDeadline(); break;
+            case ExpiryDue expiry: Expire(expiry); break;
+            case Appended result: Committed(Finish(result.Append)); break;
+            case AppendFailed result: Failed(Finish(result.Append), result.Error); break;
+        }
+        Settle();
+    }
+
+    /// <summary>Starts a generation if no member is missing (GROUP-REBALANCE-2). Then responds to each waiting request
+    /// whose result the group's phase decides (GROUP-REBALANCE-4, GROUP-SYNC-2).</summary>
+    private void Settle()
+    {
+        if (IsPreparing && _initialDelay is null && Invited.IsEmpty && _members.All(m => m.HasJoined))
+            StartGeneration();
+        foreach (var member in _members)
+        {
+            switch (member.Waiting)
+            {
+                case JoinRequested when !IsPreparing: Grant(member, GenerationFor(member)); break;
+                case SyncRequested when IsPreparing: Reject(member, GroupError.RebalanceInProgress); break;
+                case SyncRequested when Phase == GroupPhase.Stable:
+                    Grant(member, new SyncAnswer(GroupError.None, member.Assignment));
+                    break;
+            }
+        }
+    }
+
+    private JoinAnswer GenerationFor(MemberModel member)
+    {
+        var everybody = _members.Select(m => new JoinedMember(m.Id, m.Instance, m.Subscription(_protocol)));
+        return new(GroupError.None, Generation, _protocol, _leader, member.Id,
+            member.Id == _leader ? [.. everybody] : []);
+    }
+
+    private void Grant(MemberModel member, GroupAnswer response)
+    {
+        _expect.Respond(member.Waiting!, response);
+        (member.Waiting, member.SeenMs) = (null, NowMs);
+    }
+
+    private void Reject(MemberModel member, GroupError error)
+    {
+        if (member.Waiting is { } request) _expect.Respond(request, error);
+        member.Waiting = null;
+    }
+
+    private MemberModel? WithId(string? id) => _members.Find(m => m.Id == id);
+
+    private MemberModel? WithInstance(string? instance) =>
+        _members.Find(m => m.Instance is not null && m.Instance == instance);
+
+    private void Reach(string goal, bool isReached = true)
+    {
+        if (isReached) _expect.Goals.Add(goal);
+    }
+}
+
+/// <summary>A running timer of a coordinator. <c>Member</c> is null if the timer belongs to the whole group.</summary>
+internal sealed record GroupTimer(string Group, string? Member, long AtMs);
