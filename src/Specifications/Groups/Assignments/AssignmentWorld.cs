@@ -128,6 +128,7 @@ internal sealed class AssignmentWorld : DrawnWorld<AssignmentWorld>, IWorld<Assi
     {
         var (a, b, isSame) = (new Opaque([.. one]), new Opaque([.. other]), one.SequenceEqual(other));
         Say(() => $"{Print.Of(a)} is compared with {Print.Of(b)}");
+        Report(ValuesCompare.SameItems(one, a.Bytes));
         Report(ValuesCompare.SameItems([isSame, !isSame, isSame], [a == b, a != b, a.Equals((object)b)]));
     }
 

@@ -40,9 +40,16 @@ internal sealed partial class ConsumerWorld
         Complete(effect, error, Dice.OneIn(2) ? default : new(InvalidBytes));
     }
 
+    private void Disconnect()
+    {
+        var requests = _open.RemoveAll(effect => effect is FindCoordinator or Revoke);
+        (_open, _late) = (_open.RemoveRange(requests), _late.AddRange(requests));
+        Give(new CoordinatorLost(_nowMs));
+    }
+
     private void Complete(ConsumerEffect effect, GroupError error, Opaque assignment)
     {
-        _open = _open.Remove(effect);
+        (_open, _late) = (_open.Remove(effect), _late.Remove(effect));
         switch (effect)
         {
             case FindCoordinator: Give(new CoordinatorFound(_nowMs)); break;

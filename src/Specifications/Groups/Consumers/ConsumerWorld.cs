@@ -36,11 +36,15 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
     /// <summary>The member's effects whose results haven't arrived yet.</summary>
     private ImmutableArray<ConsumerEffect> _open = [];
 
-    private enum Event { Start, Poll, Tick, Respond, Restart, Refuse, Pause, Disconnect, Close, Recover }
+    /// <summary>The member's requests on broken connections. Their responses can still arrive much later.</summary>
+    private ImmutableArray<ConsumerEffect> _late = [];
+
+    private enum Event { Start, Poll, Tick, Respond, Restart, Refuse, RespondLate, Pause, Disconnect, Close, Recover }
 
     public static IReadOnlyList<string> Kinds { get; } =
     [
-        "start", "poll", "tick", "respond", "restart", "!refuse", "!pause", "!disconnect", "!close", "!stop all faults",
+        "start", "poll", "tick", "respond", "restart",
+        "!refuse", "!respond late", "!pause", "!disconnect", "!close", "!stop all faults",
     ];
 
     public static IReadOnlyList<string> Goals { get; } = [Led, Moved, Lost, Left, Failed, Recovered];
@@ -53,7 +57,7 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
         _settings = new(Dice.OneIn(2) ? ["t"] : ["u", "t"], assignors, Dice.OneIn(3) ? "i" : null,
             SessionTimeoutMs: Dice.AnyOf(12, 30), HeartbeatMs: Dice.AnyOf(1, 4), MaxPollMs: Dice.AnyOf(10, 50));
         _consumer = rules.New<GroupConsumer>(_settings);
-        (_state, _model, _open) = (ConsumerState.Start, new(_settings), []);
+        (_state, _model, _open, _late) = (ConsumerState.Start, new(_settings), [], []);
         Say(() => $"a consumer starts with {Print.List(assignors)}, instance '{_settings.Instance}', session timeout "
             + $"{_settings.SessionTimeoutMs} ms, heartbeat interval {_settings.HeartbeatMs} ms and poll interval "
             + $"{_settings.MaxPollMs} ms");
@@ -70,8 +74,10 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
     private int Weight(Event kind) => kind switch
     {
         Event.Respond or Event.Refuse => _open.IsEmpty ? 0 : 4,
+        Event.RespondLate => _late.IsEmpty ? 0 : 1 + (4 * _open.Length),
         Event.Restart => _model.IsClosed ? 4 : 0,
         Event.Recover => _model.IsClosed ? 0 : 1,
+        Event.Pause when _state is { Phase: ConsumerPhase.Outside or ConsumerPhase.Finding, Owned.Count: > 0 } => 30,
         Event.Close => 1,
         _ => 2,
     };
@@ -85,14 +91,24 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
             case Event.Tick: Give(new Ticked(_nowMs)); break;
             case Event.Respond: Respond(Dice.OneIn(3) ? Dice.AnyIn(_open) : _open[^1]); break;
             case Event.Refuse: Refuse(Dice.AnyIn(_open)); break;
+            case Event.RespondLate: Respond(Dice.AnyIn(_late)); break;
             case Event.Restart: Start(); break;
-            case Event.Disconnect: Give(new CoordinatorLost(_nowMs)); break;
+            case Event.Disconnect: Disconnect(); break;
             case Event.Close: Give(new Closing(_nowMs)); break;
             case Event.Recover: RunWithoutFaults(); break;
-            case Event.Pause:
-                _nowMs = Math.Max(_nowMs, Dice.Near(Dice.AnyIn(_model.Deadlines)));
-                Give(new Ticked(_nowMs));
-                break;
+            case Event.Pause: TickAround(Dice.AnyIn(_model.Deadlines)); break;
+        }
+    }
+
+    /// <summary>Lets the member look at its clock just before a deadline, and sometimes also at the deadline and after
+    /// it.</summary>
+    private void TickAround(long deadlineMs)
+    {
+        var lastMs = Dice.Near(deadlineMs);
+        for (var timeMs = deadlineMs - 1; timeMs <= lastMs; timeMs++)
+        {
+            _nowMs = Math.Max(_nowMs, timeMs);
+            Give(new Ticked(_nowMs));
         }
     }
 
