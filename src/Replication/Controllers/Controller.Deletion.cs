@@ -92,9 +92,13 @@ public partial class Controller
     /// <summary>The controller couldn't delete a topic's znodes, because one of these znodes doesn't exist. The
     /// controller tries again without the missing znode.</summary>
     private Step OnRemovalRefused(ControllerState s, RemoveTopic m, int culprit) =>
-        m.Entries.Length == 1 ? DropTopic(s, m.Topic) : Remove(s, m.Topic, m.Entries.RemoveAt(culprit));
+        m.Entries.Length == 1 ? OnRemoved(s, m.Topic) : Remove(s, m.Topic, m.Entries.RemoveAt(culprit));
 
-    /// <summary>A topic's znode no longer exists, so the controller forgets the topic.</summary>
+    private static Step OnRemoved(ControllerState s, string name) =>
+        DropTopic(s with { Deletions = s.Deletions.Remove(name) }, name);
+
+    /// <summary>A topic's znode no longer exists, so the controller forgets the topic. The controller still remembers a
+    /// request to delete the topic, because it must remove this request from the ensemble.</summary>
     private static Step DropTopic(ControllerState s, string name)
     {
         if (!s.Topics.TryGetValue(name, out var topic)) return Done(s);
@@ -103,7 +107,7 @@ public partial class Controller
             if (!topic.Deleting) s = TellDeleted(s, id, view);
             s = s with { Partitions = s.Partitions.Remove(id), Due = s.Due.Remove(id) };
         }
-        return Done(s with { Topics = s.Topics.Remove(name), Deletions = s.Deletions.Remove(name) });
+        return Done(s with { Topics = s.Topics.Remove(name) });
     }
 
     private static ImmutableArray<(PartitionId Id, PartitionView View)> PartitionsOf(ControllerState s, string topic) =>

@@ -40,7 +40,7 @@ public partial class Controller
         var mine = seat is not null && seat.Owner == s.Session;
         if (s.IsController) return mine ? Done(s) : Depose(s, "this session no longer owns /controller");
         if (s.Writes.Any(w => w is TakeSeat or ClearSeat)) return Ignore(s, "a write to /controller is in flight");
-        if (term?.Version != after?.Version) return LookAtSeat(s);
+        if (term?.Version != after?.Version || term?.Value != after?.Value) return LookAtSeat(s);
         if (mine && term is not null) return OnElected(s, ((ControllerTerm)term.Value).Epoch, term.Version);
         if (seat is null) return IsLastTerm(term) ? Done(s, new CannotElect()) : StandForSeat(s, term);
         var holder = ((ControllerSeat)seat.Value).Broker;
@@ -52,7 +52,7 @@ public partial class Controller
     /// <summary>Returns whether the controller epoch is <c>int.MaxValue</c>, which no broker can raise. The epoch gets
     /// this high only if an operator sets it by hand.</summary>
     [Rule("CTRL-SEAT-6")]
-    protected virtual bool IsLastTerm(MetadataNode? term) => term?.Value is ControllerTerm { Epoch: int.MaxValue };
+    protected virtual bool IsLastTerm(MetadataNode? term) => term?.Value == ControllerTerm.Last;
 
     /// <summary>Tries to make this broker the controller. One transaction creates the znode <c>/controller</c> and
     /// raises the controller epoch. The transaction fails if another broker was faster.</summary>
@@ -64,8 +64,7 @@ public partial class Controller
         MetadataOperation raise = term is null
             ? new CreateEntry(MetadataKey.ControllerEpoch, new ControllerTerm(epoch))
             : new SetEntry(MetadataKey.ControllerEpoch, new ControllerTerm(epoch), term.Version);
-        var standing = s.Phase == ControllerPhase.Electing ? s
-            : s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SeatChanged) };
+        var standing = s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SeatChanged) };
         return new(
             standing with { Writes = s.Writes.Add(new TakeSeat(epoch, version)) },
             [new Write([new CreateEntry(MetadataKey.Controller, new ControllerSeat(settings.Me), Ephemeral: true),
@@ -94,8 +93,7 @@ public partial class Controller
     [Rule("CTRL-LOAD-1")]
     protected virtual Step OnElected(ControllerState s, int epoch, int version)
     {
-        var standing = s.Phase == ControllerPhase.Electing ? s.Phase
-            : ControllerPhases.After(s.Phase, ControllerTrigger.SeatChanged);
+        var standing = ControllerPhases.After(s.Phase, ControllerTrigger.SeatChanged);
         var elected = s
             with { Phase = ControllerPhases.After(standing, ControllerTrigger.Elected), Epoch = epoch,
                 EpochVersion = version, Doubted = BrokerSet.Empty };

@@ -18,7 +18,8 @@ public partial class Controller
         var due = s.Due.ToBuilder();
         foreach (var id in s.Due)
         {
-            if (!s.Partitions.TryGetValue(id, out var view) || s.Topics[id.Topic].Deleting)
+            var view = s.Partitions[id];
+            if (s.Topics[id.Topic].Deleting)
             {
                 due.Remove(id);
                 continue;

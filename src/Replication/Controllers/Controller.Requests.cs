@@ -15,7 +15,6 @@ public partial class Controller
         var active = s with
         {
             Phase = ControllerPhases.After(s.Phase, ControllerTrigger.Loaded),
-            Due = s.Due.Union(s.Partitions.Keys),
             Partitions = s.Partitions.ToImmutableSortedDictionary(p => p.Key, p => AsLoaded(s, p.Key, p.Value)),
         };
         var step = Done(active, new Activate(s.Epoch)).Then(s => Look(s, MetadataKey.PreferredElection));

@@ -66,7 +66,8 @@ public partial class Controller
         TakeSeat m => OnElected(s, m.Epoch, m.EpochVersion),
         ClearSeat => LookAtSeat(s),
         ChangeLeaders m => OnLeadersChanged(s, m),
-        RemoveTopic m => DropTopic(s, m.Topic),
+        CreateTopic m => AddTopics(s, [m.Topic]),
+        RemoveTopic m => OnRemoved(s, m.Topic),
         SettleTail m => OnTailSettled(s, m),
         _ => Done(s),           // a watch reports the result
     };

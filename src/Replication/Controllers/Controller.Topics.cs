@@ -13,15 +13,16 @@ public partial class Controller
         var there = names.ToImmutableSortedSet(StringComparer.Ordinal);
         var step = Done(s);
         foreach (var gone in s.Topics.Keys.Where(t => !there.Contains(t))) step = step.Then(s => DropTopic(s, gone));
-        var added = there.Where(t => !s.Topics.ContainsKey(t)).ToImmutableArray();
-        step =
-            step.Then(s =>
-                Done(s
-                    with { Topics = s.Topics.AddRange(
-                        added.Select(t =>
-                            KeyValuePair.Create(t, new TopicView(null, -1, TopicOverrides.None, Deleting: false)))) }));
-        return step.Then(s =>
-            Look(s, [.. added.SelectMany(t => new[] { MetadataKey.Topic(t), MetadataKey.TopicSettings(t) })]));
+        return step.Then(s => AddTopics(s, there));
+    }
+
+    /// <summary>The controller has learned that these topics exist. It reads those that it didn't know yet.</summary>
+    private Step AddTopics(ControllerState s, IEnumerable<string> names)
+    {
+        var added = names.Where(t => !s.Topics.ContainsKey(t)).ToImmutableArray();
+        var unread = new TopicView(null, -1, TopicOverrides.None, Deleting: false);
+        return Look(s with { Topics = s.Topics.AddRange(added.Select(t => KeyValuePair.Create(t, unread))) },
+            [.. added.SelectMany(t => new[] { MetadataKey.Topic(t), MetadataKey.TopicSettings(t) })]);
     }
 
     private Step OnTopicsRead(ControllerState s, ImmutableArray<MetadataEntry> entries)
@@ -259,8 +260,8 @@ public partial class Controller
     {
         if (s.Partitions.Any(p => p.Value.Replicas.Contains(broker) && (p.Value.Busy || s.Due.Contains(p.Key))))
             return Done(s);
+        var led = s.Partitions.Where(p => p.Value.State?.Leader == broker && !s.Topics[p.Key.Topic].Deleting);
         return Done(s with { Calls = s.Calls.Remove(id) },
-            new AnswerShutdown(id, ErrorCode.None,
-                [.. s.Partitions.Where(p => p.Value.State?.Leader == broker).Select(p => p.Key)]));
+            new AnswerShutdown(id, ErrorCode.None, [.. led.Select(p => p.Key)]));
     }
 }

@@ -59,6 +59,9 @@ public class Registrar(RegistrarSettings settings)
 
     private Step OnFound(RegistrarState s, ImmutableArray<MetadataEntry> entries)
     {
+        // If two reads were in flight, the second one can show a change that no watch will report.
+        if (s.Phase is RegistrarPhase.Registered or RegistrarPhase.Waiting)
+            s = s with { Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.Uncertain) };
         if (s.Phase != RegistrarPhase.Looking) return new(s, [], "this read is outdated");
         if (entries[0].Node is not { Value: ClusterName cluster }) return Found(s);
         if (s.Cluster is not null && s.Cluster != cluster.Id)

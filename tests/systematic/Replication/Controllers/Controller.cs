@@ -27,6 +27,15 @@ public class ControllerTests
         return cluster;
     }
 
+    private static SmallCluster WithDeletionThatWaitsForBrokerThree()
+    {
+        var cluster = WithTopic(2, 3);
+        Lose(cluster, Three);
+        cluster.Call(c => new DeleteTopics(c, ["t"], 30_000));
+        cluster.Run();
+        return cluster;
+    }
+
     private static void Lose(SmallCluster cluster, BrokerId id)
     {
         cluster.Kill(id);
@@ -478,6 +487,24 @@ public class ControllerTests
         Assert.Equal("leader 2 epoch 0 isr [1,2] controller 1 v0", cluster.StateOf("t")!.ToString());
     }
 
+    [Theory, Trait("Rule", "CTRL-LEAD-2")]
+    [InlineData(new[] { 3, 2, 1 }, "leader 1 epoch 0 isr [1] controller 1 v0")]
+    [InlineData(new[] { 3, 2 }, "leader 3 epoch 0 isr [3] controller 1 v0")]
+    public void A_broker_that_must_leave_all_isrs_joins_a_new_isr_only_if_it_must_lead(int[] replicas, string expected)
+    {
+        var cluster = Started();
+        Lose(cluster, Two);
+        Lose(cluster, Three);
+        var assignment = new TopicAssignment([[.. replicas.Select(id => new BrokerId(id))]]);
+        var rebooted = new BrokerRegistration([], TailKept: false);
+        cluster.Disconnect(One);
+        cluster.Write(0, new CreateEntry(MetadataKey.Topic("t"), assignment),
+            new CreateEntry(MetadataKey.Broker(Two), rebooted), new CreateEntry(MetadataKey.Broker(Three), rebooted));
+        cluster.Connect(One);
+        cluster.Run(retry: false);
+        Assert.Equal(expected, cluster.StateOf("t")!.ToString());
+    }
+
     [Fact, Trait("Rule", "CTRL-LEAD-3"), Trait("Rule", "CTRL-ISR-1")]
     public void A_preferred_replica_takes_over_only_on_request_and_if_in_sync()
     {
@@ -637,6 +664,42 @@ public class ControllerTests
 
         var stale = cluster.Call(c => new ControlledShutdown(c, Three, new(1)));
         Assert.Equal(ErrorCode.StaleBrokerEpoch, Assert.IsType<AnswerShutdown>(cluster.Answers[stale]).Error);
+    }
+
+    [Fact, Trait("Rule", "CTRL-SHUTDOWN-1")]
+    public void A_stopping_broker_does_not_count_as_the_leader_of_a_topic_that_is_being_deleted()
+    {
+        var cluster = WithDeletionThatWaitsForBrokerThree();
+        var id = cluster.Call(c => new ControlledShutdown(c, Two, cluster.Nodes[Two].Registration.Epoch));
+        cluster.Run();
+        Assert.Empty(Assert.IsType<AnswerShutdown>(cluster.Answers[id]).Remaining);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REBOOT-2")]
+    public void A_rebooted_broker_serves_again_although_a_deletion_waits_for_another_broker()
+    {
+        var cluster = WithDeletionThatWaitsForBrokerThree();
+        Lose(cluster, Two);
+        Return(cluster, Two, tailKept: false);
+        Assert.True(cluster.Nodes[Two].Registration.TailKept);
+    }
+
+    [Fact, Trait("Rule", "CTRL-DELETE-3")]
+    public void The_request_to_delete_a_topic_disappears_when_an_operator_removes_the_topic()
+    {
+        var cluster = WithDeletionThatWaitsForBrokerThree();
+        cluster.Write(0, new RemoveEntry(MetadataKey.Topic("t")));
+        cluster.Run();
+        Assert.Empty(cluster.Store.List(MetadataKey.Deletions));
+    }
+
+    [Fact, Trait("Rule", "CTRL-TOPIC-1")]
+    public void A_similar_name_is_refused_right_after_a_topic_was_written()
+    {
+        var cluster = Started();
+        cluster.Call(c => new CreateTopics(c, [SmallCluster.Topic("a.b", 1, 1)], 30_000, false));
+        while (!cluster.Active.State.Writes.IsEmpty) Assert.True(cluster.Step());
+        Assert.Equal(ErrorCode.InvalidTopic, cluster.Create(SmallCluster.Topic("a_b", 1, 1)).Error);
     }
 
     // — requests —

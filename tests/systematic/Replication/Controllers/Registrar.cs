@@ -31,6 +31,15 @@ public class RegistrarTests
             + "ensemble serves cluster c."), (refused.State.Phase, Effects(refused)));
     }
 
+    [Theory, InlineData("mine", 7), InlineData("other", 6), Trait("Rule", "CTRL-REG-5")]
+    public void A_broker_registers_if_the_second_of_two_reads_finds_no_registration(string directory, long session)
+    {
+        var readsTwice = Registrar.Take(Looking(), new Changed(Own)).State;
+        var afterFirst = Registrar.Take(readsTwice, new Found([Cluster, Entry(directory, session)])).State;
+        var afterSecond = Registrar.Take(afterFirst, new Found([Cluster, new(Own, null)])).State;
+        Assert.Equal(RegistrarPhase.Registering, afterSecond.Phase);
+    }
+
     [Fact, Trait("Rule", "CTRL-REG-2"), Trait("Rule", "CTRL-REG-3")]
     public void A_broker_does_not_rely_on_the_registration_of_an_earlier_session()
     {
