@@ -1,3 +1,4 @@
+using Reference.Replication.Controllers;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Clusters;
@@ -7,5 +8,17 @@ public static class ClusterChecks
 {
     public static ImmutableArray<WorldEntry> All { get; } =
     [
+        WorldEntry.Of("spec-controller", Areas.Controllers,
+            () => "one controller with four simulated brokers, and with clients, tools and competing controllers",
+            nodes: 1, variant => new ControllerWorld(variant.Rules), typeof(Controller), typeof(ControllerFence)),
+        WorldEntry.Of("spec-registrar", Areas.Controllers,
+            () => "one broker registers while sessions end and other programs change its znode",
+            nodes: 1, variant => new RegistrarWorld(variant.Rules), typeof(Registrar)),
+        WorldEntry.Of("spec-fence", Areas.Controllers,
+            () => "one broker receives current, late, repeated and forged requests from controllers",
+            nodes: 1, variant => new FenceWorld(variant.Rules), typeof(ControllerFence)),
+        WorldEntry.Of("spec-topic-requests", Areas.Controllers,
+            () => "valid and invalid requests for topics, partitions and settings",
+            nodes: 1, _ => new TopicRequestWorld()),
     ];
 }

@@ -1,0 +1,127 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>Specifies how the controller reacts to brokers that register, disappear or refuse connections.</summary>
+internal sealed partial class ControllerModel
+{
+    private static readonly Requirement Connections = new("CTRL-BROKER",
+        "the controller connects to each broker that registers, and disconnects when the registration ends");
+    private static readonly Requirement LossReports = new("CTRL-REBOOT-2",
+        "the controller clears a broker's report of lost records as soon as the broker has left the affected ISRs");
+
+    private ImmutableArray<KnownBroker> _brokers = [];
+    private BrokerSet _unreachable = [];
+
+    /// <summary>For each broker, the broker epoch of the last registration that the controller tried to
+    /// overwrite.</summary>
+    private ImmutableDictionary<BrokerId, BrokerEpoch> _overwritten = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
+
+    private KnownBroker? Find(BrokerId id)
+    {
+        foreach (var broker in _brokers) if (broker.Id == id) return broker;
+        return null;
+    }
+
+    private void Update(BrokerId id, Func<KnownBroker, KnownBroker> change)
+    {
+        if (Find(id) is { } broker) _brokers = _brokers.Replace(broker, change(broker));
+    }
+
+    private void LearnBrokerIds(ImmutableArray<string> names)
+    {
+        BrokerSet ids = [.. names.Where(name => name.All(char.IsAsciiDigit)).Select(n => new BrokerId(int.Parse(n)))];
+        foreach (var broker in _brokers.Where(broker => !ids.Contains(broker.Id))) Lose(broker);
+        foreach (var id in ids) RequireRead(Znodes.Broker(id));
+    }
+
+    private void LearnRegistration(BrokerId id, MetadataNode? node)
+    {
+        if (Find(id) is { } known && known.Znode.Epoch.Value != node?.Czxid) Lose(known);
+        if (node is null) return;
+
+        var znode = new RegisteredBroker(id, new(node.Czxid), node.Version, (BrokerRegistration)node.Value);
+        if (Find(id) is null)
+        {
+            _brokers = [.. _brokers.Add(new(znode)).OrderBy(broker => broker.Id)];
+            if (IsActive) Welcome(znode);
+        }
+        else Update(id, broker => broker with { Znode = znode });
+    }
+
+    private void Lose(KnownBroker broker)
+    {
+        var id = broker.Id;
+        _brokers = _brokers.RemoveAll(other => other.Id == id);
+        (_unreachable, _stopping) = (_unreachable.Remove(id), _stopping.Remove(id));
+        if (!IsActive) return;
+
+        _duties.Add(Connections, new Forget(id));
+        OweAll(new(NewsKind.Metadata));
+        foreach (var p in PartitionsOn(id))
+        {
+            var reasons = p.Reasons.Without([id]);
+            Update(p with { Reasons = p.State?.Leader == id ? reasons with { LeaderLeft = true } : reasons });
+        }
+    }
+
+    /// <summary>A newly registered broker must learn everything, except a leadership that is about to end.</summary>
+    private void Welcome(RegisteredBroker broker)
+    {
+        _duties.Add(Connections, new Reach(broker));
+        OweAll(new(NewsKind.Metadata));
+        foreach (var p in _partitions)
+        {
+            if (p.MustDelete.Contains(broker.Id)) OweStop(broker.Id, p, delete: true);
+            if (IsDeleting(p)) continue;
+
+            Update(WithReportedLoss(p, broker));
+            if (p.State is null) continue;
+
+            Owe(broker.Id, new(NewsKind.Metadata, p.Order()));
+            var leadershipEnds = p.State.Leader == broker.Id && (p.Reasons.LeaderLeft || p.Writing is not null);
+            if (p.Replicas.Contains(broker.Id) && !leadershipEnds) Owe(broker.Id, new(NewsKind.Role, p.Order()));
+        }
+    }
+
+    private static KnownPartition WithReportedLoss(KnownPartition p, RegisteredBroker broker)
+    {
+        var isDamaged = broker.Registration.Lost.Partitions.Contains(p.Id);
+        var isSuspect = p.Replicas.Contains(broker.Id) && (isDamaged || !broker.Registration.TailKept);
+        return isSuspect ? p with { Reasons = p.Reasons.Suspecting(broker.Id, isDamaged) } : p;
+    }
+
+    private void RequireClearedLossReports()
+    {
+        foreach (var (id, epoch, version, registration) in _brokers.Where(b => b.ReportsLoss).Select(b => b.Znode))
+        {
+            var key = Znodes.Broker(id);
+            if (!PartitionsOn(id).All(p => p.IsIdle) || OperationsInFlight.Any(o => o.Key == key)) continue;
+            RequireWrite(LossReports, new SetEntry(key, registration.WithoutLoss(), version));
+            _overwritten = _overwritten.SetItem(id, epoch);
+        }
+    }
+
+    private void LearnThatLossReportIsCleared(BrokerId id)
+    {
+        if (Find(id)?.Znode is not { } old || old.Epoch != _overwritten[id]) return;
+        var cleared = old with { Version = old.Version + 1, Registration = old.Registration.WithoutLoss() };
+        Update(id, broker => broker with { Znode = cleared });
+    }
+
+    private void LearnOfRefusal(ConnectionRefused refused)
+    {
+        var id = refused.Broker;
+        if (Phase == ControllerPhase.Standby)
+        {
+            _unreachable = [id];
+            RequireReadOfController();
+        }
+        else if (IsActive && Find(id)?.Znode.Epoch == refused.BrokerEpoch && !_unreachable.Contains(id))
+        {
+            _unreachable = _unreachable.Add(id);
+            Owe(id, new(NewsKind.Metadata)); // the response will show that the broker is alive
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>Specifies when the controller reads and writes the states of partitions.</summary>
+internal sealed partial class ControllerModel
+{
+    private static readonly Requirement Elections = new("CTRL-LEAD",
+        "each partition gets the best live replica as its leader, and an ISR without dead or stopping followers");
+    private static readonly Requirement Warnings = new("CTRL-DISK-1",
+        "the controller warns the operator when no replica of a partition is allowed to lead");
+    private static readonly Requirement IsrNotes = new("CTRL-ISR-1",
+        "the controller deletes the notifications about changed ISRs that it has read");
+    private static readonly Requirement PreferredLeaders = new("CTRL-LEAD-8",
+        "the controller elects preferred replicas at regular intervals, and once for each request");
+
+    private ImmutableArray<KnownPartition> _partitions = [];
+
+    private KnownPartition? Find(PartitionId id) => _partitions.FirstOrDefault(p => p.Id == id);
+
+    private void Update(KnownPartition p) => _partitions = _partitions.Replace(Find(p.Id)!, p);
+
+    private IEnumerable<KnownPartition> PartitionsOn(BrokerId id) => _partitions.Where(p => p.Replicas.Contains(id));
+
+    private void RequireElections()
+    {
+        List<MetadataOperation> writes = [];
+        foreach (var p in _partitions.Where(p => p.IsIdle && !IsDeleting(p)))
+        {
+            if (NextState(p) is not { } next || IsPostponed(p))
+            {
+                if (p.Reasons != ElectionReasons.None) Update(p with { Reasons = ElectionReasons.None });
+                continue;
+            }
+            Update(p with { Writing = (next, p.Reasons), Reasons = ElectionReasons.None });
+            var (key, value) = (Znodes.State(p.Id), new PartitionEntry(next));
+            writes.Add(p.State is null ? new CreateEntry(key, value) : new SetEntry(key, value, p.State.Version));
+            if (next is { Isr: [], Elr: [], LastKnown: [] }) _duties.Add(Warnings, new Abandon(p.Id, p.Replicas));
+        }
+        foreach (var batch in writes.Chunk(settings.PartitionsPerWrite)) RequireWrite(Elections, batch);
+    }
+
+    private PartitionState? NextState(KnownPartition p)
+    {
+        var topic = _topics[p.Id.Topic];
+        var live = p.Replicas.RemoveAll(id => Find(id) is null || _unreachable.Contains(id));
+        var election = new LeaderElection(live, _stopping, _epoch,
+            int.TryParse(topic.Setting(TopicSettingRules.MinInSync), out var min) ? min : settings.MinInsyncReplicas,
+            bool.TryParse(topic.Setting(TopicSettingRules.Unclean), out var on) ? on : settings.UncleanLeaderElection);
+        return p.State is null ? election.First(id => Find(id)!.ReportsLoss)
+            : election.Next(p.State, p.Reasons, p.Preferred);
+    }
+
+    /// <summary>The first ISR of a partition can consist of stopping brokers (CTRL-LEAD-2). The controller can choose
+    /// when it shrinks such an ISR.</summary>
+    private bool IsPostponed(KnownPartition p) =>
+        p.State is { Version: 0, Isr.Count: > 1 } first && first.Isr.IsSubsetOf(_stopping)
+        && !_actual.OfType<Write>().Any(write => write.Operations.Any(o => o.Key == Znodes.State(p.Id)));
+
+    private void LearnResultOfElections(ImmutableArray<MetadataOperation> writes, MetadataOperation? failed)
+    {
+        if (failed is not null) RequireRead(failed.Key);
+        foreach (var write in writes)
+        {
+            if (Find(Znodes.PartitionOf(write.Key)) is not { Writing: var (state, reasons) } p) continue;
+            if (failed is null)
+            {
+                Publish(p with { State = state, Writing = null });
+                continue;
+            }
+            var unhandled = reasons.Without([.. p.Replicas.Where(id => Find(id) is null)]);
+            Update(p with { Writing = null, NeedsRead = write == failed, Reasons = p.Reasons.And(unhandled) });
+        }
+    }
+
+    private void LearnState(KnownPartition known, MetadataNode? node)
+    {
+        var state = (node?.Value as PartitionEntry)?.State;
+        var read = known with { State = state, NeedsRead = false, ChangedIn = node?.Mzxid ?? 0 };
+        if (node is not null) read = read with { State = state! with { Version = node.Version } };
+        Update(read);
+        if (!IsActive || node is null || IsDeleting(read)) return;
+
+        if (known.State is null) Publish(_brokers.Select(broker => broker.Znode).Aggregate(read, WithReportedLoss));
+        else OweAll(new(NewsKind.Metadata, read.Order()));
+    }
+
+    private void LearnIsrChanges(ImmutableArray<MetadataEntry> entries)
+    {
+        var notes = entries.RemoveAll(entry => entry.Node is null);
+        var changed = notes.SelectMany(note => ((PartitionList)note.Node!.Value).Partitions);
+        foreach (var p in _partitions.Where(p => changed.Contains(p.Id))) RequireRead(Znodes.State(p.Id));
+        if (!notes.IsEmpty) RequireWrite(IsrNotes, notes.Select(note => Znodes.Remove(note.Key)));
+    }
+
+    private void WantPreferred(Func<KnownPartition, bool> isMeant)
+    {
+        foreach (var p in _partitions.Where(isMeant))
+            Update(p with { Reasons = p.Reasons with { PreferredIsWanted = true } });
+    }
+
+    private void Rebalance()
+    {
+        var shares = _partitions.Where(p => p.State is not null).ToLookup(p => p.Preferred);
+        WantPreferred(p => IsLedByOther(p) && PercentLedByOthers(p.Preferred) > settings.LeaderImbalancePercent);
+        RequireRebalanceTimer();
+
+        decimal PercentLedByOthers(BrokerId id) => 100m * shares[id].Count(IsLedByOther) / shares[id].Count();
+        static bool IsLedByOther(KnownPartition p) => p.State is { } state && state.Leader != p.Preferred;
+    }
+
+    private void RequireRebalanceTimer() =>
+        _duties.Add(PreferredLeaders, new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs));
+}

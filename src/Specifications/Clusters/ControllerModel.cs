@@ -1,0 +1,73 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>The specification of one broker's controller code. The model records what the inputs have told the
+/// controller, and derives from these facts which effects the controller must return.</summary>
+internal sealed partial class ControllerModel(ControllerSettings settings)
+{
+    private static readonly Requirement Status = new("CTRL-PHASE-1",
+        "a broker's status page shows its true phase, its controller epoch, and the unreachable and stopping brokers");
+
+    private Duties _duties = new();
+    private ImmutableArray<Effect> _actual = [];
+
+    public ControllerPhase Phase { get; private set; }
+
+    public bool IsController => Phase is ControllerPhase.Loading or ControllerPhase.Active;
+
+    public bool IsActive => Phase == ControllerPhase.Active;
+
+    /// <summary>Returns the model after an input, and a failure if the controller's step breaks a rule.</summary>
+    public (ControllerModel Model, Broken? Broken) After(Input input, Step<ControllerState, Effect> step)
+    {
+        var next = (ControllerModel)MemberwiseClone();
+        (next._duties, next._actual, next._topicWrites) = (new(), step.Effects, []);
+        next.Learn(input);
+        next.RequireOpenWork();
+        next.RememberRequests();
+        return (next, next._duties.Compare(step.Effects) ?? next.CompareStatus(step.State));
+    }
+
+    private void Learn(Input input)
+    {
+        switch (input)
+        {
+            case Connected connected: Connect(connected.Session); break;
+            case Disconnected or Expired: Disconnect(); break;
+            case Changed changed: LearnOfChange(changed.Key); break;
+            case Listed or Found or Wrote: LearnFromEnsemble(input); break;
+            case Answered answer: LearnFromBroker(answer); break;
+            case Unanswered lost when IsAsked(lost.Broker, lost.BrokerEpoch): RequireRetry(lost.Broker); break;
+            case ConnectionRefused refused: LearnOfRefusal(refused); break;
+            case AlarmRang { Alarm: RetryBroker retry }: AllowRetry(retry.Broker); break;
+            case AlarmRang { Alarm: CallDue due }: EndCall(due.Call, ErrorCode.RequestTimedOut); break;
+            case AlarmRang { Alarm: RebalanceLeaders } when IsActive: Rebalance(); break;
+            case CreateTopics request: Accept(request); break;
+            case CreatePartitions request: Accept(request); break;
+            case DeleteTopics request: Accept(request); break;
+            case ControlledShutdown request: Accept(request); break;
+            case ElectPreferred request when IsActive:
+                WantPreferred(p => request.Partitions.IsEmpty || request.Partitions.Contains(p.Id));
+                break;
+        }
+    }
+
+    /// <summary>Examines all topics, partitions, brokers and waiting clients, whatever the last input was.</summary>
+    private void RequireOpenWork()
+    {
+        if (Phase == ControllerPhase.Loading && !IsReading) Activate();
+        if (!IsActive) return;
+        RequireDeletions();
+        RequireElections();
+        RequireClearedLossReports();
+        RequireRequestsToBrokers();
+        RequireTopicAnswers();
+        RequireShutdownAnswers();
+    }
+
+    private Broken? CompareStatus(ControllerState s) =>
+        Status.Same((Phase, _epoch, _unreachable, _stopping), (s.Phase, s.Epoch, s.Doubted, s.Leaving));
+}

@@ -1,0 +1,55 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>Makes up the requests that clients and stopping brokers send to the controller.</summary>
+public sealed partial class ControllerWorld
+{
+    private ImmutableArray<CallId> _waiting = [];
+    private long _lastCall;
+
+    private CallId NewCall()
+    {
+        _waiting = _waiting.Add(new(++_lastCall));
+        return _waiting[^1];
+    }
+
+    private void AskAboutTopics()
+    {
+        var names = Random.NamesInRequest(Dice.AnyOf(1, 2, 3, 3));
+        var timeoutMs = Dice.OneIn(4) ? (int)Dice.Near(0) : Dice.AnyOf(500, 30_000);
+        Give(Dice.Below(_deletesTopics ? 5 : 4) switch
+        {
+            0 or 1 => new CreatePartitions(NewCall(), [.. names.Select(Growth)], timeoutMs, Dice.OneIn(2)),
+            2 or 3 => new CreateTopics(NewCall(), [.. names.Select(Random.Topic)], timeoutMs, Dice.OneIn(3)),
+            _ => new DeleteTopics(NewCall(), names, timeoutMs),
+        });
+    }
+
+    private NewPartitions Growth(string name) => Random.Growth(name, AssignmentOf(name));
+
+    private void AskToMoveLeaders()
+    {
+        var id = AnyBroker();
+        var epoch = Dice.OneIn(Oddity) ? new(Dice.Near(EpochOf(id).Value)) : EpochOf(id);
+        if (Dice.OneIn(2)) Fire(_timers.OfType<RebalanceLeaders>());
+        Give(Dice.Below(4) switch
+        {
+            0 => new ControlledShutdown(NewCall(), id, epoch),
+            1 => new ConnectionRefused(id, epoch),
+            _ => new ElectPreferred(Dice.OneIn(2) ? [] : Random.Partitions()),
+        });
+    }
+
+    /// <summary>Sends requests even if the broker isn't the controller, and a late response from a broker.</summary>
+    private void SendUnexpectedInput()
+    {
+        AskAboutTopics();
+        AskToMoveLeaders();
+        var id = AnyBroker();
+        var epoch = _sent.FirstOrDefault(send => send.To == id) is { } open
+            ? new(open.Request.BrokerEpoch.Value - 1) : EpochOf(id);
+        Give(Dice.AnyOf<Input>(new Unanswered(id, epoch), new Answered(id, epoch, ErrorCode.None, [])));
+    }
+}

@@ -1,0 +1,89 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>Simulates operators and their tools, which change znodes without asking the controller.</summary>
+public sealed partial class ControllerWorld
+{
+    private const int MostPartitionsFromTools = 3;
+
+    /// <summary>The topics whose znodes an operator has deleted. Tools don't create these topics again, and brokers
+    /// are allowed to keep them in their metadata.</summary>
+    private ImmutableArray<string> _removedByHand = [];
+
+    private TopicAssignment? AssignmentOf(string topic) => (TopicAssignment?)_ensemble[Znodes.Topic(topic)]?.Value;
+
+    private void RunTool()
+    {
+        var topic = Dice.AnyIn(RandomTopics.Names);
+        Dice.AnyOf<Action>(
+            () => WriteTopic(topic),
+            () => ChangeSettings(topic),
+            () => ChangeSettings([.. RandomTopics.Names]),
+            () => RequestDeletion(topic),
+            () => Put(Znodes.PreferredElection, new PartitionList(Random.Partitions())),
+            () => ChangeAddress(AnyBroker()),
+            () => RemoveByHand(topic))();
+    }
+
+    /// <summary>Another program changes a znode just before the controller's write of this znode arrives.</summary>
+    private void Interfere()
+    {
+        var writes = _ensemble.Requests.OfType<Write>().SelectMany(write => write.Operations.Skip(1)).ToList();
+        var write = Dice.AnyIn(writes);
+        switch (write.Key.Kind)
+        {
+            case MetadataKind.Partition: ChangeIsrs(); break;
+            case MetadataKind.Broker: StartOrStop(new(write.Key.Number)); break;
+            case MetadataKind.PreferredElection: Remove(write.Key); break;
+            case MetadataKind.TopicSettings: ChangeSettings(write.Key.Name); break;
+            case MetadataKind.Topic or MetadataKind.Deletion when write is RemoveEntry:
+                RemoveByHand(write.Key.Name);
+                break;
+            case MetadataKind.Topic: WriteTopic(write.Key.Name); break;
+        }
+    }
+
+    private void ChangeSettings(params ReadOnlySpan<string> topics)
+    {
+        foreach (var topic in topics)
+        {
+            if (Dice.OneIn(3)) Remove(Znodes.Settings(topic));
+            else Put(Znodes.Settings(topic), Random.Settings());
+        }
+    }
+
+    private void RequestDeletion(string topic)
+    {
+        if (_deletesTopics) Put(Znodes.Deletion(topic), new EmptyEntry());
+    }
+
+    /// <summary>Adds a partition to a topic, or creates the topic. A tool that restores a backup also writes the
+    /// partition's state.</summary>
+    private void WriteTopic(string name)
+    {
+        var old = AssignmentOf(name)?.Partitions ?? [];
+        if (_removedByHand.Contains(name) || old.Length >= MostPartitionsFromTools) return;
+
+        var replicas = Random.Replicas(Dice.AnyOf(1, 2, 3, 3, 4));
+        if (old.IsEmpty) _created = _created.Remove(name);
+        Put(Znodes.Topic(name), new TopicAssignment(old.Add(replicas)));
+        if (!Dice.OneIn(3)) Put(Znodes.State(new(name, old.Length)), new PartitionEntry(Random.State(replicas)));
+    }
+
+    private void ChangeAddress(BrokerId id)
+    {
+        if (RegistrationOf(id) is not { } registration) return;
+        var address = new Endpoint("PLAINTEXT", "PLAINTEXT", "host", Dice.Below(ushort.MaxValue));
+        Put(Znodes.Broker(id), registration with { Endpoints = [address] });
+    }
+
+    private void RemoveByHand(string topic)
+    {
+        if (!_deletesTopics || AssignmentOf(topic) is null) return;
+        _removedByHand = _removedByHand.Add(topic);
+        Remove(Znodes.Topic(topic));
+        foreach (var key in Dice.SomeOf([Znodes.Settings(topic), Znodes.Deletion(topic)])) Remove(key);
+    }
+}

@@ -1,0 +1,77 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>Runs one broker's controller code among simulated brokers, clients, tools and other controllers. Each step
+/// is compared with <see cref="ControllerModel"/>.</summary>
+public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<ControllerWorld>, IWorld<ControllerWorld>
+{
+    /// <summary>One in this many values in a client's request is unusual or invalid.</summary>
+    private const int Oddity = 10;
+
+    private static readonly BrokerId Me = new(1);
+
+    private static readonly ImmutableArray<RandomEvent<ControllerWorld>> Events =
+    [
+        new("the ensemble works", w => w.ServeSome(), w => !w._ensemble.Requests.IsEmpty),
+        new("a reply arrives", w => w.Deliver(), w => !w._ensemble.Replies.IsEmpty),
+        new("several replies arrive", w => w.Exchange(w.Dice.AnyOf(1, 2, 4)), w => !w._ensemble.IsIdle),
+        new("the controller catches up", w => w.CatchUp(), w => !w._ensemble.IsIdle || !w._sent.IsEmpty),
+        new("brokers respond", w => w.SomeBrokersRespond(), w => !w._sent.IsEmpty),
+        new("timers fire", w => w.Fire(w.Dice.SomeOf(w._timers)), w => !w._timers.IsEmpty),
+        new("connect", w => w.Connect(), w => !w._ensemble.IsConnected || w.StoredEpoch == int.MaxValue),
+        new("another candidate acts", w => w.ChangeController(), w => !w._model.IsController),
+        new("the controller seems dead", w => w.SuspectController(), w => w._model.Phase == ControllerPhase.Standby),
+        new("brokers start or stop", w => w.StartOrStopBrokers(), w => w._model.IsController),
+        new("a leader changes an ISR", w => w.ChangeIsrs(), w => w._model.IsController),
+        new("a tool writes znodes", w => w.RunTool(), w => w._model.IsController),
+        new("a write meets a conflict", w => w.Interfere(), w => w._ensemble.Requests.Any(r => r is Write)),
+        new("a client changes topics", w => w.AskAboutTopics(), w => w._model.IsActive),
+        new("leaders must move", w => w.AskToMoveLeaders(), w => w._model.IsActive),
+        new("!an unexpected input arrives", w => w.SendUnexpectedInput()),
+        new("!the connection breaks", w => w.BreakConnection(), w => w._ensemble.IsConnected),
+        new("!the controller is replaced", w => w.ChangeController(), w => w._model.IsController),
+        new("!faults stop", w => w.Recover(), w => w._model.IsActive || !w._ensemble.IsIdle),
+    ];
+
+    private readonly ControllerFence _fence = rules.New<ControllerFence>();
+    private Controller _controller = null!;
+    private ControllerModel _model = null!;
+
+    /// <summary>Whether this run deletes topics. In other runs, partitions go through more elections.</summary>
+    private bool _deletesTopics;
+
+    /// <summary>In this run, a broker loses records in about one of this many restarts.</summary>
+    private int _lossRarity;
+
+    /// <inheritdoc/>
+    public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
+
+    private RandomTopics Random => new(Dice, Oddity);
+
+    /// <inheritdoc/>
+    protected override void Start()
+    {
+        var settings = RandomSettings.Of(Me, Dice);
+        Say(() => $"{settings}");
+        (_controller, _model) = (rules.New<Controller>(settings), new(settings));
+        (_deletesTopics, _lossRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 2, 8));
+        foreach (var id in RandomTopics.Brokers) Register(id);
+        foreach (var name in Dice.SomeOf(RandomTopics.Names))
+        {
+            WriteTopic(name);
+            Register(AnyBroker());
+        }
+        if (Dice.OneIn(3)) Put(Znodes.Controller, new ControllerSeat(Dice.AnyOf(Me, AnyBroker())));
+        Connect();
+        if (Dice.OneIn(2)) Put(Znodes.ControllerEpoch, new ControllerTerm(Dice.AnyOf(4, 7, int.MaxValue)));
+    }
+
+    /// <inheritdoc/>
+    protected override void Offer(List<Move> moves) => Events.Offer(this, moves);
+
+    /// <inheritdoc/>
+    protected override void Take(Move move) => Events.Take(this, move);
+}

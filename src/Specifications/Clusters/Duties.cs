@@ -1,0 +1,45 @@
+using Reference.Checking;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>Collects the effects that a specification requires after one input, and compares them with the actual
+/// effects. The comparison ignores the order of effects, the grouping of reads, and texts for people.</summary>
+internal sealed class Duties
+{
+    private static readonly Requirement NothingElse = new("CTRL", "a broker does only what a rule requires");
+
+    private readonly List<(Requirement Requirement, Effect Effect)> _required = [];
+
+    public IEnumerable<Effect> Effects => _required.Select(duty => duty.Effect);
+
+    public void Add(Requirement requirement, Effect effect) => _required.Add((requirement, effect));
+
+    /// <summary>Returns a failure if a required effect is missing, or if an effect isn't required.</summary>
+    public Broken? Compare(ImmutableArray<Effect> effects)
+    {
+        var unmatched = effects.SelectMany(Essentials).ToList();
+        foreach (var (requirement, effect) in _required)
+        {
+            var at = unmatched.FindIndex(actual => AreSame(effect, actual));
+            if (at < 0) return requirement.Check(false, () => $"this effect is missing: {effect}");
+            unmatched.RemoveAt(at);
+        }
+        return NothingElse.Check(unmatched.Count == 0, () => $"no rule requires this effect: {unmatched[0]}");
+    }
+
+    /// <summary>Compares two effects by their hashes, because C# records don't compare the items of arrays.</summary>
+    public static bool AreSame(Effect one, Effect other) =>
+        one.GetType() == other.GetType() && Fingerprint.Of(one) == Fingerprint.Of(other);
+
+    private static IEnumerable<Effect> Essentials(Effect effect) => effect switch
+    {
+        Watch { Keys.Length: > 1 } watch => watch.Keys.Select(key => new Watch([key])),
+        Read { Keys.Length: > 1 } read => read.Keys.Select(key => new Read([key])),
+        AnswerTopics answer => [answer with { Topics = [.. answer.Topics.Select(t => t with { Message = null })] }],
+        Resign => [new Resign("")],
+        Refuse => [new Refuse("")],
+        Unregistered => [new Unregistered("")],
+        _ => [effect],
+    };
+}

@@ -1,0 +1,23 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>The events that the controller must consider in its next decision about a partition.</summary>
+/// <param name="Suspects">The replicas that may lack acknowledged records.</param>
+/// <param name="Damaged">The replicas whose logs are damaged or unusable.</param>
+/// <param name="LeaderLeft">Whether the registration under which the leader was elected has ended.</param>
+/// <param name="PreferredIsWanted">Whether the preferred replica should take over as the leader.</param>
+internal sealed record ElectionReasons(BrokerSet Suspects, BrokerSet Damaged, bool LeaderLeft, bool PreferredIsWanted)
+{
+    public static readonly ElectionReasons None = new([], [], false, false);
+
+    public ElectionReasons And(ElectionReasons other) => new(Suspects.Union(other.Suspects),
+        Damaged.Union(other.Damaged), LeaderLeft || other.LeaderLeft, PreferredIsWanted || other.PreferredIsWanted);
+
+    public ElectionReasons Suspecting(BrokerId broker, bool isDamaged) =>
+        this with { Suspects = Suspects.Add(broker), Damaged = isDamaged ? Damaged.Add(broker) : Damaged };
+
+    public ElectionReasons Without(BrokerSet brokers) =>
+        this with { Suspects = Suspects.Except(brokers), Damaged = Damaged.Except(brokers) };
+}

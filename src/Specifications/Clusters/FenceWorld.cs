@@ -1,0 +1,104 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>Sends a broker current, late, repeated and forged requests from controllers. The specification derives
+/// each verdict from the list of all requests that the broker has obeyed.</summary>
+public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<FenceWorld>
+{
+    private const string Replaces = "metadata replaces the cache", Deposed = "an old controller's metadata is refused";
+
+    private static readonly Requirement Obedience = new("CTRL-FENCE",
+        "a broker obeys exactly the new requests that the latest elected controller sends to its current registration");
+    private static readonly Requirement Replacement = new("CTRL-SEND-3",
+        "only the first metadata from a controller to a registration replaces the broker's whole metadata cache");
+    private static readonly Requirement Commands = new("CTRL-FENCE-3",
+        "a replica refuses exactly the commands whose leader epoch is lower than the replica's leader epoch");
+
+    private static readonly ImmutableArray<RandomEvent<FenceWorld>> Events =
+    [
+        new("a request arrives", w => w.ReceiveRequest()),
+        new("a command for a replica arrives", w => w.ReceiveCommand()),
+        new("!a controller is elected", w => w._elected++),
+        new("!the broker registers again", w => w._registrations++),
+        new("!the broker restarts", w => w.Start()),
+    ];
+
+    private readonly ControllerFence _fence = rules.New<ControllerFence>();
+    private ControllerSeen _seen = null!;
+    private ImmutableArray<(ControllerRequest Request, int Correlation)> _obeyed;
+    private int _elected;
+    private int _registrations;
+
+    /// <inheritdoc/>
+    public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
+
+    /// <inheritdoc/>
+    public static IReadOnlyList<string> Goals { get; } = [Replaces, Deposed];
+
+    /// <inheritdoc/>
+    protected override void Start()
+    {
+        Say(() => "the broker starts");
+        (_seen, _obeyed) = (ControllerSeen.Nobody, []);
+        _registrations++;
+    }
+
+    /// <inheritdoc/>
+    protected override void Offer(List<Move> moves) => Events.Offer(this, moves);
+
+    /// <inheritdoc/>
+    protected override void Take(Move move) => Events.Take(this, move);
+
+    private void ReceiveRequest()
+    {
+        var own = Dice.OneIn(8) ? BrokerEpoch.Unknown : new(_registrations);
+        var (from, epoch) = (new BrokerId(1), (int)Dice.Near(_elected));
+        var to = Dice.OneIn(3) ? new(Dice.Near(own.Value)) : own;
+        var request = Dice.AnyOf<ControllerRequest>(new UpdateMetadata(from, epoch, to, [], []),
+            new LeaderAndIsr(from, epoch, to, [], []), new StopReplica(from, epoch, to, []));
+        var correlation = (int)Dice.Near(_obeyed.IsEmpty ? 0 : _obeyed[^1].Correlation);
+        Say(() => $"broker epoch {own}, latest controller epoch {_elected}: request {correlation} is {request}");
+
+        var (error, seen) = _fence.Judge(_seen, request, correlation, own, _elected);
+        Report(Obedience.Same(Verdict(request, correlation, own), error));
+        Reach(Deposed, request is UpdateMetadata && _obeyed.Any(o => o.Request.ControllerEpoch > epoch));
+        if (error == ErrorCode.None && request is UpdateMetadata update) CheckReplacement(update);
+        if (error == ErrorCode.None) _obeyed = _obeyed.Add((request, correlation));
+        _seen = seen;
+    }
+
+    private ErrorCode Verdict(ControllerRequest request, int correlation, BrokerEpoch own)
+    {
+        // Epochs and correlation ids start at 0, so a new broker treats all lower values as already seen.
+        var earlier = _obeyed.Select(o => (Epoch: o.Request.ControllerEpoch, o.Correlation)).Append((0, -1));
+        var (epoch, number) = earlier.Max();
+        if (request.ControllerEpoch < epoch) return ErrorCode.StaleControllerEpoch;
+        if (request.ControllerEpoch > _elected) return ErrorCode.NotController;
+        if (own == BrokerEpoch.Unknown || request.BrokerEpoch != own) return ErrorCode.StaleBrokerEpoch;
+        var isNew = request.ControllerEpoch > epoch || correlation > number;
+        return isNew ? ErrorCode.None : ErrorCode.StaleControllerEpoch;
+    }
+
+    private void CheckReplacement(UpdateMetadata update)
+    {
+        var isFirst = !_obeyed.Any(o => o.Request is UpdateMetadata earlier
+            && (earlier.ControllerEpoch, earlier.BrokerEpoch) == (update.ControllerEpoch, update.BrokerEpoch));
+        Report(Replacement.Same(isFirst, _fence.ReplacesAll(_seen, update)));
+        Reach(Replaces, isFirst);
+    }
+
+    private void ReceiveCommand()
+    {
+        var (id, known, sent) = (new PartitionId("t", 0), Dice.OneIn(4) ? null : AnyState(), AnyState());
+        Say(() => $"a replica with the state '{known}' gets commands with the state '{sent}'");
+        var verdict = sent.LeaderEpoch.Value < known?.LeaderEpoch.Value ? ErrorCode.FencedLeaderEpoch : ErrorCode.None;
+        var stop = new StopOrder(id, sent.LeaderEpoch, Delete: Dice.OneIn(2));
+        Report(Commands.Same(verdict, _fence.JudgeOrder(new(id, sent, [], IsNew: Dice.OneIn(2)), known)));
+        Report(Commands.Same(verdict, _fence.JudgeStop(stop, known?.LeaderEpoch ?? LeaderEpoch.None)));
+    }
+
+    private PartitionState AnyState() => new(BrokerId.None, new(Dice.Below(3)), [], [], Dice.Below(3), Dice.Below(3));
+}

@@ -1,0 +1,41 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>What the controller has learned about a topic.</summary>
+/// <param name="Znode">The topic's znode, or null if the controller knows only the topic's name.</param>
+internal sealed record KnownTopic(MetadataNode? Znode = null, TopicOverrides? Settings = null, bool IsDeleting = false)
+{
+    public string? Setting(string name) => Settings?.Values.GetValueOrDefault(name);
+}
+
+/// <summary>What the controller has learned about a partition.</summary>
+internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> Replicas)
+{
+    /// <summary>The last state that the controller has read or successfully written, or null.</summary>
+    public PartitionState? State { get; init; }
+
+    /// <summary>Whether the controller must read the partition's state before it decides anything.</summary>
+    public bool NeedsRead { get; init; } = true;
+
+    /// <summary>The zxid of the last change of the partition's state that the controller has read.</summary>
+    public long ChangedIn { get; init; }
+
+    public ElectionReasons Reasons { get; init; } = ElectionReasons.None;
+
+    /// <summary>The decision that the controller is writing to the ensemble, or null.</summary>
+    public (PartitionState State, ElectionReasons Reasons)? Writing { get; init; }
+
+    /// <summary>The replicas that must delete their logs, and haven't confirmed the deletion yet.</summary>
+    public BrokerSet MustDelete { get; init; } = [];
+
+    /// <summary>Whether the controller waits for no read and no write of this partition's state.</summary>
+    public bool IsIdle => !NeedsRead && Writing is null;
+
+    public BrokerId Preferred => Replicas.IsEmpty ? BrokerId.None : Replicas[0];
+
+    public LeaderEpoch LeaderEpoch => State?.LeaderEpoch ?? LeaderEpoch.None;
+
+    public PartitionOrder Order(bool isNew = false) => new(Id, State!, Replicas, isNew);
+}

@@ -1,0 +1,75 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>Specifies the state that a partition must get (CTRL-LEAD, CTRL-ELR). Each live replica has a rank, and the
+/// first replica with the best rank leads.</summary>
+/// <param name="Live">The partition's live replicas, in the order of the assignment.</param>
+/// <param name="Stopping">The brokers that have announced a planned stop.</param>
+internal sealed record LeaderElection(ImmutableArray<BrokerId> Live, BrokerSet Stopping, int ControllerEpoch,
+    int MinInSync, bool AllowsUnclean)
+{
+    /// <summary>The reasons why a replica can become the leader, from the best to the worst.</summary>
+    private enum Rank
+    {
+        RequestedLeader,
+        PresentLeader,
+        InSync,
+        InSyncButStopping,
+        Eligible,
+        EligibleButStopping,
+        LastKnown,
+        OutOfSync,
+        Damaged,
+    }
+
+    /// <summary>Returns the state of a new partition, or null if none of its replicas is live.</summary>
+    public PartitionState? First(Func<BrokerId, bool> reportsLoss)
+    {
+        if (Live.IsEmpty) return null;
+        var candidates = Live.All(Stopping.Contains) ? Live : Live.RemoveAll(Stopping.Contains);
+        var isr = candidates.Where(replica => !reportsLoss(replica)).DefaultIfEmpty(candidates[0]);
+        return new(isr.First(), new(0), [.. isr], [], ControllerEpoch, Version: 0);
+    }
+
+    /// <summary>Returns the next state of a partition, or null if the partition must keep its state.</summary>
+    public PartitionState? Next(PartitionState now, ElectionReasons reasons, BrokerId preferred)
+    {
+        var complete = now.Isr.Union(now.Elr).Except(reasons.Suspects);
+        var trusted = now with
+        {
+            Isr = now.Isr.Except(reasons.Suspects),
+            Elr = now.Elr.Except(reasons.Suspects),
+            LastKnown = now.LastKnown.Union(now.Isr.Union(now.Elr).Except(complete)).Except(reasons.Damaged),
+        };
+        var worstAllowed = AllowsUnclean ? Rank.Damaged : complete.IsEmpty ? Rank.LastKnown : Rank.EligibleButStopping;
+        var leader = Live.Where(r => RankOf(r) <= worstAllowed).DefaultIfEmpty(BrokerId.None).MinBy(RankOf);
+        var next = leader == BrokerId.None ? trusted with { Leader = leader } : LedBy(leader, trusted);
+        if (next == now && !reasons.LeaderLeft && reasons.Suspects.IsEmpty) return null;
+        return next with
+        {
+            LeaderEpoch = new(now.LeaderEpoch.Value + 1), ControllerEpoch = ControllerEpoch, Version = now.Version + 1,
+        };
+
+        Rank RankOf(BrokerId replica) => trusted.Isr.Contains(replica) switch
+        {
+            true when Stopping.Contains(replica) => Rank.InSyncButStopping,
+            true when reasons.PreferredIsWanted && replica == preferred => Rank.RequestedLeader,
+            true => replica == now.Leader ? Rank.PresentLeader : Rank.InSync,
+            _ when complete.Contains(replica) => Stopping.Contains(replica) ? Rank.EligibleButStopping : Rank.Eligible,
+            _ when trusted.LastKnown.Contains(replica) => Rank.LastKnown,
+            _ => reasons.Damaged.Contains(replica) ? Rank.Damaged : Rank.OutOfSync,
+        };
+    }
+
+    private PartitionState LedBy(BrokerId leader, PartitionState state)
+    {
+        var followers = state.Isr.Contains(leader) ? BrokerSet.Of(Live.Where(state.Isr.Contains)) : [];
+        var isr = followers.Except(Stopping).Add(leader);
+        var complete = state.Isr.Union(state.Elr);
+        var othersStayComplete = complete.Contains(leader) && isr.Count < MinInSync;
+        var elr = othersStayComplete ? complete.Except(isr) : [];
+        return state with { Leader = leader, Isr = isr, Elr = elr, LastKnown = [] };
+    }
+}

@@ -1,0 +1,31 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>The kinds of information that the controller sends to a broker, the most urgent kind first.</summary>
+internal enum NewsKind
+{
+    /// <summary>A command to stop a replica.</summary>
+    Stop,
+
+    /// <summary>A command to lead or follow a partition.</summary>
+    Role,
+
+    /// <summary>The state of a partition, or the list of all brokers, for the broker's metadata cache.</summary>
+    Metadata,
+}
+
+/// <summary>One piece of information that a broker must receive from the controller. An object without a partition
+/// stands for the list of all brokers.</summary>
+internal sealed class News(NewsKind kind, PartitionOrder? order = null, StopOrder? stop = null)
+{
+    public NewsKind Kind => kind;
+    public PartitionOrder? Order => order;
+    public StopOrder? Stop => stop;
+    public PartitionId? Partition => order?.Partition ?? stop?.Partition;
+
+    /// <summary>Returns whether this information makes it unnecessary to send the older information.</summary>
+    public bool Replaces(News older) =>
+        Partition == older.Partition && (kind == older.Kind || (kind, older.Kind) is (NewsKind.Stop, NewsKind.Role));
+}

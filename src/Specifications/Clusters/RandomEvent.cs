@@ -1,0 +1,24 @@
+using Reference.Checking;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>A kind of event in a simulation.</summary>
+/// <param name="Name">The name of the event. The names of faults begin with '!'.</param>
+/// <param name="CanHappen">Returns whether the event is possible now. Null means that it is always possible.</param>
+internal sealed record RandomEvent<TWorld>(string Name, Action<TWorld> Happen, Func<TWorld, bool>? CanHappen = null);
+
+/// <summary>Derives the moves of a simulation from a table of events. The kind 0 is the start of a run.</summary>
+internal static class RandomEvents
+{
+    public static IReadOnlyList<string> Kinds<T>(this ImmutableArray<RandomEvent<T>> events) =>
+        ["start", .. events.Select(e => e.Name)];
+
+    public static void Offer<T>(this ImmutableArray<RandomEvent<T>> events, T world, List<Move> moves)
+    {
+        for (var i = 0; i < events.Length; i++)
+            if (events[i].CanHappen?.Invoke(world) != false) moves.Add(new(Kind: i + 1, Owner: 0));
+    }
+
+    public static void Take<T>(this ImmutableArray<RandomEvent<T>> events, T world, Move move) =>
+        events[move.Kind - 1].Happen(world);
+}

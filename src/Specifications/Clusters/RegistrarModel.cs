@@ -1,0 +1,142 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>The specification of a broker's registration (CTRL-REG). After each read, the broker must take the next
+/// step towards a registration that its own session owns.</summary>
+/// <param name="cluster">The cluster id in the broker's data folder, or null for a new folder.</param>
+/// <param name="report">The registration that the broker must create.</param>
+internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster, BrokerRegistration report)
+{
+    private static readonly Requirement OneCluster = new("CTRL-REG-1",
+        "a broker creates or adopts the cluster id, and refuses to serve another cluster");
+    private static readonly Requirement KnowsItsEpoch = new("CTRL-REG-2",
+        "a broker reports the beginning and the end of each of its registrations");
+    private static readonly Requirement ClearsLeftovers = new("CTRL-REG-3",
+        "a broker deletes the registration of its earlier session");
+    private static readonly Requirement WaitsForItsId = new("CTRL-REG-4",
+        "a broker whose id is taken waits for a limited time, and then stops");
+    private static readonly Requirement Registers = new("CTRL-REG-5",
+        "a broker watches its registration, and registers whenever its id is free");
+    private static readonly Requirement MarksItsFolder = new("CTRL-REBOOT-2",
+        "a broker marks its data folder once, as soon as it no longer has to report a power failure");
+
+    private Duties _duties = new();
+    private MetadataOperation? _writing;
+    private long _session;
+    private BrokerEpoch _epoch = BrokerEpoch.Unknown;
+    private bool _hasMarked;
+    private bool _hasDeadline;
+
+    /// <summary>Whether the last read showed another broker's registration, and nothing has changed since.</summary>
+    private bool _isIdTaken;
+
+    public bool HasGivenUp { get; private set; }
+
+    private MetadataKey Own => Znodes.Broker(settings.Me);
+
+    /// <summary>Returns the model after an input, and a failure if the broker's step breaks a rule.</summary>
+    public (RegistrarModel Model, Broken? Broken) After(Input input, Step<RegistrarState, Effect> step)
+    {
+        var next = (RegistrarModel)MemberwiseClone();
+        next._duties = new();
+        if (!HasGivenUp) next.Learn(input);
+        return (next, next._duties.Compare(step.Effects)
+            ?? KnowsItsEpoch.Same((next._session, next._epoch), (step.State.Session, step.State.Epoch)));
+    }
+
+    private void Learn(Input input)
+    {
+        if (input is Connected or Disconnected or Expired)
+            (_session, _writing, _hasDeadline, _isIdTaken) = ((input as Connected)?.Session ?? 0, null, false, false);
+        switch (input)
+        {
+            case Expired: LearnEpoch(BrokerEpoch.Unknown); break;
+            case Connected: RequireRead(); break;
+            case Changed changed when changed.Key == Own && _session != 0 && _writing is null: RequireRead(); break;
+            case Found found when _writing is null:
+                LearnZnodes(found.Entries.ToDictionary(entry => entry.Key, entry => entry.Node));
+                break;
+            case AlarmRang when _isIdTaken: GiveUp(WaitsForItsId); break;
+            case AlarmRang: _hasDeadline = false; break;
+            case Wrote result:
+                var hasRegistered = _writing is CreateEntry { Ephemeral: true } && result.Error == MetadataError.None;
+                if (hasRegistered) LearnEpoch(new(result.Zxid));
+                RequireRead();
+                break;
+        }
+    }
+
+    private void LearnZnodes(Dictionary<MetadataKey, MetadataNode?> znodes)
+    {
+        _isIdTaken = false;
+        if (znodes[Znodes.Cluster]?.Value is not ClusterName stored)
+        {
+            RequireWrite(OneCluster, new CreateEntry(Znodes.Cluster, new ClusterName(cluster ?? settings.NewCluster)));
+            return;
+        }
+        if (cluster is null) _duties.Add(OneCluster, new JoinCluster(stored.Id));
+        cluster ??= stored.Id;
+        if (cluster == stored.Id) LearnRegistration(znodes[Own]);
+        else GiveUp(OneCluster);
+    }
+
+    private void LearnRegistration(MetadataNode? node)
+    {
+        LearnEpoch(node?.Owner == _session ? new(node.Czxid) : BrokerEpoch.Unknown);
+        if (node?.Value is not BrokerRegistration found)
+        {
+            RequireMark();
+            RequireWrite(Registers, new CreateEntry(Own, report, Ephemeral: true));
+            _hasDeadline = false;
+        }
+        else if (node.Owner == _session)
+        {
+            report = found;
+            RequireMark();
+        }
+        else if (found.Directory == "" || found.Directory != settings.Directory)
+        {
+            if (!_hasDeadline) _duties.Add(WaitsForItsId, new SetAlarm(new RegistrationDue(), settings.PatienceMs));
+            (_hasDeadline, _isIdTaken) = (true, true);
+        }
+        else RequireWrite(ClearsLeftovers, new RemoveEntry(Own, node.Version));
+    }
+
+    private void LearnEpoch(BrokerEpoch epoch)
+    {
+        if (epoch == _epoch) return;
+        if (_epoch != BrokerEpoch.Unknown) _duties.Add(KnowsItsEpoch, new Unregistered(""));
+        if (epoch != BrokerEpoch.Unknown) _duties.Add(KnowsItsEpoch, new Registered(epoch));
+        _epoch = epoch;
+    }
+
+    private void RequireRead()
+    {
+        (_writing, _isIdTaken) = (null, false);
+        _duties.Add(Registers, new Watch([Own]));
+        _duties.Add(Registers, new Read([Own]));
+        _duties.Add(OneCluster, new Read([Znodes.Cluster]));
+    }
+
+    private void RequireWrite(Requirement requirement, MetadataOperation operation)
+    {
+        _duties.Add(requirement, new Write([operation]));
+        _writing = operation;
+    }
+
+    private void RequireMark()
+    {
+        if (_hasMarked || !report.TailKept) return;
+        _duties.Add(MarksItsFolder, new MarkTailKept());
+        _hasMarked = true;
+    }
+
+    private void GiveUp(Requirement requirement)
+    {
+        _duties.Add(requirement, new Refuse(""));
+        HasGivenUp = true;
+    }
+}

@@ -1,0 +1,43 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Specifications.Clusters;
+
+/// <summary>A broker that obeys the controller's requests, but stores no records.</summary>
+internal sealed record SimulatedBroker
+{
+    public ControllerSeen Seen { get; init; } = ControllerSeen.Nobody;
+
+    /// <summary>The partition states in the broker's metadata cache.</summary>
+    public ImmutableDictionary<PartitionId, PartitionState> Cache { get; private init; } =
+        ImmutableDictionary<PartitionId, PartitionState>.Empty;
+
+    /// <summary>The brokers that the metadata cache lists.</summary>
+    public BrokerSet Brokers { get; private init; } = [];
+
+    /// <summary>For each replica, the leader epoch of the last command to lead, follow or stop.</summary>
+    public ImmutableDictionary<PartitionId, LeaderEpoch> Commands { get; private init; } =
+        ImmutableDictionary<PartitionId, LeaderEpoch>.Empty;
+
+    /// <summary>Whether the broker has failed to stop a replica, so that an operator must restart the broker.</summary>
+    public bool NeedsRestart { get; init; }
+
+    public SimulatedBroker Obey(ControllerRequest request, ControllerFence fence)
+    {
+        if (request is not UpdateMetadata update)
+            return this with { Commands = Commands.SetItems(CommandsIn(request)) };
+
+        var cache = fence.ReplacesAll(Seen, update) ? Cache.Clear() : Cache;
+        foreach (var order in update.Partitions)
+            cache = order.IsDeletion ? cache.Remove(order.Partition) : cache.SetItem(order.Partition, order.State);
+        return this with { Cache = cache, Brokers = [.. update.Brokers.Select(broker => broker.Id)] };
+    }
+
+    public static IEnumerable<KeyValuePair<PartitionId, LeaderEpoch>> CommandsIn(ControllerRequest request) =>
+        request switch
+        {
+            LeaderAndIsr roles => roles.Partitions.Select(p => KeyValuePair.Create(p.Partition, p.State.LeaderEpoch)),
+            StopReplica stops => stops.Partitions.Select(p => KeyValuePair.Create(p.Partition, p.LeaderEpoch)),
+            _ => [],
+        };
+}
