@@ -17,6 +17,9 @@ public sealed partial class ControllerWorld
 
     private int StoredEpoch => (_ensemble[Znodes.ControllerEpoch]?.Value as ControllerTerm)?.Epoch ?? 0;
 
+    private bool IsReadingStates =>
+        _ensemble.Requests.Any(request => request is Read { Keys: [{ Kind: MetadataKind.Partition }, ..] });
+
     private void Put(MetadataKey key, MetadataValue value)
     {
         Say(() => $"another program writes {key}: {value}");

@@ -25,6 +25,7 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
         new("another candidate acts", w => w.ChangeController(), w => !w._model.IsController),
         new("the controller seems dead", w => w.SuspectController(), w => w._model.Phase == ControllerPhase.Standby),
         new("brokers start or stop", w => w.StartOrStopBrokers(), w => w._model.IsController),
+        new("brokers change during a read", w => w.StartOrStopBrokers(), w => w.IsReadingStates),
         new("a leader changes an ISR", w => w.ChangeIsrs(), w => w._model.IsController),
         new("a tool writes znodes", w => w.RunTool(), w => w._model.IsController),
         new("a write meets a conflict", w => w.Interfere(), w => w._ensemble.Requests.Any(r => r is Write)),
@@ -61,8 +62,10 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
         foreach (var id in RandomTopics.Brokers) Register(id);
         foreach (var name in Dice.SomeOf(RandomTopics.Names))
         {
+            var restarted = AnyBroker();
+            Unregister(restarted);
             WriteTopic(name);
-            Register(AnyBroker());
+            Register(restarted);
         }
         if (Dice.OneIn(3)) Put(Znodes.Controller, new ControllerSeat(Dice.AnyOf(Me, AnyBroker())));
         Connect();
