@@ -81,7 +81,7 @@ public sealed partial class ControllerWorld
 
     private ErrorCode ResultOfCommand(Send send)
     {
-        if (!Dice.OneIn(_lossRarity)) return Dice.AnyOf(ErrorCode.None, ErrorCode.UnknownTopicOrPartition);
+        if (Dice.OneIn(3)) return Dice.AnyOf(ErrorCode.None, ErrorCode.UnknownTopicOrPartition);
         if (send.Request is StopReplica)
             _brokers = _brokers.SetItem(send.To.Value, _brokers[send.To.Value] with { NeedsRestart = true });
         return Dice.OneIn(4) ? ErrorCode.FencedLeaderEpoch : ErrorCode.KafkaStorageError;

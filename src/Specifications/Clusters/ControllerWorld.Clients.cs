@@ -25,6 +25,15 @@ public sealed partial class ControllerWorld
             2 or 3 => new CreateTopics(NewCall(), [.. names.Select(Random.Topic)], timeoutMs, Dice.OneIn(3)),
             _ => new DeleteTopics(NewCall(), names, timeoutMs),
         });
+        if (Dice.OneIn(4)) AskWhetherAllTopicsCanGrow();
+    }
+
+    /// <summary>Asks for so many partitions that the request often reaches the limit for one request.</summary>
+    private void AskWhetherAllTopicsCanGrow()
+    {
+        var limit = _controller.Settings.MaxPartitions;
+        var growths = RandomTopics.Names.Select(name => new NewPartitions(name, limit, []));
+        Give(new CreatePartitions(NewCall(), [.. growths], TimeoutMs: 0, ValidateOnly: true));
     }
 
     private NewPartitions Growth(string name) => Random.Growth(name, AssignmentOf(name));

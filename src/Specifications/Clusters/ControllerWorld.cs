@@ -58,9 +58,9 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
         var settings = RandomSettings.Of(Me, Dice);
         Say(() => $"{settings}");
         (_controller, _model) = (rules.New<Controller>(settings), new(settings));
-        (_deletesTopics, _lossRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 2, 8));
+        (_deletesTopics, _lossRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 16));
         foreach (var id in RandomTopics.Brokers) Register(id);
-        foreach (var name in Dice.SomeOf(RandomTopics.Names))
+        foreach (var name in Dice.SomeOf(RandomTopics.Names).Add(Dice.AnyIn(RandomTopics.Names)))
         {
             var restarted = AnyBroker();
             Unregister(restarted);
