@@ -338,6 +338,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     private void RunTruncate(Truncate e)
     {
         var before = log.EndOffset;
+        host.PrepareTruncation(this, e.End);
         log.TruncateTo(e.End);
         host.Touch(this);
         if (log.EndOffset != e.End)
@@ -351,6 +352,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
 
     private void RunTruncateFully(TruncateFully e)
     {
+        host.PrepareTruncation(this, e.Start);
         log.RestartAt(e.Start);
         host.Touch(this);
     }

@@ -182,6 +182,13 @@ public sealed partial class HostedPartitions : IPartitions
         _highWatermarksNoted = true;
     }
 
+    /// <inheritdoc cref="LogFolder.PrepareTruncation"/>
+    internal void PrepareTruncation(HostedPartition partition, long end)
+    {
+        _folder.PrepareTruncation(partition.Id, end);
+        if (end < partition.Log.RecoveryPoint) NoteRecoveryPoints();
+    }
+
     /// <summary>Schedules an update of the checkpoint file that says how much of each log is on disk.</summary>
     internal void NoteRecoveryPoints() => _recoveryPointsNoted = true;
 

@@ -63,22 +63,22 @@ public static class TextFile
     /// contains either the old or the new text.</summary>
     public static void Replace(IDisk disk, string path, string text)
     {
-        using (var file = Begin(disk, path, text)) file.Flush();
+        using (var file = Begin(disk, path + Temporary, text)) file.Flush();
         disk.Rename(path + Temporary, path);
         disk.FlushFolder(Path.GetDirectoryName(path) ?? "");
     }
 
-    /// <summary>Replaces the contents of a text file without blocking a thread. After a power failure, the file can
-    /// contain the old text again.</summary>
-    public static async Task ReplaceAsync(IDisk disk, string path, string text)
+    /// <summary>Writes a text file, and flushes it without blocking a thread. A crash can leave the file
+    /// incomplete.</summary>
+    public static async Task WriteAsync(IDisk disk, string path, string text)
     {
-        using (var file = Begin(disk, path, text)) await file.FlushAsync().ConfigureAwait(false);
-        disk.Rename(path + Temporary, path);
+        using var file = Begin(disk, path, text);
+        await file.FlushAsync().ConfigureAwait(false);
     }
 
     private static IFile Begin(IDisk disk, string path, string text)
     {
-        var file = disk.Open(path + Temporary, create: true);
+        var file = disk.Open(path, create: true);
         file.SetLength(0);
         file.Write(0, Encoding.UTF8.GetBytes(text));
         return file;

@@ -7,7 +7,7 @@ using Reference.Replication.Controllers;
 namespace Reference.Broker.Storage;
 
 /// <summary>Manages the directory in which a broker stores its partition logs and checkpoints.</summary>
-public sealed class LogFolder
+public sealed partial class LogFolder
 {
     private const string CleanShutdown = ".kafka_cleanshutdown", BootMark = ".boot-id", DeleteSuffix = "-delete";
     private const string CopiesAnew =
@@ -18,18 +18,19 @@ public sealed class LogFolder
     private readonly IClock _clock;
     private readonly ILogger _log;
     private readonly SortedDictionary<PartitionId, PartitionLog> _logs = [];
-    private readonly Dictionary<PartitionId, long> _highWatermarks;
-
     private readonly string? _bootId;
     private readonly LogLedger _ledger;
     private readonly SortedSet<PartitionId> _lost = [];
     private volatile bool _isMarked;
-    private Task _writing = Task.CompletedTask;
 
-    private LogFolder(IDisk disk, IClock clock, ILogger log, string? bootId, LogLedger ledger, bool stoppedInOrder,
-        bool tailKept, Dictionary<PartitionId, long> highWatermarks) =>
-        (_disk, _clock, _log, _bootId, _ledger, StoppedInOrder, TailKept, _highWatermarks) =
-            (disk, clock, log, bootId, ledger, stoppedInOrder, tailKept, highWatermarks);
+    private LogFolder(IDisk disk, IClock clock, ILogger log, string? bootId, bool stoppedInOrder, bool tailKept)
+    {
+        (_disk, _clock, _log, _bootId, StoppedInOrder, TailKept) = (disk, clock, log, bootId, stoppedInOrder, tailKept);
+        _highWatermarkFile = new(disk, OffsetCheckpoint.HighWatermark);
+        _recoveryPointFile = new(disk, OffsetCheckpoint.RecoveryPoint);
+        _logStartFile = new(disk, OffsetCheckpoint.LogStart);
+        _ledger = LogLedger.Open(disk);
+    }
 
     /// <summary>Whether the broker's last shutdown was clean. After a crash, the last write to each log can be
     /// incomplete.</summary>
@@ -56,16 +57,13 @@ public sealed class LogFolder
     public static LogFolder Open(IDisk disk, IClock clock, Func<string, LogSettings> settingsOf, string? bootId,
         ILogger log, IReadOnlyCollection<PartitionId>? assigned = null)
     {
-        var recoveryPoints = OffsetCheckpoint.Read(disk, OffsetCheckpoint.RecoveryPoint);
-        var startOffsets = OffsetCheckpoint.Read(disk, OffsetCheckpoint.LogStart);
         var names = disk.List("");
         var isNew = !names.Any(name => TryParse(name) is not null);
         var stoppedInOrder = isNew || disk.Exists(CleanShutdown);
         var tailKept = stoppedInOrder
             || (bootId is not null && disk.Exists(BootMark) && TextFile.Read(disk, BootMark).Trim() == bootId);
         var knowsItsLogs = KnowsItsLogs(disk);
-        var folder = new LogFolder(disk, clock, log, bootId, LogLedger.Open(disk), stoppedInOrder, tailKept,
-            OffsetCheckpoint.Read(disk, OffsetCheckpoint.HighWatermark));
+        var folder = new LogFolder(disk, clock, log, bootId, stoppedInOrder, tailKept);
         if (!folder.StoppedInOrder)
             log.LogWarning("{Folder}: the last shutdown wasn't clean, so the broker now verifies the end of each log",
                 disk.Root);
@@ -76,9 +74,11 @@ public sealed class LogFolder
             if (TryParse(name) is not { } partition) continue;
             folder._logs[partition] =
                 PartitionLog.Open(disk, clock, name, settingsOf(partition.Topic), folder.StoppedInOrder,
-                recoveryPoints.GetValueOrDefault(partition), startOffsets.GetValueOrDefault(partition), log, !tailKept);
+                folder._recoveryPointFile.HighestOf(partition), folder._logStartFile.HighestOf(partition), log,
+                lostPower: !tailKept);
         }
         folder.FindLost(knowsItsLogs ? [] : assigned ?? []);
+        folder.RecoverCheckpoints();
         if (tailKept) folder.MarkTailKept();
         disk.Delete(CleanShutdown);
         disk.FlushFolder("");
@@ -144,14 +144,6 @@ public sealed class LogFolder
         _isMarked = true;
     }
 
-    /// <summary>Returns the high watermark that was last saved for a partition, or 0 if none was saved. The result
-    /// always lies within the log.</summary>
-    public long HighWatermarkOf(PartitionId partition)
-    {
-        var high = _highWatermarks.GetValueOrDefault(partition);
-        return _logs.TryGetValue(partition, out var log) ? Math.Clamp(high, log.StartOffset, log.EndOffset) : high;
-    }
-
     /// <summary>Whether enough file descriptors are left to create another log.</summary>
     public bool HasRoomForLogs => _disk.HasRoomForFiles;
 
@@ -159,6 +151,8 @@ public sealed class LogFolder
     /// <param name="isNew">Whether the partition itself is new, so that no records can be missing.</param>
     public PartitionLog Create(PartitionId partition, LogSettings settings, bool isNew = true)
     {
+        // The checkpoint files can still describe a deleted log with the same name.
+        LowerCheckpoints(partition, end: 0);
         var log = PartitionLog.Open(_disk, _clock, partition.ToString(), settings, stoppedInOrder: true,
             recoveryPoint: 0, startOffset: 0, _log);
         _disk.FlushFolder("");
@@ -181,33 +175,6 @@ public sealed class LogFolder
         _disk.FlushFolder("");
         _disk.DeleteFolder(aside);
     }
-
-    /// <summary>Remembers a partition's high watermark in memory. <see cref="CheckpointHighWatermarksAsync"/> later
-    /// writes it to disk.</summary>
-    public void NoteHighWatermark(PartitionId partition, long offset) => _highWatermarks[partition] = offset;
-
-    /// <summary>Writes the high watermarks of all partitions to a checkpoint file, after any earlier checkpoint is
-    /// complete.</summary>
-    public Task CheckpointHighWatermarksAsync()
-    {
-        var text = OffsetCheckpoint.Format(_highWatermarks.OrderBy(entry => entry.Key));
-        return _writing = WriteAfter(_writing, [(OffsetCheckpoint.HighWatermark, text)]);
-    }
-
-    /// <summary>Writes the recovery points and the start offsets of all logs to checkpoint files.</summary>
-    public Task CheckpointLogsAsync()
-    {
-        var recoveryPoints =
-            OffsetCheckpoint.Format(_logs.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.RecoveryPoint)));
-        var starts = OffsetCheckpoint.Format(_logs.Where(entry => entry.Value.StartOffset > 0)
-            .Select(entry => KeyValuePair.Create(entry.Key, entry.Value.StartOffset)));
-        return _writing =
-            WriteAfter(_writing,
-                [(OffsetCheckpoint.RecoveryPoint, recoveryPoints), (OffsetCheckpoint.LogStart, starts)]);
-    }
-
-    /// <summary>Waits until all checkpoints that have begun are written.</summary>
-    public Task WrittenAsync() => _writing;
 
     /// <summary>Flushes all logs to disk and closes their files. Then creates a file that marks the shutdown as
     /// clean.</summary>
@@ -236,12 +203,6 @@ public sealed class LogFolder
     {
         foreach (var log in _logs.Values) log.Dispose();
         _ledger.Dispose();
-    }
-
-    private async Task WriteAfter(Task before, (string Path, string Text)[] files)
-    {
-        await before.ConfigureAwait(false);
-        foreach (var (path, text) in files) await TextFile.ReplaceAsync(_disk, path, text).ConfigureAwait(false);
     }
 
     /// <summary>Returns the partition to which a folder belongs, or null if the folder's name isn't the name of a

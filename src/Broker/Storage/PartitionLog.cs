@@ -26,7 +26,7 @@ public sealed partial class PartitionLog : IDisposable
     {
         (_disk, _clock, Folder, Settings, _segments, Epochs, _log) =
             (disk, clock, folder, settings, segments, epochs, log);
-        StartOffset = Math.Max(startOffset, segments[0].BaseOffset);
+        StartOffset = Math.Clamp(startOffset, segments[0].BaseOffset, EndOffset);
         RecoveryPoint = Math.Min(recoveryPoint, EndOffset);
         _activeSinceMs = clock.WallMs;
     }

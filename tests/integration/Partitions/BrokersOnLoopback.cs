@@ -31,6 +31,9 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     /// <summary>Whether the disks of all brokers have no room for compacted segments.</summary>
     public bool HasNoRoomToCompact { get; set; }
 
+    /// <summary>Brokers that start later finish no background flush before this task has completed.</summary>
+    public Task BackgroundFlushesWaitFor { get; set; } = Task.CompletedTask;
+
     public string FolderOf(int id) => Path.Combine(_root, $"{id}");
 
     public OneBroker Start(int id)
@@ -119,8 +122,12 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
         {
             (_all, _settings) = (all, settings);
             _disk = new(settings.LogDir);
-            var disk = new TroubledDisk(_disk) { HasNoRoom = path => all.HasNoRoomToCompact && path.EndsWith(
-                LogCompaction.Suffix, StringComparison.Ordinal) };
+            var disk = new TroubledDisk(_disk)
+            {
+                HasNoRoom = path => all.HasNoRoomToCompact
+                    && path.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal),
+                BackgroundFlushesWaitFor = all.BackgroundFlushesWaitFor,
+            };
             Folder = LogFolder.Open(disk, SystemClock.Instance, topic => LogSettings.Of(ConfigOf(topic)), "this boot",
                 Said);
             Partitions = new(settings, Folder, this, SystemClock.Instance, Said, (_, _) => []);

@@ -75,6 +75,27 @@ public class LogFolderTests : LogOnDisk
         await again.CloseAsync();
     }
 
+    [Fact, Trait("Rule", "LOG-RECOVER-5")]
+    public async Task A_late_checkpoint_of_a_deleted_log_does_not_apply_to_a_new_log_with_the_same_name()
+    {
+        var flushes = new TaskCompletionSource();
+        var disk = new TroubledDisk(Disk) { BackgroundFlushesWaitFor = flushes.Task };
+        var folder = LogFolder.Open(disk, Clock, _ => Small, BootId, Said);
+        folder.Create(new("t", 0), Small).Append(Batches.Of(0, 0, 1, "committed"));
+        folder.NoteHighWatermark(new("t", 0), 1);
+        var late = folder.CheckpointHighWatermarksAsync();
+
+        folder.Delete(new("t", 0));
+        folder.Create(new("t", 0), Small).Append(Batches.Of(0, 0, 1, "not committed"));
+        flushes.SetResult();
+        await late;
+        folder.Abandon();
+
+        var again = OpenFolder();
+        Assert.Equal(0, again.HighWatermarkOf(new("t", 0)));
+        await again.CloseAsync();
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("1\n0\n")]

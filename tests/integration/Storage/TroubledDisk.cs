@@ -2,7 +2,7 @@ using Reference.Hosting;
 
 namespace Reference.Integration.Storage;
 
-/// <summary>Uses a real disk, but can pretend to have no space or no free file descriptors.</summary>
+/// <summary>Uses a real disk, but can pretend to be slow, full, or out of file descriptors.</summary>
 internal sealed class TroubledDisk(IDisk disk) : IDisk
 {
     private const int NoSpace = 28;     // ENOSPC of Linux
@@ -21,6 +21,9 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
     /// file.</summary>
     public Func<string, bool> HasNoRoom { get; init; } = _ => false;
 
+    /// <summary>No background flush finishes before this task has completed.</summary>
+    public Task BackgroundFlushesWaitFor { get; init; } = Task.CompletedTask;
+
     public string Root => disk.Root;
 
     public bool Exists(string path) => disk.Exists(path);
@@ -30,7 +33,7 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
     public void CreateFolder(string folder) => disk.CreateFolder(folder);
 
     public IFile Open(string path, bool create) =>
-        HasNoRoom(path) ? new FullFile(disk.Open(path, create)) : disk.Open(path, create);
+        new TroubledFile(disk.Open(path, create), HasNoRoom(path), BackgroundFlushesWaitFor);
 
     public void Rename(string from, string to) => disk.Rename(from, to);
 
@@ -46,8 +49,8 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
 
     public int? LockedBy(string path) => disk.LockedBy(path);
 
-    /// <summary>A file on a full disk. It can be read, but each write fails.</summary>
-    private sealed class FullFile(IFile file) : IFile
+    /// <summary>A file whose background flushes can be delayed. If the disk is full, each write fails.</summary>
+    private sealed class TroubledFile(IFile file, bool isDiskFull, Task delay) : IFile
     {
         public string Path => file.Path;
 
@@ -57,21 +60,21 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
 
         public int Read(long offset, Span<byte> buffer) => file.Read(offset, buffer);
 
-        public void Write(long offset, ReadOnlySpan<byte> bytes) => throw Full();
+        public void Write(long offset, ReadOnlySpan<byte> bytes) => Writable().Write(offset, bytes);
 
-        public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> parts) => throw Full();
+        public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> parts) => Writable().Write(offset, parts);
 
         public void SetLength(long length) => file.SetLength(length);
 
-        public void Preallocate(long length) => throw Full();
+        public void Preallocate(long length) => Writable().Preallocate(length);
 
         public void Flush() => file.Flush();
 
-        public Task FlushAsync() => file.FlushAsync();
+        public Task FlushAsync() => Task.WhenAll(file.FlushAsync(), delay);
 
         public void Dispose() => file.Dispose();
 
-        private DiskException Full() =>
-            DiskException.Of(Path, new IOException("No space left on device", NoSpace));
+        private IFile Writable() =>
+            isDiskFull ? throw DiskException.Of(Path, new IOException("No space left on device", NoSpace)) : file;
     }
 }

@@ -1,0 +1,67 @@
+using Reference.Hosting;
+using Reference.Replication;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>A checkpoint file with one offset for each partition.</summary>
+/// <remarks>A stored offset that is too low is safe, so the broker usually writes the file in the background. An offset
+/// after the end of a log would wrongly cover future records, so <see cref="Lower"/> waits for the disk.</remarks>
+internal sealed class CheckpointFile
+{
+    private const string BackgroundSuffix = ".next";
+
+    private readonly IDisk _disk;
+    private readonly string _path;
+    private readonly object _gate = new();
+
+    /// <summary>For each partition, the highest offset that the file could contain after a power failure.</summary>
+    private Dictionary<PartitionId, long> _highest;
+
+    /// <summary>The offsets of the latest write, which may still be running.</summary>
+    private KeyValuePair<PartitionId, long>[] _latest;
+
+    private int _timesLowered;
+
+    /// <exception cref="CorruptFileException">The file has another format.</exception>
+    public CheckpointFile(IDisk disk, string path)
+    {
+        (_disk, _path, _highest) = (disk, path, OffsetCheckpoint.Read(disk, path));
+        _latest = [.. _highest];
+    }
+
+    /// <summary>Returns the highest offset that a starting broker could read from this file for a partition, or 0 if
+    /// the file has no offset for the partition.</summary>
+    public long HighestOf(PartitionId partition) => _highest.GetValueOrDefault(partition);
+
+    /// <summary>Replaces all offsets in the background, after the task <c>before</c> has completed.</summary>
+    public async Task WriteAsync(Task before, KeyValuePair<PartitionId, long>[] offsets)
+    {
+        var timesLowered = _timesLowered;
+        _latest = offsets;
+        foreach (var (partition, offset) in offsets)
+            if (offset > HighestOf(partition)) _highest[partition] = offset;
+
+        await before.ConfigureAwait(false);
+        var temporary = _path + BackgroundSuffix;
+        await TextFile.WriteAsync(_disk, temporary, OffsetCheckpoint.Format(offsets)).ConfigureAwait(false);
+        lock (_gate)
+        {
+            // If Lower has replaced the file meanwhile, the offsets of this write are out of date.
+            if (timesLowered == _timesLowered) _disk.Rename(temporary, _path);
+            else _disk.Delete(temporary);
+        }
+    }
+
+    /// <summary>Lowers each partition's offset to at most <c>limitOf(partition)</c>, and waits until the file is on
+    /// disk. Writes nothing if no offset is too high.</summary>
+    public void Lower(Func<PartitionId, long> limitOf)
+    {
+        if (_highest.All(entry => entry.Value <= limitOf(entry.Key))) return;
+
+        lock (_gate) _timesLowered++;
+        _highest = [];
+        foreach (var (partition, offset) in _latest) _highest[partition] = Math.Min(offset, limitOf(partition));
+        _latest = [.. _highest];
+        TextFile.Replace(_disk, _path, OffsetCheckpoint.Format(_latest));
+    }
+}

@@ -1,0 +1,66 @@
+using Reference.Replication;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>Stores the high watermark, the recovery point and the start offset of each log.</summary>
+public sealed partial class LogFolder
+{
+    private readonly CheckpointFile _highWatermarkFile, _recoveryPointFile, _logStartFile;
+    private readonly Dictionary<PartitionId, long> _highWatermarks = [];
+    private Task _writing = Task.CompletedTask;
+
+    private CheckpointFile[] CheckpointFiles => [_highWatermarkFile, _recoveryPointFile, _logStartFile];
+
+    /// <summary>Returns the high watermark that was last saved for a partition, or 0 if none was saved. The result
+    /// always lies within the log.</summary>
+    public long HighWatermarkOf(PartitionId partition)
+    {
+        var high = _highWatermarks.GetValueOrDefault(partition);
+        return _logs.TryGetValue(partition, out var log) ? Math.Clamp(high, log.StartOffset, log.EndOffset) : high;
+    }
+
+    /// <summary>Remembers a partition's high watermark in memory. <see cref="CheckpointHighWatermarksAsync"/> later
+    /// writes it to disk.</summary>
+    public void NoteHighWatermark(PartitionId partition, long offset) => _highWatermarks[partition] = offset;
+
+    /// <summary>Writes the high watermarks of all partitions to a checkpoint file, after any earlier checkpoint is
+    /// complete.</summary>
+    public Task CheckpointHighWatermarksAsync() =>
+        _writing = _highWatermarkFile.WriteAsync(_writing, [.. _highWatermarks.OrderBy(entry => entry.Key)]);
+
+    /// <summary>Writes the recovery points and the start offsets of all logs to checkpoint files.</summary>
+    public Task CheckpointLogsAsync()
+    {
+        var recoveryPoints = _logs.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.RecoveryPoint));
+        var starts = _logs.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.StartOffset));
+        _writing = _recoveryPointFile.WriteAsync(_writing, [.. recoveryPoints]);
+        return _writing = _logStartFile.WriteAsync(_writing, [.. starts.Where(entry => entry.Value > 0)]);
+    }
+
+    /// <summary>Waits until all checkpoints that have begun are written.</summary>
+    public Task WrittenAsync() => _writing;
+
+    /// <summary>Lowers a log's checkpoints on disk before a truncation removes records that the checkpoints mark as
+    /// committed. A truncation after a clean election removes no committed records, so it doesn't wait here.</summary>
+    [Rule("REPL-TRUNC-3")]
+    public void PrepareTruncation(PartitionId partition, long end)
+    {
+        if (end < _highWatermarkFile.HighestOf(partition) || end < _logStartFile.HighestOf(partition))
+            LowerCheckpoints(partition, end);
+    }
+
+    private void LowerCheckpoints(PartitionId partition, long end)
+    {
+        foreach (var file in CheckpointFiles)
+            if (end < file.HighestOf(partition)) file.Lower(other => other == partition ? end : long.MaxValue);
+    }
+
+    /// <summary>A starting broker lowers each stored offset that lies after the end of its log.</summary>
+    [Rule("LOG-RECOVER-5")]
+    private void RecoverCheckpoints()
+    {
+        foreach (var file in CheckpointFiles)
+            file.Lower(partition => _logs.TryGetValue(partition, out var log) ? log.EndOffset : 0);
+        foreach (var partition in _logs.Keys) NoteHighWatermark(partition, _highWatermarkFile.HighestOf(partition));
+    }
+}
