@@ -4,11 +4,12 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Checks that a real follower always ends up with its leader's log. Meanwhile, leaders delete old records,
-/// and unclean elections bring back old logs.</summary>
+/// <summary>Checks that a real follower always ends up with its leader's log. During a run, leaders delete old records,
+/// and replicas with outdated logs become leaders.</summary>
 internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, IWorld<CatchUpWorld>
 {
-    /// <summary>A follower can use this many requests to catch up, and one more for each epoch in its log.</summary>
+    /// <summary>To catch up, a follower may send one request for each leader epoch in its log, plus this number of
+    /// requests.</summary>
     private const int SpareRequests = 5;
 
     private const string InsideBatch = "the leader's log starts inside a batch that the follower needs",
@@ -36,7 +37,11 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
 
     public static IReadOnlyList<string> Goals { get; } = [InsideBatch, BeyondLeader];
 
-    protected override void Start() => Boot(ReplicaDisk.EmptyAt(0));
+    protected override void Start()
+    {
+        Say(() => Reports.Notation);
+        Boot(ReplicaDisk.EmptyAt(0));
+    }
 
     protected override void Offer(List<Move> moves)
     {
@@ -73,7 +78,7 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
 
     private void Boot(ReplicaDisk disk)
     {
-        Say(() => $"the follower starts with the log {disk.Read()}");
+        Say(() => $"the follower starts with {Reports.Describe(disk)}");
         _follower = new(replica.Recover(disk.Read(), new(MinInSync: 1), cleanly: true), disk);
         AnnounceLeader();
     }
@@ -89,7 +94,8 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
         for (var left = SpareRequests + _follower.Disk.Epochs.Length; left > 0; left--) Respond(int.MaxValue);
 
         var copy = _follower.Disk.ToModel();
-        Report(FollowerCatchesUp.Same((log.End, log.End), (copy.End, _follower.State.HighWatermark)));
+        Report(FollowerCatchesUp.Same("log end", log.End, copy.End));
+        Report(FollowerCatchesUp.Same("high watermark", log.End, _follower.State.HighWatermark));
         Report(LogsAreEqual.SameItems(log.Records.TakeLast(copy.Records.Length), copy.Records));
     }
 
@@ -101,7 +107,8 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
         if (request is AskEpochEnd question) Give(AtBatchStart(_leader.Answer(question)));
     }
 
-    /// <summary>A broker can remove only whole batches, so it rounds the leader's offset down (REPL-TRUNC-2).</summary>
+    /// <summary>Rounds the offset in a leader's response down to the start of a batch, because a follower can remove
+    /// only whole batches (REPL-TRUNC-2).</summary>
     private EpochEndAnswered AtBatchStart(EpochEndAnswered answer)
     {
         var offset = answer.End.EndOffset;
@@ -112,7 +119,7 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
     private void Give(ReplicaInput input)
     {
         var step = replica.Take(_follower.State, input);
-        Say(() => $"{input}; effects: {string.Join(", ", step.Effects)}");
+        Say(() => $"{input}; effects: {Reports.Describe(step.Effects)}");
         _follower = _follower with { State = step.State };
         foreach (var effect in step.Effects) _follower = _follower.Run(effect, input);
 

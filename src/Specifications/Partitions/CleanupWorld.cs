@@ -8,14 +8,15 @@ namespace Reference.Specifications.Partitions;
 /// event uses a new log.</summary>
 internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWorld>
 {
-    /// <summary>Most random numbers are below this bound, so that they often hit a limit exactly.</summary>
+    /// <summary>The upper bound of most random sizes, times and settings. With small numbers, a size or an age often
+    /// equals its limit exactly.</summary>
     private const int Small = 6;
 
     private const string Deleted = "a segment is deleted", Compacted = "a segment is compacted",
         TombstoneRemoved = "a tombstone is removed";
 
     private static readonly Requirement
-        RetentionIsSpecified = new("LOG-RETAIN-1", "after retention, the log starts behind all expired segments"),
+        RetentionIsSpecified = new("LOG-RETAIN-1", "after retention, the log starts after all expired segments"),
         CompactionIsDue = new("LOG-COMPACT-1", "compaction rewrites the specified number of segments"),
         TombstonesExpire = new("LOG-COMPACT-3", "a tombstone stays for delete.retention.ms after its first compaction"),
         LatestValuesStay = new("LOG-COMPACT", "compaction removes exactly the replaced records and old tombstones"),
@@ -107,8 +108,8 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
         bool WasCompactedLongAgo(int offset) => passes.Any(pass => offset < pass.UpTo && pass.AtMs + keptMs <= nowMs);
     }
 
-    /// <summary>Each replica reports one offset. The offsets serve as log starts for the low watermark, and as log ends
-    /// for the high watermark.</summary>
+    /// <summary>Gives each replica a random offset, and checks that the low and the high watermark both equal the
+    /// lowest offset in the ISR.</summary>
     private void FindWatermarks()
     {
         BrokerId[] followers = [new(0), new(2), new(3)];

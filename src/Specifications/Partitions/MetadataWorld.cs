@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Compares sets of brokers, ids, epochs and leader-epoch histories with plain sets, numbers and lists. The
-/// other specifications of a partition use these types, so they rely on this check.</summary>
+/// <summary>Checks the types for sets of brokers, ids and leader-epoch histories against plain collections and numbers.
+/// The model of a replica uses some of these types, so it can't notice their bugs.</summary>
 internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<MetadataWorld>
 {
     private const int Brokers = 5;
@@ -15,7 +15,7 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
     private static readonly Requirement
         SetsAreSets = new("REPL-ISR", "a set of brokers behaves like a sorted set of numbers"),
         IdsAreNumbers = new("REPL", "ids and epochs behave like the numbers in Kafka's protocol"),
-        FilesAreChecked = new("REPL-EPOCH", "an epoch file is accepted exactly if its epochs and offsets increase"),
+        FilesAreChecked = new("REPL-EPOCH", "an epoch file is valid if and only if epochs and offsets increase"),
         HistoriesDescribeLogs = new("REPL-EPOCH", "a leader-epoch history agrees with the epochs of the records");
 
     private BrokerSet _set = [];
@@ -60,9 +60,11 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
 
         Report(SetsAreSets.SameItems(_numbers, _set.Select(broker => broker.Value)));
         Report(SetsAreSets.SameItems(_numbers, Enumerable.Range(0, _set.Count).Select(at => _set[at].Value)));
-        Report(SetsAreSets.Same(
-            (_numbers.IsEmpty, _numbers.Contains(one), _numbers.IsSubsetOf(many), _numbers.SetEquals(many)),
-            (_set.IsEmpty, _set.Contains(new(one)), _set.IsSubsetOf(other), _set.Equals((object)other))));
+        Report(SetsAreSets.Same("is empty", _numbers.IsEmpty, _set.IsEmpty));
+        Report(SetsAreSets.Same($"contains {one}", _numbers.Contains(one), _set.Contains(new(one))));
+        Report(SetsAreSets.Same("is a subset of the other set", _numbers.IsSubsetOf(many), _set.IsSubsetOf(other)));
+        Report(SetsAreSets.Same("equals the other set", _numbers.SetEquals(many), _set.Equals((object)other)));
+        Report(SetsAreSets.Same("equals null", false, other.Equals(null)));
         Reach(FullSet, _numbers.Count == Brokers);
     }
 
@@ -93,7 +95,7 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
         var increases = file.Zip(file.Skip(1))
             .All(pair => pair.First.Epoch < pair.Second.Epoch && pair.First.StartOffset < pair.Second.StartOffset);
         var history = TryRead(file);
-        Report(FilesAreChecked.Same(increases, history is not null));
+        Report(FilesAreChecked.Same("is accepted", increases, history is not null));
         Reach(DamagedFile, history is null);
         if (!increases || history is null || file.IsEmpty) return;
 
@@ -112,7 +114,9 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
 
         var (shorter, truncated) = (log.KeepBelow(inLog), history.TruncateTo(offset));
         Report(HistoriesDescribeLogs.SameItems(shorter.History(), truncated.Entries));
-        Report(HistoriesDescribeLogs.Same(shorter.LastEpoch == log.LastEpoch, history.Equals((object)truncated)));
+        var isUnchanged = shorter.LastEpoch == log.LastEpoch;
+        Report(HistoriesDescribeLogs.Same("is unchanged", isUnchanged, history.Equals((object)truncated)));
+        Report(HistoriesDescribeLogs.Same("equals null", false, history.Equals(null)));
     }
 
     private static LeaderEpochs? TryRead(ImmutableArray<EpochStart> file)

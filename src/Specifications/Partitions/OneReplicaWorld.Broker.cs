@@ -21,7 +21,7 @@ internal sealed partial class OneReplicaWorld
     /// <summary>Passes an input to the replica, and carries out at most the given number of effects.</summary>
     private Step<ReplicaState, ReplicaEffect> Run(ReplicaInput input, int maxEffects)
     {
-        Say(() => $"{_nowMs} ms: {input}");
+        Say(() => $"at {_nowMs} ms, the replica gets {input}");
         var step = replica.Take(_host.State, input);
         _host = _host with { State = step.State };
         foreach (var effect in step.Effects.Take(maxEffects)) CarryOut(effect, input);
@@ -30,8 +30,9 @@ internal sealed partial class OneReplicaWorld
 
     private void CarryOut(ReplicaEffect effect, ReplicaInput input)
     {
-        Say(() => $"effect: {effect}");
-        Report(EffectsFitTheFiles.Check(_host.Disk.Allows(effect), () => $"'{effect}' with log {_host.Disk.Read()}"));
+        Say(() => $"effect: {Reports.Describe([effect])}");
+        Report(EffectsFitTheFiles.Check(_host.Disk.Allows(effect),
+            () => $"'{effect}' is impossible with {Reports.Describe(_host.Disk)}"));
         if (GoalOf(effect) is { } goal) Reach(goal);
         _host = _host.Run(effect, input);
     }
@@ -56,7 +57,8 @@ internal sealed partial class OneReplicaWorld
         Give(new Flushed(offset));
     }
 
-    /// <summary>The broker carries out only the first effects of an input, and then crashes.</summary>
+    /// <summary>Passes an input to the replica, and crashes the broker after at most two of the resulting
+    /// effects.</summary>
     private void FailDuring(ReplicaInput input)
     {
         Run(input, maxEffects: Dice.Below(3));
@@ -76,10 +78,12 @@ internal sealed partial class OneReplicaWorld
     private void Boot(ReplicaDisk disk, bool wasShutDown, bool isIncomplete)
     {
         var settings = ReplicaInputs.Settings(Dice);
-        Say(() => $"the broker starts with {(isIncomplete ? "the damaged" : "the")} log {disk.Read()}; {settings}");
+        Say(() => $"broker {ReplicaModel.Me} starts with {Reports.Describe(disk)}; {settings}");
+        if (isIncomplete) Say(() => "the broker finds that its disk has lost records");
         _host = new(replica.Recover(disk.Read(), settings, wasShutDown, isIncomplete), disk);
         _model = new(disk, settings, wasShutDown, isIncomplete);
-        Report(StateIsSpecified.Same((ReplicaModel.Me, ReplicaModel.MaxLagMs), (replica.Me, replica.LagTimeMaxMs)));
+        Report(StateIsSpecified.Same("broker id", ReplicaModel.Me, replica.Me));
+        Report(StateIsSpecified.Same("replica.lag.time.max.ms", ReplicaModel.MaxLagMs, replica.LagTimeMaxMs));
         CheckState();
     }
 }

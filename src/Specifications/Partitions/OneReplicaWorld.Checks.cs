@@ -9,7 +9,7 @@ internal sealed partial class OneReplicaWorld
 {
     private static readonly Requirement
         EffectsAreSpecified = new("REPL", "a replica sends the specified messages and sets the specified timers"),
-        EffectsFitTheFiles = new("REPL", "each effect fits the files that the earlier effects have written"),
+        EffectsFitTheFiles = new("REPL", "the broker can carry out each effect with its current files"),
         RefusalsAreReported = new("REPL-PRODUCE", "the broker learns whether the replica has refused a batch"),
         IgnoringIsExplained = new("REPL", "a replica that ignores an input says why"),
         StateIsSpecified = new("REPL-ROLE", "a replica shows its broker the specified role and partition state"),
@@ -17,8 +17,8 @@ internal sealed partial class OneReplicaWorld
         LogIsSpecified = new("REPL", "the log has the specified start, end and flushed offset"),
         CommitsAreSpecified = new("REPL-HW", "the high watermark marks the end of the committed records"),
         EpochsAreSpecified = new("REPL-EPOCH", "the leader-epoch history gives each record its own leader epoch"),
-        FlushesAreNeeded = new("REPL-ACK-4", "a replica asks for a flush exactly if it needs one to go on"),
-        OnlyFollowersFetch = new("REPL-ROLE", "a replica sends requests to a leader exactly while it follows"),
+        FlushesAreNeeded = new("REPL-ACK-4", "a replica asks for a flush if and only if it needs one"),
+        OnlyFollowersFetch = new("REPL-ROLE", "followers send requests to the leader, and other replicas don't"),
         ReadsAreSpecified = new("REPL-READ", "each read and each request for an offset gets the specified response");
 
     private void CheckStep(ReplicaState before, ReplicaInput input, Step<ReplicaState, ReplicaEffect> step)
@@ -27,7 +27,7 @@ internal sealed partial class OneReplicaWorld
         Report(FlushesAreNeeded.Check(_model.NeedsFlush || !step.Effects.Any(effect => effect is Flush),
             () => "the flush is unnecessary"));
         if (input is ProduceReceived or ProducersRead)
-            Report(RefusalsAreReported.Same(_model.RefusesBatch, step.Ignored is not null));
+            Report(RefusalsAreReported.Same("is refused", _model.RefusesBatch, step.Ignored is not null));
         else if (input is not SettingsChanged && step.Effects.IsEmpty && step.State == before)
             Report(IgnoringIsExplained.Check(step.Ignored is not null, () => "the replica gives no reason"));
         CheckInvariants(ReplicaInvariants.OfStep, (before, step.State));
@@ -37,7 +37,8 @@ internal sealed partial class OneReplicaWorld
     {
         var actual = effects.Where(effect => !ReplicaModel.IsJudgedByResult(effect))
             .Select(effect => effect is RefuseOrder refusal ? refusal with { Why = "" } : effect);
-        Report(EffectsAreSpecified.SameItems(expected, actual.OrderBy(effect => expected.IndexOf(effect))));
+        Report(EffectsAreSpecified.Check(expected.SequenceEqual(actual.OrderBy(effect => expected.IndexOf(effect))),
+            () => $"specified effects: {Reports.Describe(expected)}; actual effects: {Reports.Describe(actual)}"));
     }
 
     private void CheckState()
@@ -50,20 +51,25 @@ internal sealed partial class OneReplicaWorld
         if (Broken is null && _model is { Leads: true, StoreRequest: null }) CheckFutureLag();
     }
 
-    /// <summary>Checks which followers the leader would remove from the ISR at a later time, if nothing else happened
-    /// until then. The run continues without this removal.</summary>
+    /// <summary>Checks which followers the leader would remove from the ISR if no follower fetched for a while. This
+    /// check doesn't change the simulated replica.</summary>
     private void CheckFutureLag()
     {
         var timer = new AlarmRang(ReplicaAlarm.LagCheck, _nowMs + Dice.Below((int)ReplicaModel.MaxLagMs + 2));
         CheckEffects(_model.After(timer, _host.Disk).Expected, replica.Take(_host.State, timer).Effects);
-        if (Broken is not null) Say(timer.ToString);
+        if (Broken is not null) Say(() => $"at {timer.NowMs} ms, the leader looks for lagging followers");
     }
 
     private void CheckRole(ReplicaState s)
     {
-        Report(StateIsSpecified.Same((_model.Phase, _model.Partition, _model.Replicas, _model.IsIncomplete),
-            (s.Phase, s.Partition, s.Replicas, s.IsIncomplete)));
-        Report(StateIsSpecified.Same((_model.Settings, _model.MayLackRecords), (s.Settings, s.MayLackRecords)));
+        var asked = _model.Phase == ReplicaPhase.Truncating ? _model.Log.LastEpoch : LeaderEpoch.None;
+        Report(StateIsSpecified.Same("role", _model.Phase, s.Phase));
+        Report(StateIsSpecified.Same("partition state", _model.Partition, s.Partition));
+        Report(StateIsSpecified.Same("replicas", _model.Replicas, s.Replicas));
+        Report(StateIsSpecified.Same("settings", _model.Settings, s.Settings));
+        Report(StateIsSpecified.Same("has a damaged log", _model.IsIncomplete, s.IsIncomplete));
+        Report(StateIsSpecified.Same("may have lost records", _model.MayLackRecords, s.MayLackRecords));
+        Report(StateIsSpecified.Same("epoch whose end the follower asks for", asked, s.AskedEpoch));
         Report(CommitsAreSpecified.Same(_model.Committed, s.HighWatermark));
         Report(FollowersAreKnown.SameItems(_model.Followers.Select(follower => (follower.Broker, follower.End)),
             (s.Lead?.Followers ?? []).Select(follower => (follower.Broker, follower.EndOffset))));
@@ -72,34 +78,38 @@ internal sealed partial class OneReplicaWorld
     private void CheckLog(ReplicaLog log, ReplicaDisk disk)
     {
         var offsets = (_model.Log.Start, _model.Log.End, _model.Flushed);
-        Report(LogIsSpecified.Same(offsets, (log.Start, log.End, log.Flushed)));
-        Report(LogIsSpecified.Same(offsets, (disk.Start, disk.End, disk.Flushed)));
+        Report(LogIsSpecified.Same("in memory", offsets, (log.Start, log.End, log.Flushed)));
+        Report(LogIsSpecified.Same("on disk", offsets, (disk.Start, disk.End, disk.Flushed)));
 
-        // After a restart, the file can still list epochs that have no records in the log.
+        // After a restart, the leader-epoch file can still list epochs that have no records in the log.
         var stored = _model.Leads || _host.HasFetched ? disk.Epochs : disk.EpochsBelow(disk.End);
         var history = _model.Log.History().ToList();
         Report(EpochsAreSpecified.SameItems(history, log.Epochs.Entries));
         Report(EpochsAreSpecified.SameItems(history, _model.Log.EmptyEpoch is null ? stored : disk.Epochs));
     }
 
-    /// <summary>Checks that the replica waits only for events that will come.</summary>
+    /// <summary>Checks that the replica isn't stuck. The replica must have asked for each flush that it needs, and a
+    /// follower must have sent its next request.</summary>
     private void CheckProgress()
     {
         var willFlush = _host.WantsFlush || _host.FlushingTo == _host.Disk.End;
         Report(FlushesAreNeeded.Check(willFlush || !_model.NeedsFlush, () => "no flush covers the last records"));
         if (!_model.Follows || !_model.NeedsFlush)
-            Report(OnlyFollowersFetch.Same(_model.Follows, _host.Request is not null));
+            Report(OnlyFollowersFetch.Same("has sent a request", _model.Follows, _host.Request is not null));
     }
 
     private void CheckReads(ReplicaState s, LeaderEpoch epoch, long offset, LeaderEpoch asked)
     {
-        Report(ReadsAreSpecified.Same(_model.ForConsumer(epoch, offset), replica.Readable(s, epoch, offset)));
-        Report(ReadsAreSpecified.Same(_model.ForFollower(epoch, offset), replica.FetchableBy(s, epoch, offset)));
-        Report(ReadsAreSpecified.Same(_model.ForDebugger(epoch, offset), replica.Inspectable(s, epoch, offset)));
-        Report(ReadsAreSpecified.Same(_model.LatestOffset(epoch), replica.LatestOffset(s, epoch)));
-        Report(ReadsAreSpecified.Same(_model.EndOfEpoch(epoch, asked), replica.EpochEndOffset(s, epoch, asked)));
-        Report(ReadsAreSpecified.Same(_model.Committed, replica.DeletableUpTo(s)));
-        if (Broken is not null) Say(() => $"clients in epoch {epoch} read offset {offset}, and ask for epoch {asked}");
+        Compare("consumer's fetch", _model.ForConsumer(epoch, offset), replica.Readable(s, epoch, offset));
+        Compare("follower's fetch", _model.ForFollower(epoch, offset), replica.FetchableBy(s, epoch, offset));
+        Compare("debugging tool's fetch", _model.ForDebugger(epoch, offset), replica.Inspectable(s, epoch, offset));
+        Compare("latest offset", _model.LatestOffset(epoch), replica.LatestOffset(s, epoch));
+        Compare("end of the epoch", _model.EndOfEpoch(epoch, asked), replica.EpochEndOffset(s, epoch, asked));
+        Compare("limit for DeleteRecords", _model.Committed, replica.DeletableUpTo(s));
+        if (Broken is not null)
+            Say(() => $"clients that know leader epoch {epoch} read offset {offset}, and ask where epoch {asked} ends");
+
+        void Compare<T>(string what, T specified, T actual) => Report(ReadsAreSpecified.Same(what, specified, actual));
     }
 
     private void CheckInvariants<T>(ImmutableArray<Invariant<T>> invariants, T value)

@@ -26,8 +26,11 @@ internal sealed partial class OneReplicaWorld(Replica replica) : DrawnWorld<OneR
 
     private ReplicaInputs Inputs => new(Dice, _model, _nowMs);
 
-    protected override void Start() =>
+    protected override void Start()
+    {
+        Say(() => Reports.Notation);
         Boot(ReplicaDisk.EmptyAt(Dice.AnyOf(0, 0, 1, 5)), wasShutDown: true, isIncomplete: false);
+    }
 
     protected override void Offer(List<Move> moves)
     {

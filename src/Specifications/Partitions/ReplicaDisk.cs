@@ -21,8 +21,8 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
     public LogModel ToModel() =>
         new(Start, [.. Enumerable.Range((int)Start, (int)(End - Start)).Select(offset => EpochAt(offset))]);
 
-    /// <summary>Returns whether an effect fits the present content of the files. An effect doesn't fit if it comes
-    /// before a write that it depends on, or if it deletes nothing although it should.</summary>
+    /// <summary>Returns whether the broker can carry out an effect with the current files. For example, an append must
+    /// start at the log's end, and a truncation must remove something.</summary>
     public bool Allows(ReplicaEffect effect) => effect switch
     {
         Append e => e.Batch.BaseOffset == End && e.Batch.Epoch == EpochAt(End),

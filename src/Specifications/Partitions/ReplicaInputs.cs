@@ -46,11 +46,12 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
     /// <summary>Returns a leader epoch for a request. This is usually the replica's current epoch.</summary>
     public LeaderEpoch Epoch() => Usually(model.Epoch, AnyEpoch());
 
-    /// <summary>Returns one of the leader epochs in the log, or a neighboring epoch.</summary>
+    /// <summary>Returns a leader epoch that differs by at most 1 from an epoch in the log.</summary>
     public LeaderEpoch EpochInLog() =>
         Near(Log.Records.IsEmpty || dice.OneIn(4) ? Log.LastEpoch : dice.AnyIn(Log.Records));
 
-    /// <summary>Returns an offset at or next to one of the offsets at which the replica's behavior changes.</summary>
+    /// <summary>Returns an offset near the log's start, the log's end, the high watermark, or the start of the leader's
+    /// epoch.</summary>
     public long Offset() => dice.Near(dice.AnyOf(Log.Start, model.Committed, model.EndAtElection, Log.End));
 
     private PartitionState? StoredState()

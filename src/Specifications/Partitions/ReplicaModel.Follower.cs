@@ -53,9 +53,14 @@ internal sealed partial record ReplicaModel
         SendRequest();
     }
 
-    private LogModel? TryAppend(LogModel? log, Batch batch) => log is not null
-        && log.End <= batch.BaseOffset && batch.BaseOffset <= batch.LastOffset
-        && log.LastEpoch <= batch.Epoch && batch.Epoch <= Epoch ? log.Append(batch) : null;
+    /// <summary>Returns the log with one more batch, or null if the batch doesn't continue the log.</summary>
+    private LogModel? TryAppend(LogModel? log, Batch batch)
+    {
+        if (log is null) return null;
+        var hasValidOffsets = log.End <= batch.BaseOffset && batch.BaseOffset <= batch.LastOffset;
+        var hasValidEpoch = log.LastEpoch <= batch.Epoch && batch.Epoch <= Epoch;
+        return hasValidOffsets && hasValidEpoch ? log.Append(batch) : null;
+    }
 
     private void Resynchronize(long leaderStart)
     {

@@ -6,7 +6,8 @@ namespace Reference.Specifications.Partitions;
 /// <summary>Specifies how a leader changes the ISR in the metadata store (REPL-ISR).</summary>
 internal sealed partial record ReplicaModel
 {
-    /// <summary>The brokers that may be in the stored ISR, because the result of a write is unknown.</summary>
+    /// <summary>The ISR that the leader may have written to the metadata store. The set is empty if the leader knows
+    /// the results of all its writes.</summary>
     private BrokerSet _possibleMembers = [];
 
     /// <summary>The leader's request that the metadata store hasn't answered yet, or null.</summary>
@@ -40,8 +41,8 @@ internal sealed partial record ReplicaModel
 
     private bool IsLargeEnough(BrokerSet isr) => isr.Count >= Settings.MinInSync || isr.Count >= Replicas.Count;
 
-    /// <summary>The leader must write the given ISR with the matching eligible leader replicas. The leader writes
-    /// nothing if both are already stored, or if it is still waiting for the metadata store.</summary>
+    /// <summary>Requires the leader to write the given ISR to the metadata store. The leader must not write if nothing
+    /// would change, or if its previous request has no response yet.</summary>
     private void Propose(BrokerSet isr, FetchReceived? joiner = null)
     {
         var known = Partition!;

@@ -15,7 +15,8 @@ internal sealed partial record ReplicaModel
 
     public FollowerModel? FollowerOn(BrokerId broker) => Followers.FirstOrDefault(f => f.Broker == broker);
 
-    /// <summary>Does everything that a leader must do as soon as it can.</summary>
+    /// <summary>Commits records, responds to waiting producers, and updates the list of replicas that are eligible to
+    /// lead. A leader must do this after every input.</summary>
     private void DoLeadersDuties()
     {
         Commit();

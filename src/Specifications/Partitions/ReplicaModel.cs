@@ -5,8 +5,8 @@ namespace Reference.Specifications.Partitions;
 
 /// <summary>The specification of one replica. For each input, it says what the log must contain afterwards, and which
 /// messages the replica must send.</summary>
-/// <remarks>An input first changes what the replica knows. A leader's duties then follow from this knowledge alone,
-/// whatever the input was. The method <see cref="After"/> changes only a copy of the model.</remarks>
+/// <remarks>The model first records what the replica learns from an input. Then it computes from its state what a
+/// leader must do. The method <see cref="After"/> changes only a copy of the model.</remarks>
 internal sealed partial record ReplicaModel
 {
     /// <summary>The value of replica.lag.time.max.ms.</summary>
@@ -43,8 +43,8 @@ internal sealed partial record ReplicaModel
 
     public ReplicaSettings Settings { get; private set; }
 
-    /// <summary>The effects that the last input must cause, in any order. The list omits the kinds of effect that
-    /// <see cref="IsJudgedByResult"/> names.</summary>
+    /// <summary>The effects that the latest input must cause, in any order. The list omits effects for which
+    /// <c>IsJudgedByResult</c> returns true.</summary>
     public ImmutableArray<ReplicaEffect> Expected { get; private set; } = [];
 
     /// <summary>Whether the replica can't go on until its log is flushed to disk.</summary>
@@ -53,8 +53,8 @@ internal sealed partial record ReplicaModel
     /// <summary>The replica may acknowledge the records below this offset (REPL-ACK-4).</summary>
     private long Stored => Settings.Acknowledges == AcknowledgementPoint.Flushed ? Flushed : Log.End;
 
-    /// <summary>Returns whether the model leaves it to the replica when to use this kind of effect. The simulation then
-    /// checks only the resulting state of the broker and its files.</summary>
+    /// <summary>Returns true for effects that the model doesn't predict, such as truncations. For these effects, the
+    /// simulation checks the resulting state of the broker and its files.</summary>
     public static bool IsJudgedByResult(ReplicaEffect effect) =>
         effect is WriteEpoch or AppendFetched or Truncate or TruncateFully or MoveLogStart or Flush or StopFetching;
 
@@ -68,7 +68,8 @@ internal sealed partial record ReplicaModel
         return next;
     }
 
-    /// <summary>Handles an input. An input that matches no case must have no effect.</summary>
+    /// <summary>Applies an input to the model. A replica must ignore every input that this method doesn't
+    /// handle.</summary>
     private void Take(ReplicaInput input)
     {
         switch (input)

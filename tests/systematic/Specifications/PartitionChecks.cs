@@ -1,0 +1,23 @@
+using Reference.Checking;
+using Reference.Specifications.Partitions;
+using Reference.Worlds.Catalog;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Systematic.Specifications;
+
+public class PartitionChecksTests
+{
+    private static WorldEntry OneReplica => PartitionChecks.All.Single(world => world.Name == "spec-replica");
+
+    public static TheoryData<string> Bugs => [.. ZooBugs.All.Where(bug => bug.Fits(OneReplica)).Select(bug => bug.Id)];
+
+    [Theory, MemberData(nameof(Bugs))]
+    public void The_specification_finds_each_known_bug_of_a_replica(string id)
+    {
+        var rules = ZooBugs.All.Single(bug => bug.Id == id).AddTo(Rules.True);
+
+        var result = OneReplica.Unguarded(new(rules, [])).Simulate(seed: 1, runs: 1000);
+
+        Assert.NotNull(result.Found);
+    }
+}
