@@ -29,6 +29,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     private readonly Core<Service.ServerState, Service.Input, Service.Effect> _service;
     private readonly Alarms<object> _alarms;
     private readonly Dictionary<NodeId, PeerLink> _links = [];
+    private readonly CandidateWatch _candidate;
     private readonly Queue<Payload> _proposals = [];
     private readonly TaskCompletionSource _fault = new();
     private EnsembleStorage _storage = null!;
@@ -41,6 +42,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         (_settings, _clock, _trace, _logger) = (settings, clock, trace, logger);
         _loop = new($"ensemble server {settings.MyId}", Capacity, Handle, Flush);
         _alarms = new(clock, Ring);
+        _candidate = new(settings.Alarms);
         _startedMs = clock.NowMs;
         var peerSettings =
             new PeerSettings(new(settings.MyId),
@@ -142,10 +144,15 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         switch (item.What)
         {
             case Message message when IsCurrent(item.Link):
-                Take(new Received(item.Link!.Peer, message));
+                _candidate.Heard(item.Link!.Peer);
+                Take(new Received(item.Link.Peer, message));
                 break;
             case Service.Message message when IsCurrent(item.Link):
                 Take(new Service.Received(new(item.Link!.Peer.Value), message, Now()));
+                break;
+            case AlarmRang { Alarm: Alarm.ElectionResend } resend:
+                Take(resend);
+                CloseLinkToSilentCandidate();
                 break;
             case Input input:
                 Take(input);
@@ -157,9 +164,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
                 Open(item.Link!);
                 break;
             case LinkEnded ended when IsCurrent(item.Link):
-                _links.Remove(item.Link!.Peer);
-                _logger.LogInformation("link to server {Peer} ended: {Why}", item.Link.Peer, ended.Why);
-                Take(new Disconnected(item.Link.Peer));
+                Forget(item.Link!, ended.Why);
                 break;
             case SnapshotWritten written:
                 (_takesSnapshot, _snapshotBytes) = (false, written.Bytes);
@@ -190,6 +195,22 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         _links[link.Peer] = link;
         _logger.LogInformation("connected to server {Peer}", link.Peer);
         Take(new Connected(link.Peer));
+    }
+
+    private void CloseLinkToSilentCandidate()
+    {
+        const string Why = "the candidate has been silent for longer than syncLimit";
+        if (_candidate.OnVoteRepeated(_broadcast.State) is not { } silent) return;
+        if (!_links.TryGetValue(silent, out var link)) return;
+        link.Close(Why);
+        Forget(link, Why);
+    }
+
+    private void Forget(PeerLink link, string why)
+    {
+        _links.Remove(link.Peer);
+        _logger.LogInformation("link to server {Peer} ended: {Why}", link.Peer, why);
+        Take(new Disconnected(link.Peer));
     }
 
     private void Flush()

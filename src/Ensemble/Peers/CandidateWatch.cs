@@ -1,0 +1,31 @@
+using Reference.Zab;
+
+namespace Reference.Ensemble.Peers;
+
+/// <summary>Notices during an election that the link to this server's candidate is dead, although the link is still
+/// open. TCP can't detect a frozen process, because the process's operating system still responds.</summary>
+/// <remarks>A live candidate is never silent for long: it repeats its own vote, or responds to this server's vote. The
+/// class counts alarms instead of reading a clock, so a pause of this server doesn't count as silence.</remarks>
+internal sealed class CandidateWatch(AlarmTimes times)
+{
+    private readonly long _mostRepetitions = times.Of(Alarm.LeaderSilent) / times.Of(Alarm.ElectionResend);
+    private (NodeId Candidate, int Round) _watched;
+    private long _repetitions;
+
+    /// <summary>Notes that a message from another server has arrived.</summary>
+    public void Heard(NodeId peer)
+    {
+        if (peer == _watched.Candidate) _repetitions = 0;
+    }
+
+    /// <summary>Notes that this server has repeated its vote. Returns the server's candidate if this candidate has been
+    /// silent for longer than <c>syncLimit</c>, and otherwise null.</summary>
+    [Rule("ZAB-ELECT-7")]
+    public NodeId? OnVoteRepeated(NodeState s)
+    {
+        var candidate = s.Vote.Candidate;
+        if (s.Phase != Phase.Election || !s.Connected.Contains(candidate)) return null;
+        if (_watched != (candidate, s.Round)) (_watched, _repetitions) = ((candidate, s.Round), 0);
+        return ++_repetitions > _mostRepetitions ? candidate : null;
+    }
+}
