@@ -8,7 +8,4 @@ public static class Json
 {
     public static JsonArray ToJson<T>(this IEnumerable<T> items, Func<T, JsonNode?> convert) =>
         new([.. items.Select(convert)]);
-
-    public static JsonObject ToJson(this IReadOnlyDictionary<string, long> counts) =>
-        new(counts.Select(count => new KeyValuePair<string, JsonNode?>(count.Key, count.Value)));
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.SystematicTesting;
+using Reference.Checking.Tools.Coyote;
 using Reference.Hosting;
 using Reference.Zab;
 
@@ -44,10 +45,9 @@ public static class HostExploration
         var reached = new long[EnsembleHistory.Goals.Length];
         long acknowledged = 0, runs = 0;
         var told = 0;
-        configuration = configuration.WithTelemetryEnabled(false).WithConsoleLoggingEnabled(false)
-            .WithPartiallyControlledConcurrencyAllowed(false).WithSystematicFuzzingFallbackEnabled(false)
+        configuration = configuration.WithFullControl()
             .WithCollectionAccessRaceCheckingEnabled(false).WithLockAccessRaceCheckingEnabled(setup.Locks)
-            .WithTraceAnalysisEnabled(false).WithDeadlockTimeout(60_000)
+            .WithTraceAnalysisEnabled(false)
             .WithMaxSchedulingSteps(LongestUnfairness, LongestSchedule);
         using var engine = TestingEngine.Create(configuration, () => HostRun.Run(setup, world =>
         {

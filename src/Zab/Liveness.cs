@@ -15,6 +15,13 @@ public static class Liveness
         "if a quorum of servers is running, connected and allowed to vote, a server wins the election",
         servers => servers.Any(s => s.Leading is not null));
 
+    /// <summary>A leader eventually commits all its proposals. The list contains the state of each server, or null for
+    /// a server that is down.</summary>
+    [Rule("ZAB-LIVE-3")]
+    public static readonly ProgressProperty<IReadOnlyList<NodeState?>> ProposalsAreCommitted = new("ZAB-LIVE-3",
+        "a leader that has a quorum commits all its proposals, even if no client writes again",
+        servers => servers.OfType<NodeState>().All(s => !LeadsAQuorum(s, servers) || s.Committed == s.LastZxid));
+
     /// <summary>Returns the established leader that all other servers follow, or null if there is no such
     /// leader.</summary>
     public static NodeState? LeaderOfAll(IReadOnlyList<NodeState> servers)
@@ -32,6 +39,10 @@ public static class Liveness
     public static bool ServesUnder(NodeState server, NodeState leader) =>
         server.Following?.Stage == FollowerStage.Serving && server.Vote.Candidate == leader.Vote.Candidate
             && server.Epoch == leader.Epoch;
+
+    private static bool LeadsAQuorum(NodeState leader, IReadOnlyList<NodeState?> servers) =>
+        leader.IsEstablished
+            && 1 + servers.Count(s => s is { HasVote: true } && ServesUnder(s, leader)) > servers.Count / 2;
 }
 
 /// <summary>Describes a server that stopped leading, or left its leader. An invariant checks that the server had a good

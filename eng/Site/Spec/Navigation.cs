@@ -21,6 +21,7 @@ internal static class Navigation
         ("Rules", "departures.md", "Departures"),
         ("Checks", "invariants.md", "Invariants"),
         ("Checks", "exploration.md", "Run the checks"),
+        ("Checks", "zoo.md", "Known bugs and their harm"),
         ("Checks", "found.md", "Bugs in our own code"),
         ("Checks", "gaps.md", "Gaps"),
         ("From the code", "generated/normal-run.md", "A run without faults"),

@@ -13,12 +13,19 @@ internal sealed class Network<TState, TMessage>
     private readonly List<Envelope> _inFlight;
     private readonly Envelope? _delivered;
 
-    /// <summary>A message in flight, with the event that delivers it.</summary>
-    private sealed record Envelope(Move Arrival, int From, int To, TMessage Message);
+    /// <summary>For each sender and receiver, the number of messages sent so far. An event identifies its message by
+    /// this count, so that another process can repeat a saved run.</summary>
+    [NotInFingerprint("it only gives names to events")]
+    private readonly int[,] _sent;
+
+    /// <summary>A message in flight, with the event that delivers it. Equal messages between the same nodes have
+    /// the same <c>Number</c>.</summary>
+    private sealed record Envelope(Move Arrival, int From, int To, TMessage Message, int Number);
 
     public Network(Protocol<TState, TMessage> protocol)
     {
         (_protocol, _numbers, _nodes, _inFlight) = (protocol, [], new TState[protocol.Nodes], []);
+        _sent = new int[protocol.Nodes, protocol.Nodes];
         for (var node = 1; node <= protocol.Nodes; node++) Apply(node, protocol.Start(node));
         Broken = Judge();
     }
@@ -27,8 +34,9 @@ internal sealed class Network<TState, TMessage>
     {
         (_protocol, _numbers, _delivered) = (before._protocol, before._numbers, delivered);
         (_nodes, _inFlight) = ([.. before._nodes], [.. before._inFlight]);
+        _sent = (int[,])before._sent.Clone();
         _inFlight.Remove(delivered);
-        var (_, from, to, message) = delivered;
+        var (_, from, to, message, _) = delivered;
         Apply(to, _protocol.Receive(to, _nodes[to - 1], from, message));
         Broken = Judge();
     }
@@ -41,7 +49,7 @@ internal sealed class Network<TState, TMessage>
 
     public ulong Reached => 0;
 
-    public IReadOnlyList<string> Trail => _delivered is not var (_, from, to, message) ? []
+    public IReadOnlyList<string> Trail => _delivered is not var (_, from, to, message, _) ? []
         : [from == to ? $"to itself: {message}" : $"{from}→{to} {message}"];
 
     public ImmutableArray<string> Facts => [.. _nodes.Select((state, index) => $"node {index + 1} is {state}")];
@@ -58,7 +66,7 @@ internal sealed class Network<TState, TMessage>
     {
         var f = new Fingerprint(seed);
         foreach (var state in _nodes) f.Add(NumberOf(state));
-        foreach (var envelope in _inFlight) f.Add(envelope.Arrival.Detail);
+        foreach (var envelope in _inFlight) f.Add(envelope.Number);
         return f.Value;
     }
 
@@ -69,9 +77,10 @@ internal sealed class Network<TState, TMessage>
         {
             if (to < 1 || to > _nodes.Length)
                 throw new InvalidOperationException($"node {node} sends {message} to node {to}, which doesn't exist");
-            _inFlight.Add(new(new(0, to - 1, node - 1, NumberOf((node, to, message))), node, to, message));
+            var arrival = new Move(0, to - 1, node - 1, _sent[node - 1, to - 1]++);
+            _inFlight.Add(new(arrival, node, to, message, NumberOf((node, to, message))));
         }
-        _inFlight.Sort((a, b) => a.Arrival.Detail - b.Arrival.Detail);
+        _inFlight.Sort((a, b) => a.Number - b.Number);
     }
 
     private Broken? Judge() => _protocol.Invariants.FirstOrDefault(invariant => !invariant.Holds(_nodes)) is { } broken

@@ -29,13 +29,23 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     /// an exception, the method draws a shortest run that ends in this failure.</summary>
     public Exploration Explore(TextWriter output, Bounds? bounds = null)
     {
-        var (name, start) = (GetType().Name, new Guarded<Network<TState, TMessage>>(new(this)));
-        var model = new WorldModel<Guarded<Network<TState, TMessage>>>(() => start, judge: state => state.Broken);
-        var explored = Explorer.Run(model, (bounds ?? new()) with { Workers = 1 });
-        if (explored.Violation is not { } violation) output.WriteLine($"{name}: {explored}");
-        else Story.Tell(new Stage<Network<TState, TMessage>>(() => start.World) { World = name, Nodes = nodes },
-            violation.In(name), output);
+        var world = ToWorld(GetType().Name);
+        var explored = world.Explore(new(Seed: 0, Reduced: true, bounds ?? new()));
+        if (explored.Violation is { } violation) world.Tell(violation, output);
+        else output.WriteLine($"{world.Name}: {explored}");
         return explored;
+    }
+
+    /// <summary>Returns a simulation of this protocol, which the commands in <c>Checking.Tools</c> can run by the given
+    /// name.</summary>
+    public ExploredWorld ToWorld(string name) => new(name, $"{GetType().Name} with {nodes} nodes", Search,
+        _ => new Stage<Network<TState, TMessage>>(() => new(this)) { World = name, Nodes = nodes });
+
+    private Exploration Search(ExplorationRequest request)
+    {
+        var start = new Guarded<Network<TState, TMessage>>(new(this));
+        var model = new WorldModel<Guarded<Network<TState, TMessage>>>(() => start, request.Seed, s => s.Broken);
+        return Explorer.Run(model, request.Bounds with { Workers = 1 });
     }
 
     /// <summary>Addresses a message to every node, including its sender.</summary>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Reference.Checking;
+using Reference.Checking.Tools;
 using Reference.Worlds.Breaking;
 
 namespace Reference.Commands;

@@ -1,6 +1,5 @@
 using System.CommandLine;
-using Reference.Checking;
-using Reference.Worlds.Breaking;
+using Reference.Checking.Tools;
 
 namespace Reference.Commands;
 
@@ -16,59 +15,22 @@ public static class ReplayCommand
                 + "the folder of a cluster that wrote traces.",
             Arity = ArgumentArity.OneOrMore,
         };
-        var step = new Option<bool>("--step")
-        {
-            Description = "On a terminal, show the next event of a saved run after each Enter.",
-        };
-        var mermaid = new Option<bool>("--mermaid") { Description = "Draw a saved run as a Mermaid sequenceDiagram." };
+        var runs = new RunReplay(OurWorlds.StageOf);
         var command = new Command("replay", "Repeat a saved run and draw it. The command can also repeat the trace of "
             + "a real process, and check that the results are the same. Example: replay counterexamples/A1.json --step")
         {
-            files, step, mermaid,
+            files, runs.Step, runs.Mermaid,
         };
         command.SetAction(parsed =>
-            parsed.GetValue(files)!.Max(file => Replayed(file, parsed.GetValue(step), parsed.GetValue(mermaid))));
+            parsed.GetValue(files)!.Max(file => Replayed(file, runs, parsed)));
         return command;
     }
 
-    /// <summary>Repeats a saved run. Returns 1 if the run still breaks an invariant, and 0 if it doesn't.</summary>
-    private static int Redone(string file, bool step, bool mermaid)
-    {
-        var kept = CounterexampleFile.Load(file);
-        var stage = kept.Stage();
-        var moves = kept.MovesIn(stage);
-        var (broken, done) = stage.Do(moves);
-        if (broken is null)
-        {
-            Console.Out.WriteLine($"{file}: the run no longer breaks {kept.Invariant}. {done.Length} of {moves.Length} "
-                + $"steps were possible");
-            return 0;
-        }
-        var again = Counterexample.Of(stage, new(kept.World, kept.Seed, done, broken), kept.Engine);
-        if (mermaid) Console.Out.Write(Diagram.Mermaid(again));
-        else if (step && !Console.IsInputRedirected && !Console.IsOutputRedirected) StepThrough(again);
-        else Diagram.Write(again, Console.Out, colours: !Console.IsOutputRedirected);
-        Console.Out.WriteLine(broken.Invariant == kept.Invariant ? $"{file}: the run still breaks {kept.Invariant}"
-            : $"{file}: the run broke {kept.Invariant}, but now breaks {broken.Invariant}");
-        return 1;
-    }
-
-    private static void StepThrough(Counterexample of)
-    {
-        foreach (var line in Diagram.Head(of)) Console.Out.WriteLine(line);
-        foreach (var told in of.Events)
-        {
-            Console.In.ReadLine();
-            foreach (var line in Diagram.Rows(told, of.Nodes)) Console.Out.WriteLine(Diagram.Coloured(told.Kind, line));
-        }
-        foreach (var line in Diagram.Foot(of)) Console.Out.WriteLine(line);
-    }
-
-    private static int Replayed(string file, bool step, bool mermaid)
+    private static int Replayed(string file, RunReplay runs, ParseResult parsed)
     {
         try
         {
-            if (!Directory.Exists(file) && CounterexampleFile.IsOne(file)) return Redone(file, step, mermaid);
+            if (!Directory.Exists(file) && CounterexampleFile.IsOne(file)) return runs.Repeat(file, parsed);
             return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;
         }
         catch (Exception e) when (

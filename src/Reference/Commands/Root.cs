@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Runtime.CompilerServices;
+using Reference.Checking.Tools;
 using Reference.Hosting;
 
 namespace Reference.Commands;
@@ -23,8 +24,8 @@ public static class Root
         ("status", StatusCommand.Make),
         ("plan", PlanCommand.Make),
         ("dump-log", DumpLogCommand.Make),
-        ("explore", ExploreCommand.Make),
-        ("walk", WalkCommand.Make),
+        ("explore", () => ExploreCommand.Make(OurWorlds.ToExplore(), example: "oracle-2")),
+        ("walk", () => WalkCommand.Make(OurWorlds.ToWalk())),
         ("simulate", () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
         ("zoo", ZooCommand.Make),
         ("break", () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),

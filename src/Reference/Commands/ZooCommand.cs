@@ -30,6 +30,11 @@ public static class ZooCommand
             Description = "Also search the correct protocols for broken invariants, ten times as long as for a bug. "
                 + "The search must find none.",
         };
+        var byHarm = new Option<bool>("--by-harm")
+        {
+            Description = "Switch off the invariants that were made for a single bug. The checks must then find the "
+                + "harm that each bug does, such as lost data or a cluster that never recovers.",
+        };
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
         var tell = new Option<bool>("--tell") { Description = "Print each run that breaks an invariant." };
         var folder = new Option<string?>("--folder")
@@ -40,7 +45,7 @@ public static class ZooCommand
         var command = new Command("zoo", "Put historical bugs into the protocols, and look for runs in which they "
             + "break an invariant. Example: zoo A1 --tell")
         {
-            ids, seed, seeds, nightly, json, tell, folder,
+            ids, seed, seeds, nightly, byHarm, json, tell, folder,
         };
         command.SetAction(parsed =>
         {
@@ -54,6 +59,7 @@ public static class ZooCommand
             }
             var chosen = ZooBugs.All.Where(a => named.Length == 0
                 || named.Contains(a.Id, StringComparer.OrdinalIgnoreCase)).ToImmutableArray();
+            if (parsed.GetValue(byHarm)) chosen = [.. chosen.Select(bug => bug.ByHarm())];
             var report = new ZooReport(parsed.GetValue(tell), parsed.GetValue(folder));
             foreach (var bug in chosen)
             {

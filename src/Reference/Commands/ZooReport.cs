@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Reference.Checking;
+using Reference.Checking.Tools;
 using Reference.Hosting;
 using Reference.Worlds.Zoo;
 using Spectre.Console;

@@ -16,4 +16,10 @@ public static class ReplicaProgress
         new("REPL-LIVE-2",
             "a record with acks=all is acknowledged if at least min.insync.replicas in-sync replicas are running",
             p => p.Acknowledged.Contains(p.Record));
+
+    [Rule("REPL-LIVE-3")]
+    public static readonly ProgressProperty<(IEnumerable<int> Sent, IEnumerable<int> Acknowledged)>
+        HealthyPartitionsTakeEveryWrite = new("REPL-LIVE-3",
+            "if all replicas have caught up and no fault happens, every record is acknowledged, even under load",
+            p => !p.Sent.Except(p.Acknowledged).Any());
 }

@@ -12,22 +12,30 @@ public static class Mutants
     /// run.</summary>
     /// <exception cref="InvalidDataException">The simulation or the wrong rule no longer exists.</exception>
     public static Stage Stage(this Counterexample of) =>
-        Stage(of.World, of.Mutant)
+        Stage(of.World, of.Mutant, of.Invariant)
         ?? throw new InvalidDataException(
             $"there is no world {of.World}{(of.Mutant is null ? "" : $" with the mutant {of.Mutant}")}");
 
     /// <summary>Returns the simulation with the given name. The parameter <c>mutant</c> names a known bug or a wrong
-    /// rule, or is null if all rules are correct.</summary>
+    /// rule, or is null if all rules are correct. For a known bug, <c>invariant</c> selects the usual search or the
+    /// search without narrow invariants.</summary>
     /// <remarks>Returns null if a name is unknown.</remarks>
-    public static Stage? Stage(string world, string? mutant)
+    public static Stage? Stage(string world, string? mutant, string? invariant = null)
     {
         if (mutant is not null && ZooBugs.All.Concat(ZooBugs.Controls).FirstOrDefault(a => a.Id == mutant) is { } bug)
-            return bug.World == world ? bug.Stage : null;
+            return StageOf(bug, world, invariant);
         if (WorldCatalog.Find(world) is not { } entry) return null;
         if (mutant is null) return entry.Make(Rules.True, [], null);
         if (!RuntimeFeature.IsDynamicCodeSupported)
             throw new InvalidDataException($"a native executable can't compile the wrong rule {mutant}, but "
                 + "dotnet run can");
         return NaiveForm.Named(mutant) is { } form ? entry.Make(Rules.True.With(form.Player), [], mutant) : null;
+    }
+
+    private static Stage? StageOf(ZooBug bug, string world, string? invariant)
+    {
+        var byHarm = bug.ByHarm();
+        if (byHarm.World == world && byHarm.Invariants.Any(id => id == invariant)) return byHarm.Stage;
+        return bug.World == world ? bug.Stage : null;
     }
 }

@@ -7,104 +7,55 @@ using Reference.Worlds.Services;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The settings for exploring the states of a simulation. They give the seed for hashing states and the
-/// explorer's limits, and say whether to simplify the simulation to save time.</summary>
-public sealed record Request(ulong Seed, bool Reduced, Bounds Bounds);
-
-/// <summary>A simulation whose states the command <c>explore</c> can visit.</summary>
-/// <remarks>The function <c>Make</c> creates the simulation. Its argument says whether the simulation must record a
-/// description of each event.</remarks>
-public sealed record ExploredWorld(string Name, string Says, Func<Request, Exploration> Explore,
-    Func<bool, Stage> Make)
-{
-    /// <summary>Whether the exploration takes several minutes or longer.</summary>
-    public bool IsLong { get; init; }
-
-    /// <summary>Prints the run that breaks an invariant.</summary>
-    public void Tell(Violation violation, TextWriter to) => Story.Tell(Make(true), violation.In(Name), to);
-
-    /// <summary>Describes the simulation of an ensemble, so that the command <c>explore</c> can visit its
-    /// states.</summary>
-    public static ExploredWorld Of(string name, string says, ZabSetup setup) => new(name, says,
-        request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
-        // A ZabSetup caches state machines. Each run gets a copy of the ZabSetup, so that runs don't share the cache.
-        _ => new Stage<ZabWorld>(() => ZabWorld.Start(setup with { })) { World = name, Nodes = setup.Servers });
-
-    /// <summary>Describes the simulation of a partition. The simulation has no controller, and chooses the leaders
-    /// itself.</summary>
-    public static ExploredWorld Of(string name, string says, IsrSetup setup) => new(name, says,
-        request =>
-            Explorer.Run(
-                new WorldModel<IsrWorld>(() =>
-                    IsrWorld.Start(setup with { Reduced = request.Reduced, Seed = request.Seed, Tells = false }),
-                        request.Seed), request.Bounds),
-        tells => new Stage<IsrWorld>(() => IsrWorld.Start(tells ? setup : setup with { Tells = false }))
-            { World = name, Nodes = setup.Brokers });
-
-    /// <summary>Creates the catalog entry for a simulation that the explorer can run. The function <c>make</c> creates
-    /// the simulation, and receives true if the simulation must describe its events in words.</summary>
-    public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
-        where TWorld : class, IWorld<TWorld> => new(name, says,
-        request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
-        tells => new Stage<TWorld>(() => make(tells)) { World = name, Nodes = 1 });
-
-    /// <summary>Creates the catalog entry for a simulation that the explorer can run. In every state, the explorer also
-    /// calls <c>judge</c>, which returns a broken invariant or null.</summary>
-    public static ExploredWorld Of<TWorld>(string name, string says, Func<TWorld> make,
-        Func<TWorld, Broken?>? judge = null) where TWorld : class, IWorld<TWorld> => new(name, says,
-        request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),
-        _ => new Stage<TWorld>(make) { World = name, Nodes = 1 });
-}
-
 /// <summary>The simulations whose states the command <c>explore</c> can visit.</summary>
 public static class ExploredWorlds
 {
     public static ImmutableArray<ExploredWorld> All { get; } =
     [
-        ExploredWorld.Of("election",
+        Of("election",
             "an election: 3 servers with different histories, 1 of them starts late, 1 round",
             EnsembleWorlds.Election(crashes: 0)),
-        ExploredWorld.Of("election-crash",
+        Of("election-crash",
             "an election: 3 servers with different histories, 1 of them starts late, 1 round, 1 crash",
             EnsembleWorlds.Election())
             with { IsLong = true },
-        ExploredWorld.Of("oracle-1",
+        Of("oracle-1",
             "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 crash",
             EnsembleWorlds.Oracle(rounds: 1)),
-        ExploredWorld.Of("oracle-2",
+        Of("oracle-2",
             "ZAB without elections: 3 servers, 2 epochs, 1 proposal, 1 crash, 1 broken link",
             EnsembleWorlds.Oracle(rounds: 2, proposals: 1)),
-        ExploredWorld.Of("oracle-1-snapshot",
+        Of("oracle-1-snapshot",
             "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 snapshot, 1 crash",
             EnsembleWorlds.Oracle(rounds: 1, snapshots: 1)),
-        ExploredWorld.Of("oracle-2-2",
+        Of("oracle-2-2",
             "ZAB without elections: 3 servers, 2 epochs, 2 proposals, 1 crash, 1 broken link",
             EnsembleWorlds.Oracle(rounds: 2)) with { IsLong = true },
-        ExploredWorld.Of("oracle-snapshots",
+        Of("oracle-snapshots",
             "ZAB without elections: 3 servers, 2 epochs, 2 proposals, 1 snapshot, 1 crash",
             EnsembleWorlds.Oracle(rounds: 2, snapshots: 1)) with { IsLong = true },
-        ExploredWorld.Of("lost-disk",
+        Of("lost-disk",
             "ZAB without elections: 3 servers, 2 epochs, 1 proposal, 1 disk that loses its data",
             EnsembleWorlds.Oracle(rounds: 2, crashes: 0, proposals: 1) with { LostDisks = 1 }),
-        ExploredWorld.Of("full-1",
+        Of("full-1",
             "ZAB with elections: 3 servers, 1 round, 1 proposal",
             EnsembleWorlds.Full(rounds: 1, crashes: 0)),
-        ExploredWorld.Of("full-1-crash",
+        Of("full-1-crash",
             "ZAB with elections: 3 servers, 1 round, 1 proposal, 1 crash",
             EnsembleWorlds.Full(rounds: 1)) with { IsLong = true },
-        ExploredWorld.Of("isr-small",
+        Of("isr-small",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 2 leader epochs, "
             + "1 record, the ISR shrinks once and expands once",
             PartitionWorlds.Isr(epochs: 2, records: 1, crashes: 0)),
-        ExploredWorld.Of("isr-crash",
+        Of("isr-crash",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 2 leader epochs, "
             + "1 record, 1 power loss, the ISR shrinks once and expands once",
             PartitionWorlds.Isr(epochs: 2, records: 1)),
-        ExploredWorld.Of("isr-kill",
+        Of("isr-kill",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 2 leader epochs, "
             + "1 record, 1 killed broker, 1 lost response of the ensemble, the ISR shrinks once and expands once",
             PartitionWorlds.Isr(epochs: 2, records: 1) with { OnlyKills = true, LostAnswers = 1 }),
-        ExploredWorld.Of("isr-3",
+        Of("isr-3",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 3 leader epochs, "
             + "1 record, the ISR shrinks once and expands once",
             PartitionWorlds.Isr(records: 1, crashes: 0)),
@@ -203,23 +154,23 @@ public static class ExploredWorlds
         ExploredWorld.Of("load",
             "a leader under constant load, and a follower that fetches everything: 16 ticks",
             () => new LoadWorld((me, lag) => new Reference.Replication.Replicas.Replica(me, lag), 16, isJudged: true)),
-        ExploredWorld.Of("isr",
+        Of("isr",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 3 leader epochs, "
             + "2 records, 1 power loss, the ISR shrinks once and expands once",
             PartitionWorlds.Isr()) with { IsLong = true },
-        ExploredWorld.Of("oracle",
+        Of("oracle",
             "ZAB without elections: 3 servers, 3 epochs, 2 proposals, 1 crash, 1 broken link",
             EnsembleWorlds.Oracle()) with { IsLong = true },
-        ExploredWorld.Of("oracle-3",
+        Of("oracle-3",
             "ZAB without elections: 3 servers, 3 epochs, 3 proposals, 2 crashes, 1 broken link",
             EnsembleWorlds.Oracle(crashes: 2, proposals: 3)) with { IsLong = true },
-        ExploredWorld.Of("oracle-5",
+        Of("oracle-5",
             "ZAB without elections: 5 servers, 1 epoch, 1 proposal, 1 crash",
             EnsembleWorlds.Oracle(servers: 5, rounds: 1, proposals: 1, breaks: 0)) with { IsLong = true },
-        ExploredWorld.Of("election-2",
+        Of("election-2",
             "an election: 3 servers with different histories, 1 of them starts late, 2 rounds, 1 crash",
             EnsembleWorlds.Election(rounds: 2)) with { IsLong = true },
-        ExploredWorld.Of("full",
+        Of("full",
             "ZAB with elections: 3 servers, 2 epochs, 2 rounds, 1 proposal, 1 crash",
             EnsembleWorlds.Full()) with { IsLong = true },
         .. ServiceWorlds.Explored.Select(name => ExploredWorld.Of(name, ServiceWorlds.About(name),
@@ -251,4 +202,22 @@ public static class ExploredWorlds
 
     /// <summary>All simulations that the explorer finishes within a few minutes.</summary>
     public static ImmutableArray<ExploredWorld> Short => [.. All.Where(w => !w.IsLong)];
+
+    /// <summary>Describes the simulation of an ensemble, so that the command <c>explore</c> can visit its
+    /// states.</summary>
+    private static ExploredWorld Of(string name, string says, ZabSetup setup) => new(name, says,
+        request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
+        // A ZabSetup caches state machines. Each run gets a copy of the ZabSetup, so that runs don't share the cache.
+        _ => new Stage<ZabWorld>(() => ZabWorld.Start(setup with { })) { World = name, Nodes = setup.Servers });
+
+    /// <summary>Describes the simulation of a partition. The simulation has no controller, and chooses the leaders
+    /// itself.</summary>
+    private static ExploredWorld Of(string name, string says, IsrSetup setup) => new(name, says,
+        request =>
+            Explorer.Run(
+                new WorldModel<IsrWorld>(() =>
+                    IsrWorld.Start(setup with { Reduced = request.Reduced, Seed = request.Seed, Tells = false }),
+                        request.Seed), request.Bounds),
+        tells => new Stage<IsrWorld>(() => IsrWorld.Start(tells ? setup : setup with { Tells = false }))
+            { World = name, Nodes = setup.Brokers });
 }

@@ -1,8 +1,9 @@
 using Reference.Checking;
-using Reference.Checking.Fairness;
+using Reference.Replication.Controllers;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Clusters;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Groups;
 using Reference.Worlds.Partitions;
@@ -20,62 +21,90 @@ public sealed record ProgressCheck(WorldEntry World, Func<Rules, ulong, Finding?
 /// <summary>Lists the simulations that check that the protocols don't get stuck after faults.</summary>
 public static class ProgressChecks
 {
-    private const int Runs = 40, StepsPerRun = 100, MostStates = 30_000;
+    private const int Runs = 40, StepsPerRun = 100, MostStates = 30_000, LongSessionMs = 10_000;
 
     /// <summary>Simulations for the command <c>walk</c>, in which a system must recover from random faults.</summary>
     public static ImmutableArray<WorldEntry> Recoveries { get; } =
     [
         WorldEntry.Of("heal-partition", Areas.Replicas,
             () => "recovery of a partition: 3 replicas catch up, and then acknowledge a record while 1 of them is down",
-            3, v => PartitionWorlds.Partition3(me => v.Rules.New<Replica>(me, ReplicaSetup.LagMs), v.Judged)
-                .WithRecovery(), typeof(Replica)),
+            3, v => StartPartition(v).WithRecovery(), typeof(Replica)),
         WorldEntry.Of("heal-service", Areas.Service,
             () => "recovery of the coordination service: 3 servers accept clients, respond, and end silent sessions",
             6, v => ServiceWorlds.Start(ServiceWorlds.Large, v.Rules, v.Judged).WithRecovery(), typeof(Server)),
         Group("heal-group", isStatic: false),
         Group("heal-group-static", isStatic: true),
+        WorldEntry.Of("heal-group-stalled", Areas.Groups,
+            () => "recovery of a consumer group: 2 members, 1 crash, and then 1 member stops polling",
+            3, v => StartGroup(v, isStatic: false).WithStalledMember(), typeof(Coordinator), typeof(GroupConsumer)),
+        WorldEntry.Of("heal-group-outage", Areas.Groups,
+            () => "recovery of a consumer group: 2 static members with long sessions, 1 of which loses heartbeats",
+            3, v => StartLongSessions(v).WithLostHeartbeats(), typeof(Coordinator), typeof(GroupConsumer)),
+        WorldEntry.Of("heal-writes", Areas.Zab,
+            () => "a leader finishes its writes: 3 servers without elections, 1 crash, 3 writes",
+            3, v => PendingWrites.Start(Entries.Peers(v), v.Judged), typeof(Peer)),
+        WorldEntry.Of("heal-load", Areas.Replicas,
+            () => "recovery of a partition: 3 replicas catch up, and then acknowledge a constant stream of records",
+            3, v => StartPartition(v).WithLoadAfterRecovery(), typeof(Replica)),
+        WorldEntry.Of("heal-cluster", Areas.Controllers,
+            () => "recovery of a cluster: 2 brokers, 1 killed broker, 2 expired sessions, 2 forced controller changes",
+            2, v => StartCluster(v).WithRecovery(),
+            typeof(Replica), typeof(Controller), typeof(Registrar), typeof(ControllerFence)),
     ];
 
     /// <summary>The simulations that the command <c>explore</c> searches for livelocks and deadlocks.</summary>
     public static ImmutableArray<ExploredWorld> Explored { get; } =
-        [ExploredElection(crashes: 1), ExploredElection(crashes: 2)];
+    [
+        ElectionCheck.OneCrash.With(Rules.True),
+        ElectionCheck.TwoCrashes.With(Rules.True),
+        ElectionCheck.SilentFailure.With(Rules.True),
+    ];
+
+    /// <summary>An election with a deliberate bug, which shows how the command <c>explore</c> reports a
+    /// livelock.</summary>
+    public static ExploredWorld Livelock =>
+        (ElectionCheck.SilentFailure with { Name = "election-livelock" }).With(Rules.True.With(typeof(KeepsOldVote)))
+            with { Says = "election-ends-silent, but a server keeps its old vote in a later round", HasBug = true };
 
     /// <summary>All short searches for runs in which a protocol gets stuck. If the protocol is correct, each search
     /// takes about a second.</summary>
     public static ImmutableArray<ProgressCheck> All { get; } =
-        [Simulated(WorldCatalog.Find("heal")!), ElectionCheck(), .. Recoveries.Select(Simulated)];
+    [
+        Simulated(WorldCatalog.Find("heal")!),
+        Searched(ElectionCheck.OneCrash),
+        Searched(ElectionCheck.SilentFailure),
+        .. Recoveries.Select(Simulated),
+    ];
 
-    /// <summary>Looks for an election that never ends.</summary>
-    public static Exploration ExploreElection(Rules rules, int crashes, ulong seed, Bounds bounds)
-    {
-        var start = new Guarded<ElectionWorld>(ElectionWorld.Start(settings => rules.New<Peer>(settings), crashes));
-        return FairCycles.Explore(new WorldModel<Guarded<ElectionWorld>>(() => start, seed),
-            ElectionWorld.Ends.Of<Guarded<ElectionWorld>>(guarded => guarded.World), bounds);
-    }
+    /// <summary>Returns the simulation from <see cref="Recoveries"/> that has the given name.</summary>
+    public static WorldEntry Recovery(string name) => Recoveries.Single(world => world.Name == name);
 
     private static ProgressCheck Simulated(WorldEntry world) => new(world, (rules, seed) =>
         world.Unguarded(new(rules, [], Tells: false)).Simulate(seed, Runs, stepsPerRun: StepsPerRun).Found);
 
-    private static ProgressCheck ElectionCheck()
-    {
-        var world = Election(crashes: 1);
-        return new(world, (rules, seed) => ExploreElection(rules, 1, seed, new(MostStates)).Violation?.In(world.Name));
-    }
-
-    private static ExploredWorld ExploredElection(int crashes)
-    {
-        var world = Election(crashes);
-        return new(world.Name, world.About, asked => ExploreElection(Rules.True, crashes, asked.Seed, asked.Bounds),
-            tells => world.Unguarded(new(Rules.True, [], tells)));
-    }
-
-    private static WorldEntry Election(int crashes) => WorldEntry.Of($"election-ends-{crashes}", Areas.Zab,
-        () => "every election ends: 3 servers, no limit on rounds or timers, the best candidate may crash or lose "
-            + $"its disk{(crashes > 1 ? ", and then any server may restart" : "")}",
-        3, v => ElectionWorld.Start(Entries.Peers(v), crashes), typeof(Peer));
+    private static ProgressCheck Searched(ElectionCheck election) => new(election.World,
+        (rules, seed) => election.Explore(rules, seed, new(MostStates)).Violation?.In(election.Name));
 
     private static WorldEntry Group(string name, bool isStatic) => WorldEntry.Of(name, Areas.Groups,
         () => $"recovery of a consumer group: 2 {(isStatic ? "static " : "")}members, 1 crash, 1 new coordinator",
-        3, v => new TimedGroup(GroupWorlds.TimedGroup(v.Rules, v.Judged, isStatic) with { Tells = v.Tells })
-            .WithRecovery(), typeof(Coordinator), typeof(GroupConsumer));
+        3, v => StartGroup(v, isStatic).WithRecovery(), typeof(Coordinator), typeof(GroupConsumer));
+
+    private static TimedGroup StartGroup(Variant v, bool isStatic) =>
+        new(GroupWorlds.TimedGroup(v.Rules, v.Judged, isStatic) with { Tells = v.Tells });
+
+    private static TimedGroup StartLongSessions(Variant v) =>
+        new(new TimedGroupSetup(v.Rules, Crashes: 0, IsStatic: true, SessionTimeoutMs: LongSessionMs)
+        {
+            Judged = v.Judged,
+            Tells = v.Tells,
+        });
+
+    private static ReplicaWorld StartPartition(Variant v) =>
+        PartitionWorlds.Partition3(me => v.Rules.New<Replica>(me, ReplicaSetup.LagMs), v.Judged);
+
+    private static ClusterWorld StartCluster(Variant v)
+    {
+        var setup = ClusterWorlds.Cluster(v.Rules, v.Judged, brokers: 2, records: 0, expiries: 2, onlyKills: true);
+        return ClusterWorld.Start(setup.Narration(v.Tells) with { Ousts = 2 });
+    }
 }

@@ -87,7 +87,8 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
             world.PlainMoves(moves);
             if (moves.Count == 0) break;
             world = world.After(moves[0])
-                ?? throw new InvalidOperationException($"the world offered {moves[0]}, and then refused it");
+                ?? throw new InvalidOperationException(
+                    $"the world offered {moves[0].Name(Kinds)}, and then refused it");
             if (world.Broken is { } broken)
                 throw new InvalidOperationException($"the world begins with a broken invariant: {broken}");
         }

@@ -48,6 +48,7 @@ public sealed partial record ElectionWorld : INarrator<ElectionWorld>
         Settle => "stops waiting for better votes",
         Repeat => "all servers time out, and repeat their votes",
         Stop => "CRASHES, and stays down",
+        Vanish => $"LOSES POWER; only {move.Other + 1} will notice",
         Restart => "CRASHES, and restarts",
         _ => "CRASHES, and restarts with an empty disk",
     };

@@ -18,7 +18,8 @@ namespace Reference.Worlds.Ensembles;
 public sealed partial record ElectionWorld([NotInFingerprint("the same in every state of a run")] ZabSetup Setup,
     ImmutableArray<ZabServer> Servers, Links Links, int Crashes) : IWorld<ElectionWorld>
 {
-    private const int Deliver = 0, Connect = 1, Settle = 2, Repeat = 3, Stop = 4, Restart = 5, LoseDisk = 6;
+    private const int Deliver = 0, Connect = 1, Settle = 2, Repeat = 3, Stop = 4, Restart = 5, LoseDisk = 6,
+        Vanish = 7;
     private const int Size = 3, Favourite = 2;
 
     /// <summary>The maximum number of events in one simulation step. Without this limit, buggy servers that keep
@@ -27,13 +28,18 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
-        ["deliver", "connect", "stop waiting", "repeat votes", "!stop", "!restart", "!lose disk"];
+        ["deliver", "connect", "stop waiting", "repeat votes", "!stop", "!restart", "!lose disk", "!vanish"];
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Goals { get; } = ["elected"];
 
     public static ProgressProperty<ElectionWorld> Ends { get; } =
         Liveness.ElectionsEnd.Of<ElectionWorld>(w => w.Servers.Select(s => s.State).OfType<NodeState>());
+
+    /// <summary>Whether server 3 fails without closing its connections, like a machine that loses power. Only one
+    /// server that votes for server 3 notices the failure.</summary>
+    [NotInFingerprint("the same in every state of a run")]
+    public bool FailsSilently { get; init; }
 
     /// <summary>Always null, because other simulations check the invariants of elections.</summary>
     public Broken? Broken => null;
@@ -59,7 +65,7 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         if (Ends.Holds(this)) return;
         for (var kind = 0; kind < Kinds.Count; kind++)
             for (var i = 0; i < Size; i++)
-                for (var other = 0; other < (kind is Deliver or Connect ? Size : 1); other++)
+                for (var other = 0; other < (kind is Deliver or Connect or Vanish ? Size : 1); other++)
                     if (IsPossible(kind, i, other)) moves.Add(new(kind, i, other));
     }
 
@@ -99,6 +105,7 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         Repeat => Enumerable.Range(0, Size).Aggregate(this, (world, i) => world.Rung(i, Alarm.ElectionResend)),
         Stop => Crashed(move.Owner, LocalMove.Crash),
         Restart => Crashed(move.Owner, LocalMove.Crash).Do(move.Owner, LocalMove.Start),
+        Vanish => Vanished(witness: move.Other),
         _ => Crashed(move.Owner, LocalMove.Lose).Do(move.Owner, LocalMove.Start),
     };
 
@@ -119,8 +126,11 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         Connect => i < other && Servers[other].State is not null && Links.CanConnect(i, other),
         Settle => IsSet(i, Alarm.ElectionSettles),
         Repeat => i == 0 && Links.All.All(link => link.To0.IsEmpty && link.To1.IsEmpty),
-        _ => Crashes < Setup.Crashes && (Crashes == 0 ? i == Favourite : kind == Restart),
+        Vanish => FailsSilently && i == Favourite && other != i && VotesForFavourite(other),
+        _ => !FailsSilently && Crashes < Setup.Crashes && (Crashes == 0 ? i == Favourite : kind == Restart),
     };
+
+    private bool VotesForFavourite(int i) => Servers[i].State?.Vote.Candidate == new NodeId(Favourite + 1);
 
     private bool IsSet(int i, Alarm alarm) => (Servers[i].Alarms >> (int)alarm & 1) != 0;
 
@@ -131,6 +141,15 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
 
     private ElectionWorld Crashed(int i, LocalMove how) =>
         (this with { Links = Links.Crash(i, keep: false), Crashes = Crashes + 1 }).Do(i, how);
+
+    /// <summary>Stops server 3. Only the server <c>witness</c> learns that its connection to server 3 is
+    /// gone.</summary>
+    private ElectionWorld Vanished(int witness)
+    {
+        var crashed = Crashed(Favourite, LocalMove.Crash);
+        var unaware = 1 - witness;
+        return crashed with { Links = crashed.Links.With(Favourite, unaware, Link.None) };
+    }
 
     private ElectionWorld Delivered(int to, int from)
     {

@@ -175,7 +175,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
                 if (_setup.Judges(Thrown.Claim)) to.Add(move, state, Thrown.Of(e));
                 continue;
             }
-            if (!isTaken) throw new InvalidOperationException($"the world offered {move}, and then refused it");
+            if (!isTaken)
+                throw new InvalidOperationException($"the world offered {move.Name(Kinds)}, and then refused it");
             if (next.Parts.Turn > 0 && next.Broken is null) to.Pass(move, next.Parts, next.Reached);
             else to.Add(move, next.Parts, next.Broken, next.Reached);
         }

@@ -236,7 +236,8 @@ public static class ZabMoves
         where TFrame : struct, IZabFrame
     {
         var budgets = f.Budgets;
-        if (budgets.Round < f.Setup.Rounds) moves.Add(new(Name, i));
+        var isLeftOut = f.Setup.FirstLeaderIsFixed && budgets.Round == 0 && i > 0;
+        if (budgets.Round < f.Setup.Rounds && !isLeftOut) moves.Add(new(Name, i));
         for (var leader = 0; leader < f.Setup.Servers; leader++)
             if (MayFollow(ref f, server, i, leader)) moves.Add(new(Follow, i, leader));
     }

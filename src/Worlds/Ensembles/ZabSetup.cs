@@ -12,8 +12,8 @@ public enum Grain
     /// <remarks>This is for random runs.</remarks>
     Whole,
 
-    /// <summary>The simulation runs complete servers with elections, but is simple enough for the explorer. Timeouts
-    /// may happen at any time.</summary>
+    /// <summary>The simulation runs complete servers with elections, but is simple enough for the explorer. Servers
+    /// never repeat their votes, and <see cref="ZabSetup.TimeOuts"/> limits how often a server gives up.</summary>
     /// <remarks>A crashed server restarts at once.</remarks>
     Full,
 
@@ -83,6 +83,10 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// <summary>Whether a server can follow a leader that has been replaced but hasn't stepped down yet. This setting
     /// has an effect only in simulations without elections.</summary>
     public bool AnyLeader { get; init; }
+
+    /// <summary>Whether the first leader that the simulation appoints is always server 1. If all servers begin alike,
+    /// the omitted runs differ from the remaining runs only in the servers' ids.</summary>
+    public bool FirstLeaderIsFixed { get; init; }
 
     /// <summary>Returns whether the invariant with the given number is checked.</summary>
     public bool Judges(string invariant) => (Judged.IsDefaultOrEmpty || Judged.Contains(invariant))

@@ -13,16 +13,44 @@ public sealed partial record TimedGroup
     private const int RecoveryRounds =
         (2 * TimedGroupSetup.MaxPollMs + TimedGroupSetup.SessionMs) / TimedGroupSetup.TickMs;
 
+    /// <summary>For how many clock ticks a member's heartbeats are lost. A whole rebalance fits into this
+    /// time.</summary>
+    private const int OutageRounds = TimedGroupSetup.MaxPollMs / TimedGroupSetup.TickMs + 1;
+
+    /// <summary>The index of the member whose heartbeats are being lost, or null.</summary>
+    [NotInFingerprint("only the check of recovery sets it, and the explorer doesn't run this check")]
+    private int? _cutOff;
+
     /// <summary>The last generation that the coordinator has written to its log.</summary>
     [NotInFingerprint("only the check of recovery reads it, and the explorer doesn't run this check")]
     private GenerationRecord? _stored;
 
-    private IEnumerable<ConsumerState> Running => _members.Where(m => m.IsUp).Select(m => m.State);
+    private IEnumerable<ConsumerState> Running => RunningExcept(stalled: null);
 
     /// <summary>Returns a simulation that also checks that the consumer group recovers after faults. The coordinator
     /// must remove dead members, and the running members must get all partitions. One of the two tested scenarios
     /// begins with a change of coordinator.</summary>
     public Recovering<TimedGroup> WithRecovery() => new(this, Recover, variants: 2);
+
+    /// <summary>Returns a simulation in which one member may stop polling for good. The other members must then get all
+    /// partitions.</summary>
+    public Recovering<TimedGroup> WithStalledMember() =>
+        new(this, run => AwaitOwners(run, stalled: run.Variant), variants: _members.Length);
+
+    /// <summary>Returns a simulation in which the network may lose one member's heartbeats for a while. Afterwards, all
+    /// members must share the partitions again.</summary>
+    public Recovering<TimedGroup> WithLostHeartbeats() => new(this, RecoverFromOutage, variants: _members.Length);
+
+    private static void RecoverFromOutage(RecoveryRun<TimedGroup> run)
+    {
+        var member = run.Variant;
+        run.Note(member, "its heartbeats are lost from now on");
+        run.Change(w => w with { _cutOff = member });
+        run.Repeat(OutageRounds, () => RecoveryRound(run));
+        run.Note(member, "reconnects to the coordinator");
+        run.Change(w => (w with { _cutOff = null }).Reconnected(member));
+        AwaitOwners(run, stalled: null);
+    }
 
     private static void Recover(RecoveryRun<TimedGroup> run)
     {
@@ -33,18 +61,29 @@ public sealed partial record TimedGroup
         }
         run.Await(GroupProgress.DeadMembersAreRemoved.Of<TimedGroup>(w => (w.Group, w.Running.Select(s => s.Member))),
             RecoveryRounds, () => RecoveryRound(run), DescribeMembers);
-        var owned = GroupProgress.PartitionsGetOwners
-            .Of<TimedGroup>(w => ([.. w.Running.Select(w.ShareOf)], Partitions: w._members.Length));
-        run.Await(owned, RecoveryRounds, () => RecoveryRound(run), DescribeMembers);
+        AwaitOwners(run, stalled: null);
     }
 
-    private static void RecoveryRound(RecoveryRun<TimedGroup> run)
+    /// <summary>Checks that the polling members get all partitions. The member with the index <c>stalled</c> doesn't
+    /// poll.</summary>
+    private static void AwaitOwners(RecoveryRun<TimedGroup> run, int? stalled)
+    {
+        if (stalled is { } member) run.Note(member, "the application hangs, and never polls again");
+        var owned = GroupProgress.PartitionsGetOwners
+            .Of<TimedGroup>(w => ([.. w.RunningExcept(stalled).Select(w.ShareOf)], Partitions: w._members.Length));
+        run.Await(owned, RecoveryRounds, () => RecoveryRound(run, stalled), DescribeMembers);
+    }
+
+    private IEnumerable<ConsumerState> RunningExcept(int? stalled) =>
+        _members.Where((member, m) => member.IsUp && m != stalled).Select(member => member.State);
+
+    private static void RecoveryRound(RecoveryRun<TimedGroup> run, int? stalled = null)
     {
         var coordinator = run.World._members.Length;
         for (var m = 0; m < run.World._members.Length; m++)
         {
             run.Do(new(Look, m));
-            run.Do(new(Poll, m));
+            if (m != stalled) run.Do(new(Poll, m));
         }
         for (var alarms = run.World._alarms.Count; alarms > 0; alarms--) run.Do(new(Ring, coordinator));
         run.Do(new(Tick, coordinator));
@@ -66,10 +105,12 @@ public sealed partial record TimedGroup
             .Take(new Elected(epoch), "another broker becomes the coordinator")
             .Take(new RecordsRead(epoch, _stored is null ? [] : [_stored]), "the coordinator reads its log")
             .Take(new LogRead(epoch, 0), "the coordinator has read its log");
-        for (var m = 0; m < _members.Length; m++)
-            if (_members[m].IsUp) world = world.Tell(m, new CoordinatorLost(0), "loses its coordinator");
+        for (var m = 0; m < _members.Length; m++) world = world.Reconnected(m);
         return world;
     }
+
+    private TimedGroup Reconnected(int m) =>
+        _members[m].IsUp ? Tell(m, new CoordinatorLost(0), "loses its coordinator") : this;
 
     private static string DescribeMembers(TimedGroup w) =>
         $"the coordinator's list of members has {Words.List(w.Group?.Members.Keys ?? [], "no id")}; "

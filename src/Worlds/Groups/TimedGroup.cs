@@ -13,11 +13,12 @@ namespace Reference.Worlds.Groups;
 /// <param name="Generations">The number of generations after which a run ends.</param>
 /// <param name="Crashes">The total number of times that a member may crash.</param>
 /// <param name="IsStatic">Whether the members are static.</param>
+/// <param name="SessionTimeoutMs">The session timeout of each member.</param>
 public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generations = 3, int Crashes = 1,
-    bool IsStatic = false)
+    bool IsStatic = false, int SessionTimeoutMs = TimedGroupSetup.SessionMs)
 {
-    /// <summary>Times in milliseconds. <c>TickMs</c> is the length of a clock tick, <c>SessionMs</c> is the session
-    /// timeout, and <c>MaxPollMs</c> is the longest time between two polls.</summary>
+    /// <summary>Times in milliseconds. <c>TickMs</c> is the length of a clock tick, <c>SessionMs</c> is the usual
+    /// session timeout, and <c>MaxPollMs</c> is the longest time between two polls.</summary>
     /// <remarks>A member sends a heartbeat in each tick.</remarks>
     internal const int TickMs = 1_000, SessionMs = 3_000, MaxPollMs = 6_000;
 
@@ -39,14 +40,15 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
 
     /// <summary>The state machine of each member.</summary>
     public ImmutableArray<GroupConsumer> Consumers { get; } =
-        [.. Enumerable.Range(0, Members).Select(m => Rules.New<GroupConsumer>(MemberSettings(m, IsStatic)))];
+        [.. Enumerable.Range(0, Members)
+            .Select(m => Rules.New<GroupConsumer>(MemberSettings(m, IsStatic, SessionTimeoutMs)))];
 
     /// <summary>The longest time that a rebalance may take, in milliseconds.</summary>
     /// <remarks>With static members, the coordinator may first wait until any member joins.</remarks>
     internal long LongestRebalanceMs => IsStatic ? 2 * MaxPollMs : MaxPollMs;
 
-    internal static ConsumerGroupSettings MemberSettings(int m, bool isStatic) =>
-        new(["t"], [Assignor.Range], isStatic ? $"i{m + 1}" : null, SessionMs, TickMs, MaxPollMs);
+    internal static ConsumerGroupSettings MemberSettings(int m, bool isStatic, int sessionMs) =>
+        new(["t"], [Assignor.Range], isStatic ? $"i{m + 1}" : null, sessionMs, TickMs, MaxPollMs);
 }
 
 /// <summary>A simulated consumer group with clocks. The coordinator and the members run the real code, with their
@@ -220,7 +222,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
     private TimedGroup Tell(int m, ConsumerInput input, string what)
     {
         var step = _setup.Consumers[m].Take(_members[m].State, input);
-        _narrator?.Add(m, _members[m].State, input, step, new(TimedGroupSetup.MemberSettings(m, _setup.IsStatic)));
+        _narrator?.Add(m, _members[m].State, input, step,
+            new(TimedGroupSetup.MemberSettings(m, _setup.IsStatic, _setup.SessionTimeoutMs)));
         var world = With(m, _members[m] with { State = step.State with { Request = 0 } });
         if (what.Length > 0) world = world.Says($"{m + 1} {what}");
         foreach (var effect in step.Effects) world = world.Run(m, effect);
@@ -238,6 +241,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
             case SendSync e:
                 return Take(new SyncRequested(Token(m, SyncToken), Name, e.Generation, e.Member, Instance(m),
                     e.Assignments, 0), $"→coordinator {m + 1} syncs");
+            case SendBeat when m == _cutOff:
+                return Says($"a heartbeat of {m + 1} is lost");
             case SendBeat e:
                 return Take(new HeartbeatReceived(Token(m, BeatToken), Name, e.Generation, e.Member, Instance(m), 0),
                     $"→coordinator heartbeat of {m + 1}, generation {e.Generation}");
@@ -261,7 +266,7 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
         var id = e.Member.Length == 0 ? Id(m, _members[m].Ids + 1) : "";
         var world = id.Length == 0 ? this : With(m, _members[m] with { Ids = _members[m].Ids + 1 });
         return world.Take(new JoinRequested(Token(m, JoinToken), Name, e.Member, id, Instance(m), "c", "h",
-            TimedGroupSetup.SessionMs, TimedGroupSetup.MaxPollMs, "consumer", e.Protocols, true, 0),
+            _setup.SessionTimeoutMs, TimedGroupSetup.MaxPollMs, "consumer", e.Protocols, true, 0),
             $"→coordinator {m + 1} joins");
     }
 

@@ -11,6 +11,9 @@ public sealed partial record ReplicaWorld
     /// <c>replica.lag.time.max.ms</c>.</summary>
     private const int RecoveryRounds = 80;
 
+    /// <summary>The number of time steps for which a producer keeps the leader busy.</summary>
+    private const int LoadRounds = 2 * (int)ReplicaSetup.LagMs;
+
     private const int Nobody = -1;
 
     /// <summary>The state of the replica that ZooKeeper lists as the partition's leader. Null if that replica is down
@@ -23,7 +26,17 @@ public sealed partial record ReplicaWorld
     /// record.</summary>
     public Recovering<ReplicaWorld> WithRecovery() => new(this, Recover, variants: Brokers.Length);
 
+    /// <summary>Returns a simulation that also checks that the partition works under load after faults. When all
+    /// replicas have caught up, the leader gets a record in every time step, and must acknowledge them all.</summary>
+    public Recovering<ReplicaWorld> WithLoadAfterRecovery() => new(this, WriteConstantly, variants: 1);
+
     private static void Recover(RecoveryRun<ReplicaWorld> run)
+    {
+        CatchUp(run);
+        WriteWithout(run, down: run.Variant);
+    }
+
+    private static void CatchUp(RecoveryRun<ReplicaWorld> run)
     {
         run.Change(w => w with
         {
@@ -35,7 +48,20 @@ public sealed partial record ReplicaWorld
         // Let time pass first: just after the faults, the leader may still shrink the ISR and then refuse records.
         run.Repeat(2 * (int)ReplicaSetup.LagMs, () => RecoveryRound(run, down: Nobody));
         run.Await(caughtUp, RecoveryRounds, () => RecoveryRound(run, down: Nobody), DescribeReplicas);
-        WriteWithout(run, down: run.Variant);
+    }
+
+    private static void WriteConstantly(RecoveryRun<ReplicaWorld> run)
+    {
+        CatchUp(run);
+        var tokens = Enumerable.Range(run.World.Setup.Records + 1, LoadRounds).Select(number => 2 * number);
+        run.Change(w => w with
+        {
+            Records = LoadRounds,
+            Setup = w.Setup with { Records = w.Setup.Records + LoadRounds },
+        });
+        var acknowledged = ReplicaProgress.HealthyPartitionsTakeEveryWrite
+            .Of<ReplicaWorld>(w => (tokens, w.Acknowledged.Select(promise => promise.Record.Value)));
+        run.Await(acknowledged, RecoveryRounds, () => RoundWithProducer(run, down: Nobody), DescribeReplicas);
     }
 
     private static void WriteWithout(RecoveryRun<ReplicaWorld> run, int down)
@@ -46,11 +72,13 @@ public sealed partial record ReplicaWorld
         if (run.World.Stored.Leader == Id(down)) run.Do(new(Expire, down));
         var acknowledged = ReplicaProgress.WritesAreAcknowledged
             .Of<ReplicaWorld>(w => (2 * w.Setup.Records, w.Acknowledged.Select(promise => promise.Record.Value)));
-        run.Await(acknowledged, RecoveryRounds, () =>
-        {
-            if (run.World.PresentLeader is not null) run.Do(new(Produce, run.World.Stored.Leader.Value - 1));
-            RecoveryRound(run, down);
-        }, DescribeReplicas);
+        run.Await(acknowledged, RecoveryRounds, () => RoundWithProducer(run, down), DescribeReplicas);
+    }
+
+    private static void RoundWithProducer(RecoveryRun<ReplicaWorld> run, int down)
+    {
+        if (run.World.PresentLeader is not null) run.Do(new(Produce, run.World.Stored.Leader.Value - 1));
+        RecoveryRound(run, down);
     }
 
     private static void RecoveryRound(RecoveryRun<ReplicaWorld> run, int down)

@@ -112,8 +112,15 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     }
 
     private HuntResult Search(Variant variant, ulong seed, Effort effort) => Engine == ByExplorer
-        ? ResultOf(Home.Explore(variant, seed, BoundsOf(effort)), seed)
+        ? ResultOf(ExploreHome(variant, seed, BoundsOf(effort)), seed)
         : ResultOf(Home.Unguarded(variant).Simulate(seed, effort.Runs));
+
+    /// <summary>Explores this bug's simulation. If the servers begin alike and hold no elections, their ids don't
+    /// matter, so the explorer tries only one server as the first leader.</summary>
+    private Exploration ExploreHome(Variant variant, ulong seed, Bounds bounds) =>
+        Home.Packed?.Invoke(variant) is { Grain: Grain.Oracle, Disks: [], Late: [] } setup
+            ? Explorer.Run(new ZabModel(setup with { FirstLeaderIsFixed = true }, seed), bounds)
+            : Home.Explore(variant, seed, bounds);
 
     private static Bounds BoundsOf(Effort effort) => new(effort.States, MaxBytes: 6L << 30, Workers: effort.Workers);
 

@@ -10,8 +10,8 @@ public partial class Structure
     /// <summary>All projects in <c>src/</c>. A project may use only projects that come earlier in this list.</summary>
     private static readonly string[] Projects =
     [
-        "Kernel", "Zab", "Coordination", "Replication", "Checking", "Worlds", "Specifications", "Page", "Hosting",
-        "Wire", "Clients", "Ensemble", "Broker", "Chaos", "Deterministic", "Simulation", "Reference",
+        "Kernel", "Zab", "Coordination", "Replication", "Checking", "Checking.Tools", "Worlds", "Specifications",
+        "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos", "Deterministic", "Simulation", "Reference",
     ];
 
     private static readonly string[] Cores = ["Zab", "Coordination", "Replication"];

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Checking.Tools;
 using Reference.Commands;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;

@@ -1,3 +1,4 @@
+using Reference.Checking.Tools.Coyote;
 using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Coyote;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Reference.Checking;
+using Reference.Checking.Tools.Coyote;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Groups;
 using Reference.Worlds.Partitions;

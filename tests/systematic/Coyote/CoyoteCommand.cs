@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Reference.Checking;
+using Reference.Checking.Tools.Coyote;
 using Reference.Simulation;
 
 namespace Reference.Systematic.Coyote;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Reference.Checking.Tools.Coyote;
 using Reference.Simulation;
 
 namespace Reference.Systematic.Coyote;

@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Checking.Playing;
+using Reference.Checking.Tools;
 using Reference.Commands;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Zoo;

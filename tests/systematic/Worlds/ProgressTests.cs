@@ -7,7 +7,8 @@ namespace Reference.Systematic.Worlds;
 public class ProgressTests
 {
     [Theory, InlineData("heal-partition"), InlineData("heal-service")]
-    [InlineData("heal-group"), InlineData("heal-group-static")]
+    [InlineData("heal-group"), InlineData("heal-group-static"), InlineData("heal-group-stalled")]
+    [InlineData("heal-group-outage"), InlineData("heal-writes"), InlineData("heal-load"), InlineData("heal-cluster")]
     public void Correct_rules_recover_from_random_faults(string world)
     {
         var result = Check(world).World.Make(Rules.True, [], null).Simulate(seed: 1, runs: 30, stepsPerRun: 100);
@@ -40,27 +41,34 @@ public class ProgressTests
     [Fact, Trait("Rule", "ZAB-LIVE-2"), Trait("Rule", "ZAB-ELECT-7")]
     public void Every_election_ends_after_two_crashes()
     {
-        var explored = ProgressChecks.ExploreElection(Rules.True, crashes: 2, seed: 0, new());
+        var explored = ElectionCheck.TwoCrashes.Explore(Rules.True, seed: 0, new());
         Assert.True(explored.Fixpoint, $"{explored}");
         Assert.NotEqual(0, explored.Reached["elected"]);
+    }
+
+    [Fact, Trait("Rule", "ZAB-LIVE-2"), Trait("Rule", "ZAB-ELECT-4")]
+    public void Every_election_ends_if_one_voter_notices_that_its_candidate_is_dead()
+    {
+        var check = Check("election-ends-silent");
+        if (check.Find(Rules.True, 1) is { } found) Assert.Fail(Drawn(check.World.Make(Rules.True, [], null), found));
     }
 
     [Fact, Trait("Rule", "ZAB-LIVE-2")]
     public void A_server_that_keeps_its_old_vote_in_a_later_round_causes_a_livelock()
     {
-        var (check, rules) = (Check("election-ends-1"), Rules.True.With(typeof(KeepsOldVote)));
-        var found = check.Find(rules, 1);
+        var world = ProgressChecks.Livelock;
+        var found = world.Explore(new(0, true, new())).Violation;
         Assert.Equal("ZAB-LIVE-2", found?.Broken.Invariant);
 
-        var drawing = Drawn(check.World.Make(rules, [], null), found!);
-        Assert.Matches("(?s)RULE BROKEN HERE.*REPEAT FOREVER.*repeat their votes.*Server 3 has lost its data", drawing);
+        var drawing = Drawn(world.Make(true), found!.In(world.Name));
+        Assert.Matches("(?s)LOSES POWER.*RULE BROKEN HERE.*REPEAT FOREVER.*repeat their votes", drawing);
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
     public void A_server_that_keeps_a_candidate_without_data_causes_a_livelock()
     {
         var rules = Rules.True.With(typeof(KeepsLostCandidate));
-        var explored = ProgressChecks.ExploreElection(rules, crashes: 2, seed: 0, new());
+        var explored = ElectionCheck.TwoCrashes.Explore(rules, seed: 0, new());
         Assert.Equal("ZAB-LIVE-2", explored.Violation?.Broken.Invariant);
     }
 

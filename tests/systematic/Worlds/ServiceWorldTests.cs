@@ -1,7 +1,7 @@
 using Microsoft.Coyote;
 using Reference.Checking;
+using Reference.Checking.Tools.Coyote;
 using Reference.Coordination;
-using Reference.Systematic.Coyote;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Services;
 

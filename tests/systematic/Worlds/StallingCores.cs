@@ -11,28 +11,9 @@ namespace Reference.Systematic.Worlds;
 public static class StallingCores
 {
     /// <summary>A deliberate bug: a server keeps voting for a candidate that has lost its disk.</summary>
-    public class KeepsLostCandidate(PeerSettings settings) : Peer(settings)
+    public sealed class KeepsLostCandidate(PeerSettings settings) : Peer(settings)
     {
         protected override bool HasCandidateLostData(NodeState s) => false;
-    }
-
-    /// <summary>A deliberate bug: a server that enters a later election round keeps its old vote, instead of first
-    /// voting for itself.</summary>
-    /// <remarks>Keeping the old vote causes a livelock only together with the bug
-    /// <see cref="KeepsLostCandidate"/>.</remarks>
-    public sealed class KeepsOldVote(PeerSettings settings) : KeepsLostCandidate(settings)
-    {
-        private Vote? _kept;
-
-        protected override Vote OwnVote(NodeState s) => _kept ?? base.OwnVote(s);
-
-        protected override Step<NodeState, Effect> OnNotification(NodeState s, NodeId from, Notification m)
-        {
-            _kept = s.Phase == Phase.Election ? s.Vote : null;
-            var step = base.OnNotification(s, from, m);
-            _kept = null;
-            return step;
-        }
     }
 
     public sealed class WaitsForDeadFollower(BrokerId me, long lagMs) : Replica(me, lagMs)

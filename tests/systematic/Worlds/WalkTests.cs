@@ -1,6 +1,6 @@
 using Microsoft.Coyote;
 using Reference.Checking;
-using Reference.Systematic.Coyote;
+using Reference.Checking.Tools.Coyote;
 
 namespace Reference.Systematic.Worlds;
 

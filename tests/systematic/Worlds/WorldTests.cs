@@ -1,6 +1,6 @@
 using Microsoft.Coyote;
 using Reference.Checking;
-using Reference.Systematic.Coyote;
+using Reference.Checking.Tools.Coyote;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Partitions;
 

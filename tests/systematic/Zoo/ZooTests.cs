@@ -1,4 +1,4 @@
-using Reference.Systematic.Coyote;
+using Reference.Checking.Tools.Coyote;
 using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Zoo;

@@ -1,27 +1,21 @@
 using System.CommandLine;
-using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
-using Reference.Checking;
-using Reference.Hosting;
-using Reference.Specifications.Catalog;
-using Reference.Worlds.Catalog;
 
-namespace Reference.Commands;
+namespace Reference.Checking.Tools;
 
 /// <summary>The command <c>walk</c> simulates random runs of a small system. If a run breaks an invariant, the command
 /// shortens this run and prints it.</summary>
 public static class WalkCommand
 {
-    public static Command Make()
+    /// <summary>Creates the command for the given simulations. The help text uses the first simulation as its
+    /// example.</summary>
+    public static Command Make(IReadOnlyList<Stage> worlds)
     {
         var world = new Argument<string>("world")
         {
             Description = "The world to simulate. A world is a small simulated system.",
         };
-        var worlds = WorldCatalog.All.AddRange(ProgressChecks.Recoveries);
-        // The native executable leaves out the specifications, so that the file stays small.
-        if (RuntimeFeature.IsDynamicCodeSupported) worlds = worlds.AddRange(SpecifiedWorlds.All);
-        world.AcceptOnlyFromAmong([.. worlds.Select(w => w.Name)]);
+        world.AcceptOnlyFromAmong([.. worlds.Select(w => w.World)]);
         var seed = new Option<ulong>("--seed")
         {
             Description = "The seed of the random choices.",
@@ -38,14 +32,15 @@ public static class WalkCommand
             DefaultValueFactory = _ => 250,
         };
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
+        var save = new SaveOption();
         var command = new Command("walk", "Simulate random runs of a small system, and check all invariants after "
-            + "every step. Example: walk zab --seconds 30")
+            + $"every step. Example: walk {worlds[0].World} --seconds 30")
         {
-            world, seed, seconds, steps, json,
+            world, seed, seconds, steps, json, save,
         };
         command.SetAction(parsed =>
         {
-            var stage = worlds.First(w => w.Name == parsed.GetValue(world)).Make(Rules.True, [], null);
+            var stage = worlds.First(w => w.World == parsed.GetValue(world));
             var result = stage.Simulate(parsed.GetValue(seed), budget: TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                 stepsPerRun: parsed.GetValue(steps));
             Console.Out.WriteLine($"{stage.World}, seed {parsed.GetValue(seed)}: {result}");
@@ -62,7 +57,9 @@ public static class WalkCommand
                     ["run"] = new JsonArray([.. result.Found?.MoveNames ?? []]),
                 }.ToJsonString());
             if (result.Found is not { } found) return 0;
-            Story.Tell(stage, stage.Shrink(found), Console.Out);
+            var shrunk = stage.Shrink(found);
+            Story.Tell(stage, shrunk, Console.Out);
+            save.Save(parsed, stage, shrunk, engine: command.Name);
             if (found.Exception is { } thrown) Console.Out.WriteLine(thrown);
             return 1;
         });

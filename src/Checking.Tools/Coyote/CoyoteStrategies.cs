@@ -1,6 +1,6 @@
 using Microsoft.Coyote;
 
-namespace Reference.Systematic.Coyote;
+namespace Reference.Checking.Tools.Coyote;
 
 /// <summary>The strategies by which Microsoft Coyote chooses the next event. The command <c>coyote</c> accepts their
 /// names.</summary>

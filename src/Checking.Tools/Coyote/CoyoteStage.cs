@@ -1,7 +1,6 @@
 using Microsoft.Coyote.SystematicTesting;
-using Reference.Checking;
 
-namespace Reference.Systematic.Coyote;
+namespace Reference.Checking.Tools.Coyote;
 
 /// <summary>Runs named worlds under Coyote.</summary>
 public static class CoyoteStage

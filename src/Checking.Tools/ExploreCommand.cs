@@ -1,25 +1,27 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Reference.Checking;
-using Reference.Hosting;
-using Reference.Worlds.Catalog;
 
-namespace Reference.Commands;
+namespace Reference.Checking.Tools;
 
 /// <summary>The command <c>explore</c> visits every state that a small simulated system can reach, and checks all
 /// invariants.</summary>
 public static class ExploreCommand
 {
-    public static Command Make()
+    /// <summary>The value of <see cref="Counterexample.Engine"/> in the runs that this command saves.</summary>
+    public const string Engine = "explorer";
+
+    /// <summary>Creates the command for the given simulations. The help text uses the simulation named
+    /// <c>example</c>.</summary>
+    public static Command Make(IReadOnlyList<ExploredWorld> worlds, string example)
     {
         var world = new Argument<string[]>("world")
         {
             Description = "The worlds to explore. A world is a small simulated system. --list shows all worlds.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        world.AcceptOnlyFromAmong([.. ExploredWorlds.All.Select(w => w.Name)]);
+        world.AcceptOnlyFromAmong([.. worlds.Select(w => w.Name)]);
         var list = new Option<bool>("--list") { Description = "List the worlds, and say what each of them contains." };
-        var nightly = new Option<bool>("--nightly") { Description = "Explore every world." };
+        var nightly = new Option<bool>("--nightly") { Description = "Explore every world without a deliberate bug." };
         var quick = new Option<bool>("--short")
         {
             Description = "Explore every world that takes less than about a minute.",
@@ -43,47 +45,41 @@ public static class ExploreCommand
             Description = "Don't skip states that can't show anything new. The exploration then takes longer.",
         };
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
+        var save = new SaveOption();
         var command = new Command("explore", "Visit every state that a small simulated system can reach, and check all "
-            + "invariants. Example: explore oracle-2")
+            + $"invariants. Example: explore {example}")
         {
-            world, list, nightly, quick, seed, max, workers, whole, json,
+            world, list, nightly, quick, seed, max, workers, whole, json, save,
         };
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(list))
             {
-                foreach (var each in ExploredWorlds.All)
+                foreach (var each in worlds)
                     Console.Out.WriteLine($"{each.Name,-22} {each.Says}{(each.IsLong ? " (long)" : "")}");
                 return 0;
             }
-            var chosen = parsed.GetValue(nightly) ? ExploredWorlds.All : parsed.GetValue(quick) ? ExploredWorlds.Short
-                : [.. ExploredWorlds.All.Where(w => parsed.GetValue(world)!.Contains(w.Name))];
-            if (chosen.IsEmpty)
+            var correct = worlds.Where(w => !w.HasBug);
+            var chosen = parsed.GetValue(nightly) ? correct : parsed.GetValue(quick) ? correct.Where(w => !w.IsLong)
+                : worlds.Where(w => parsed.GetValue(world)!.Contains(w.Name));
+            if (!chosen.Any())
             {
                 Console.Error.WriteLine("name a world to explore, or use --short for the quick worlds or --nightly "
                     + "for all: "
-                    + string.Join(", ", ExploredWorlds.All.Select(w => w.Name)));
+                    + string.Join(", ", worlds.Select(w => w.Name)));
                 return 2;
             }
             var ledgers = new JsonArray();
             var violations = 0;
             foreach (var each in chosen)
             {
-                var watch = new Watcher(each.Name);
-                var found =
-                    each.Explore(new(parsed.GetValue(seed), !parsed.GetValue(whole),
-                        new Bounds(parsed.GetValue(max), Workers: parsed.GetValue(workers)) { Watch = watch.See }));
-                watch.End();
-                Console.Out.WriteLine($"{each.Name}: {found}");
-                var reached = string.Join(", ", found.Reached.Select(r => $"{r.Key} {r.Value:N0}"));
-                var limited =
-                    string.Join(", ", found.Limited.Where(l => l.Value > 0).Select(l => $"{l.Key} {l.Value:N0}"));
-                Console.Out.WriteLine($"  goals reached: {reached}; limits reached: {limited}; probability of a hash "
-                    + $"collision: {found.CollisionOdds:E1}");
+                var bounds = new Bounds(parsed.GetValue(max), Workers: parsed.GetValue(workers));
+                var found = Explore(each, new(parsed.GetValue(seed), !parsed.GetValue(whole), bounds));
                 if (found.Violation is { } violation)
                 {
                     violations++;
                     each.Tell(violation, Console.Out);
+                    save.Save(parsed, each.Make(true), violation.In(each.Name), Engine);
                 }
                 ledgers.Add(ToJson(each.Name, parsed.GetValue(seed), found));
             }
@@ -92,6 +88,19 @@ public static class ExploreCommand
             return violations == 0 ? 0 : 1;
         });
         return command;
+    }
+
+    /// <summary>Explores a simulation, and prints the progress and the totals.</summary>
+    private static Exploration Explore(ExploredWorld world, ExplorationRequest request)
+    {
+        var watch = new Watcher(world.Name);
+        var found = world.Explore(request with { Bounds = request.Bounds with { Watch = watch.See } });
+        watch.End();
+        Console.Out.WriteLine($"{world.Name}: {found}");
+        Console.Out.WriteLine($"  goals reached: {found.Reached.ToText()}; "
+            + $"limits reached: {found.Limited.Where(limit => limit.Value > 0).ToText()}; "
+            + $"probability of a hash collision: {found.CollisionOdds:E1}");
+        return found;
     }
 
     private static JsonNode ToJson(string world, ulong seed, Exploration found) => new JsonObject

@@ -1,6 +1,4 @@
-using Reference.Checking;
-
-namespace Reference.Commands;
+namespace Reference.Checking.Tools;
 
 /// <summary>Saves and loads counterexamples. A counterexample is a simulated run that breaks an invariant.</summary>
 public static class CounterexampleFile

@@ -1,0 +1,55 @@
+using System.CommandLine;
+
+namespace Reference.Checking.Tools;
+
+/// <summary>Repeats and draws saved runs, for the command <c>replay</c>.</summary>
+/// <param name="stageOf">Returns the simulation in which a saved run happened.</param>
+public sealed class RunReplay(Func<Counterexample, Stage> stageOf)
+{
+    public Option<bool> Step { get; } =
+        new("--step") { Description = "On a terminal, show the next event of a saved run after each Enter." };
+
+    public Option<bool> Mermaid { get; } =
+        new("--mermaid") { Description = "Draw a saved run as a Mermaid sequenceDiagram." };
+
+    public Command MakeCommand()
+    {
+        var file = new Argument<string>("file") { Description = "A run that explore or walk has written with --save." };
+        var command = new Command("replay", "Repeat a saved run and draw it.") { file, Step, Mermaid };
+        command.SetAction(parsed => Repeat(parsed.GetRequiredValue(file), parsed));
+        return command;
+    }
+
+    /// <summary>Repeats a saved run. Returns 1 if the run still breaks an invariant, and 0 if it doesn't.</summary>
+    public int Repeat(string file, ParseResult parsed)
+    {
+        var kept = CounterexampleFile.Load(file);
+        var stage = stageOf(kept);
+        var moves = kept.MovesIn(stage);
+        var (broken, done) = stage.Do(moves);
+        if (broken is null)
+        {
+            Console.Out.WriteLine($"{file}: the run no longer breaks {kept.Invariant}. {done.Length} of {moves.Length} "
+                + $"steps were possible");
+            return 0;
+        }
+        var again = Counterexample.Of(stage, new(kept.World, kept.Seed, done, broken), kept.Engine);
+        if (parsed.GetValue(Mermaid)) Console.Out.Write(Diagram.Mermaid(again));
+        else if (parsed.GetValue(Step) && !Console.IsInputRedirected && !Console.IsOutputRedirected) StepThrough(again);
+        else Diagram.Write(again, Console.Out, colours: !Console.IsOutputRedirected);
+        Console.Out.WriteLine(broken.Invariant == kept.Invariant ? $"{file}: the run still breaks {kept.Invariant}"
+            : $"{file}: the run broke {kept.Invariant}, but now breaks {broken.Invariant}");
+        return 1;
+    }
+
+    private static void StepThrough(Counterexample of)
+    {
+        foreach (var line in Diagram.Head(of)) Console.Out.WriteLine(line);
+        foreach (var told in of.Events)
+        {
+            Console.In.ReadLine();
+            foreach (var line in Diagram.Rows(told, of.Nodes)) Console.Out.WriteLine(Diagram.Coloured(told.Kind, line));
+        }
+        foreach (var line in Diagram.Foot(of)) Console.Out.WriteLine(line);
+    }
+}

@@ -1,0 +1,36 @@
+namespace Reference.Checking;
+
+/// <summary>The settings for exploring the states of a simulation. They give the seed for hashing states and the
+/// explorer's limits, and say whether to simplify the simulation to save time.</summary>
+public sealed record ExplorationRequest(ulong Seed, bool Reduced, Bounds Bounds);
+
+/// <summary>A simulation whose states the command <c>explore</c> can visit.</summary>
+/// <remarks>The function <c>Make</c> creates the simulation. Its argument says whether the simulation must record a
+/// description of each event.</remarks>
+public sealed record ExploredWorld(string Name, string Says, Func<ExplorationRequest, Exploration> Explore,
+    Func<bool, Stage> Make)
+{
+    /// <summary>Whether the exploration takes several minutes or longer.</summary>
+    public bool IsLong { get; init; }
+
+    /// <summary>Whether the simulation contains a deliberate bug. The command <c>explore</c> runs such a simulation
+    /// only if the user names it.</summary>
+    public bool HasBug { get; init; }
+
+    /// <summary>Prints the run that breaks an invariant.</summary>
+    public void Tell(Violation violation, TextWriter to) => Story.Tell(Make(true), violation.In(Name), to);
+
+    /// <summary>Creates the catalog entry for a simulation that the explorer can run. The function <c>make</c> creates
+    /// the simulation, and receives true if the simulation must describe its events in words.</summary>
+    public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
+        where TWorld : class, IWorld<TWorld> => new(name, says,
+        request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
+        tells => new Stage<TWorld>(() => make(tells)) { World = name, Nodes = 1 });
+
+    /// <summary>Creates the catalog entry for a simulation that the explorer can run. In every state, the explorer also
+    /// calls <c>judge</c>, which returns a broken invariant or null.</summary>
+    public static ExploredWorld Of<TWorld>(string name, string says, Func<TWorld> make,
+        Func<TWorld, Broken?>? judge = null) where TWorld : class, IWorld<TWorld> => new(name, says,
+        request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),
+        _ => new Stage<TWorld>(make) { World = name, Nodes = 1 });
+}

@@ -1,0 +1,31 @@
+using System.Runtime.CompilerServices;
+using Reference.Checking;
+using Reference.Checking.Tools;
+using Reference.Specifications.Catalog;
+using Reference.Worlds.Breaking;
+using Reference.Worlds.Catalog;
+
+namespace Reference.Commands;
+
+/// <summary>Lists the simulations of our protocols for the commands <c>explore</c>, <c>walk</c> and
+/// <c>replay</c>.</summary>
+internal static class OurWorlds
+{
+    public static ImmutableArray<ExploredWorld> ToExplore() => ExploredWorlds.All.Add(ProgressChecks.Livelock);
+
+    public static ImmutableArray<Stage> ToWalk()
+    {
+        var worlds = WorldCatalog.All.AddRange(ProgressChecks.Recoveries);
+        // The native executable leaves out the specifications, so that the file stays small.
+        if (RuntimeFeature.IsDynamicCodeSupported) worlds = worlds.AddRange(SpecifiedWorlds.All);
+        return [.. worlds.Select(world => world.Make(Rules.True, [], null))];
+    }
+
+    /// <summary>Returns the simulation in which a saved run happened, with the same rules as in this run.</summary>
+    public static Stage StageOf(Counterexample run)
+    {
+        if (run.Mutant is not null) return run.Stage();
+        var stages = run.Engine == ExploreCommand.Engine ? ToExplore().Select(world => world.Make(true)) : ToWalk();
+        return stages.FirstOrDefault(stage => stage.World == run.World) ?? run.Stage();
+    }
+}

@@ -1,0 +1,43 @@
+using Reference.Checking;
+using Reference.Checking.Fairness;
+using Reference.Worlds.Ensembles;
+using Reference.Zab;
+
+namespace Reference.Worlds.Catalog;
+
+/// <summary>A search for an election among three servers that never ends.</summary>
+/// <param name="Name">The name of the simulation in commands and files.</param>
+/// <param name="Faults">Describes the faults of the simulation in words.</param>
+/// <param name="Crashes">The maximum number of crashes in one run.</param>
+/// <param name="FailsSilently">Whether the best candidate fails without closing its connections.</param>
+public sealed record ElectionCheck(string Name, string Faults, int Crashes, bool FailsSilently = false)
+{
+    public static ElectionCheck OneCrash { get; } =
+        new("election-ends-1", "the best candidate may crash or lose its disk", Crashes: 1);
+
+    public static ElectionCheck TwoCrashes { get; } =
+        new("election-ends-2", $"{OneCrash.Faults}, and then any server may restart", Crashes: 2);
+
+    public static ElectionCheck SilentFailure { get; } = new("election-ends-silent",
+        "the best candidate may lose power, and only one of its voters notices", Crashes: 1, FailsSilently: true);
+
+    public WorldEntry World => WorldEntry.Of(Name, Areas.Zab,
+        () => $"every election ends: 3 servers, no limit on rounds or timers, {Faults}",
+        3, variant => Start(variant.Rules), typeof(Peer));
+
+    /// <summary>Returns the simulation for the command <c>explore</c>, with servers that follow the given
+    /// rules.</summary>
+    public ExploredWorld With(Rules rules) => new(Name, World.About,
+        request => Explore(rules, request.Seed, request.Bounds), tells => World.Unguarded(new(rules, [], tells)));
+
+    /// <summary>Visits the states of the election, and looks for a livelock or a deadlock.</summary>
+    public Exploration Explore(Rules rules, ulong seed, Bounds bounds)
+    {
+        var start = new Guarded<ElectionWorld>(Start(rules));
+        return FairCycles.Explore(new WorldModel<Guarded<ElectionWorld>>(() => start, seed),
+            ElectionWorld.Ends.Of<Guarded<ElectionWorld>>(guarded => guarded.World), bounds);
+    }
+
+    private ElectionWorld Start(Rules rules) =>
+        ElectionWorld.Start(settings => rules.New<Peer>(settings), Crashes) with { FailsSilently = FailsSilently };
+}

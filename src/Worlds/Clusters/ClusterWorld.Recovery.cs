@@ -1,0 +1,38 @@
+using Reference.Checking.Fairness;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Worlds.Clusters;
+
+/// <summary>Checks that a cluster works again after its faults have stopped.</summary>
+public sealed partial record ClusterWorld
+{
+    /// <summary>How many time steps the cluster may take to recover. In one time step, ZooKeeper handles one request of
+    /// each broker.</summary>
+    private const int RecoveryRounds = 60;
+
+    /// <summary>For each broker, the state of the partition as far as the broker knows it.</summary>
+    private IEnumerable<PartitionState?> KnownStates =>
+        Enumerable.Range(0, _brokers.Length).Select(i => _data.Broker(i).State.Partition);
+
+    /// <summary>Returns a simulation that also checks that the cluster recovers after faults. All stopped brokers
+    /// restart, and all brokers must then agree on the partition's leader.</summary>
+    public Recovering<ClusterWorld> WithRecovery() => new(this, Recover, variants: 1);
+
+    private static void Recover(RecoveryRun<ClusterWorld> run)
+    {
+        // Let time pass first: the brokers may still agree only because they haven't noticed the last fault.
+        run.Repeat(RecoveryRounds, () => RecoveryRound(run));
+        var agreed = ClusterProgress.ReplicasAgreeOnALeader.Of<ClusterWorld>(w => (StateOf(w.Stored), w.KnownStates));
+        run.Await(agreed, RecoveryRounds, () => RecoveryRound(run), DescribeLeaders);
+    }
+
+    private static void RecoveryRound(RecoveryRun<ClusterWorld> run) =>
+        run.DoAll(move => move.Kind is Serve or Hear or Store or Retry or End or Arrive or Return);
+
+    private static string DescribeLeaders(ClusterWorld w) => $"ZooKeeper has {LeaderIn(StateOf(w.Stored))}; "
+        + string.Join("; ", w.KnownStates.Select((known, i) => $"broker {i + 1} knows {LeaderIn(known)}"));
+
+    private static string LeaderIn(PartitionState? state) => state is null || state.Leader == BrokerId.None
+        ? "no leader" : $"leader {state.Leader} of epoch {state.LeaderEpoch}";
+}

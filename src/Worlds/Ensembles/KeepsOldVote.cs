@@ -1,0 +1,21 @@
+using Reference.Zab;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>A deliberate bug: a server that receives a vote of a later election round keeps its old vote, instead of
+/// first voting for itself. A vote for a dead server can then survive every new round.</summary>
+public sealed class KeepsOldVote(PeerSettings settings) : Peer(settings)
+{
+    private readonly PeerSettings _settings = settings;
+
+    /// <inheritdoc/>
+    protected override Step<NodeState, Effect> OnNotification(NodeState s, NodeId from, Notification m) =>
+        s.Phase == Phase.Election && m.Standing == Standing.Looking && m.Round > s.Round
+            ? new StartsFromOldVote(_settings).Take(s, new Received(from, m))
+            : base.OnNotification(s, from, m);
+
+    private sealed class StartsFromOldVote(PeerSettings settings) : Peer(settings)
+    {
+        protected override Vote OwnVote(NodeState s) => s.Vote;
+    }
+}

@@ -1,0 +1,54 @@
+using Reference.Worlds.Catalog;
+using Reference.Zab;
+using static Reference.Worlds.Catalog.ProgressChecks;
+using static Reference.Worlds.Zoo.ZooBug;
+
+namespace Reference.Worlds.Zoo;
+
+/// <summary>Lists the invariants that were made for a single known bug, and finds these bugs without them.</summary>
+/// <remarks>An invariant is narrow if at most one known bug needs it, and if it only repeats the rule that this bug
+/// violates. An invariant about the data or the responses that clients get isn't narrow. See spec/zoo.md.</remarks>
+public static class NarrowInvariants
+{
+    /// <summary>The ids of all narrow invariants.</summary>
+    public static ImmutableArray<string> All { get; } =
+    [
+        "ZAB-INV-2", "ZAB-INV-8", "ZAB-INV-16", "ZAB-INV-17", "ZAB-INV-18", "ZAB-INV-19", "ZAB-INV-20",
+        "COORD-INV-3", "COORD-INV-8", "COORD-INV-15",
+        "REPL-INV-17", "REPL-INV-22",
+        "CTRL-INV-8", "CTRL-INV-9", "CTRL-INV-10", "CTRL-INV-11", "CTRL-INV-14",
+        "GROUP-INV-8", "GROUP-INV-9", "GROUP-INV-10",
+    ];
+
+    /// <summary>Returns whether the usual search for a bug checks a narrow invariant.</summary>
+    public static bool UsesNarrowInvariant(this ZooBug bug) => bug.Invariants.Any(All.Contains);
+
+    /// <summary>Returns the same bug with a search that checks no narrow invariant. The search must find the harm that
+    /// the bug does, such as lost data or a cluster that never recovers.</summary>
+    public static ZooBug ByHarm(this ZooBug bug) => bug.Id switch
+    {
+        "A6" => bug.In(FiveServers, BySimulation, "ZAB-LIVE-1"),
+        "A10" => bug.In(WorldCatalog.Find("heal")!, BySimulation, "ZAB-LIVE-1"),
+        "B1" => bug with { Invariants = ["ZAB-INV-10"] },
+        "B13" => bug.In(Recovery("heal-writes"), BySimulation, "ZAB-LIVE-3"),
+        "C5" => bug.In(WorldCatalog.Find("timed3")!, BySimulation, "ZAB-TIME-2"),
+        "C6" => bug.In(WorldCatalog.Find("timed3")!, BySimulation, "ZAB-TIME-3"),
+        "C7" => bug with { Invariants = ["ZAB-INV-1"] },
+        "D8" => bug.In(WorldCatalog.Find("partition2")!, BySimulation, "REPL-INV-10"),
+        "D18" => bug.In(Recovery("heal-load"), BySimulation, "REPL-LIVE-3"),
+        "E1" or "E4" => bug.In(Recovery("heal-cluster"), BySimulation, "CTRL-LIVE-8"),
+        "E6" => bug.In(Recovery("heal-group-stalled"), BySimulation, "GROUP-LIVE-2"),
+        "E7" => bug.In(Recovery("heal-group-outage"), BySimulation, "GROUP-LIVE-2"),
+        "E10" => bug.In(Recovery("heal-group"), BySimulation, "GROUP-LIVE-1"),
+        "E13" => bug.In(ZooBugs.Find("E2")!.Home, ByExplorer, "CTRL-INV-13"),
+        "E14" => bug with { Invariants = ["CTRL-INV-12"] },
+        _ => bug,
+    };
+
+    private static WorldEntry FiveServers => WorldEntry.Of("heal-5", Areas.Zab,
+        () => "recovery from any state: 5 servers with all kinds of faults, until the faults stop",
+        5, v => LivenessWorlds.Heal(Entries.Peers(v), servers: 5, schedules: 1, v.Judged), typeof(Peer));
+
+    private static ZooBug In(this ZooBug bug, WorldEntry world, string engine, string property) =>
+        bug with { Home = world, Engine = engine, Invariants = [property] };
+}
