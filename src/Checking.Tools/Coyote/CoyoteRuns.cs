@@ -65,7 +65,7 @@ public static class CoyoteRuns
         });
 
     /// <summary>Makes Coyote report every task that it can't control, because such a task makes a run unrepeatable.
-    /// Also turns off Coyote's telemetry and its console output.</summary>
+    /// Also turns off Coyote's telemetry and its detailed log.</summary>
     public static Configuration WithFullControl(this Configuration configuration) => configuration
         .WithTelemetryEnabled(false).WithConsoleLoggingEnabled(false).WithDeadlockTimeout(DeadlockTimeoutMs)
         .WithPartiallyControlledConcurrencyAllowed(false).WithSystematicFuzzingFallbackEnabled(false);

@@ -9,26 +9,32 @@ public sealed partial record ClusterWorld
 {
     /// <summary>How many time steps the cluster may take to recover. In one time step, ZooKeeper handles one request of
     /// each broker.</summary>
-    private const int RecoveryRounds = 60;
+    private const int RecoveryRounds = 40;
+
+    /// <summary>For how many time steps the requests of one broker to ZooKeeper are delayed.</summary>
+    private const int DelayRounds = 20;
 
     /// <summary>For each broker, the state of the partition as far as the broker knows it.</summary>
     private IEnumerable<PartitionState?> KnownStates =>
         Enumerable.Range(0, _brokers.Length).Select(i => _data.Broker(i).State.Partition);
 
     /// <summary>Returns a simulation that also checks that the cluster recovers after faults. All stopped brokers
-    /// restart, and all brokers must then agree on the partition's leader.</summary>
-    public Recovering<ClusterWorld> WithRecovery() => new(this, Recover, variants: 1);
+    /// restart, and all brokers must then agree on the partition's leader. In each tested scenario, the requests of
+    /// a different broker reach ZooKeeper late.</summary>
+    public Recovering<ClusterWorld> WithRecovery() => new(this, Recover, variants: _brokers.Length);
 
     private static void Recover(RecoveryRun<ClusterWorld> run)
     {
+        run.Repeat(DelayRounds, () => RecoveryRound(run, delayed: run.Variant));
         // Let time pass first: the brokers may still agree only because they haven't noticed the last fault.
         run.Repeat(RecoveryRounds, () => RecoveryRound(run));
         var agreed = ClusterProgress.ReplicasAgreeOnALeader.Of<ClusterWorld>(w => (StateOf(w.Stored), w.KnownStates));
         run.Await(agreed, RecoveryRounds, () => RecoveryRound(run), DescribeLeaders);
     }
 
-    private static void RecoveryRound(RecoveryRun<ClusterWorld> run) =>
-        run.DoAll(move => move.Kind is Serve or Hear or Store or Retry or End or Arrive or Return);
+    private static void RecoveryRound(RecoveryRun<ClusterWorld> run, int? delayed = null) =>
+        run.DoAll(move => move.Kind is Hear or Retry or End or Arrive or Return
+            || (move.Kind is Serve or Store && move.Owner != delayed));
 
     private static string DescribeLeaders(ClusterWorld w) => $"ZooKeeper has {LeaderIn(StateOf(w.Stored))}; "
         + string.Join("; ", w.KnownStates.Select((known, i) => $"broker {i + 1} knows {LeaderIn(known)}"));
