@@ -9,7 +9,7 @@ namespace Reference.Systematic.Zoo;
 /// bug.</summary>
 public class NarrowInvariantTests
 {
-    private const ulong Seed = 3;
+    private const ulong Seed = 1;
 
     public static TheoryData<string> Ids => [.. ZooBugs.All.Where(bug => bug.UsesNarrowInvariant()).Select(b => b.Id)];
 
