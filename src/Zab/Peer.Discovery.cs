@@ -43,7 +43,7 @@ public partial class Peer
         if (!HasQuorum([Self, .. Voters(term).Select(l => l.Id)])) return new(s, []);
         var epoch = EpochAfter(term.MaxAccepted);
         var chosen = s with { Leading = term with { Epoch = epoch }, Ballots = s.Ballots.Clear() };
-        return Write(chosen, new AcceptEpoch(epoch)).Then(Invite);
+        return Write(chosen, new AcceptEpoch(epoch));
     }
 
     /// <summary>Returns a new epoch for the leader. The new epoch is later than every epoch that the leader or one of

@@ -63,5 +63,6 @@ public class InitialHistoryByLength(PeerSettings settings) : Peer(settings)
 public class LeaderPromisesLast(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override Step Invite(NodeState s) => SendNewEpoch(s);
+    protected override Step ChooseEpoch(NodeState s) =>
+        base.ChooseEpoch(s).Then(n => n.Epoch == 0 ? new(n, []) : SendNewEpoch(n));
 }
