@@ -148,6 +148,7 @@ public partial class Peer
     protected virtual Step Decide(NodeState s)
     {
         if (s.Phase != Phase.Election) return Ignore(s, "this server has a leader");
+        if (IsGainingVote(s)) return new(s, []);
         if (LeaderToJoin(s) is { } word) return Follow(s with { Vote = word.Vote, Round = word.Round });
         if (!HasVote(s)) return Begin(s);
         if (s.Vote.Candidate != Self) return HasBegunToLead(s, s.Vote.Candidate) ? Follow(s) : new(s, []);

@@ -35,7 +35,8 @@ public partial class Peer
         return s.Vote.Candidate == peer ? Look(without, s.Round + 1) : Decide(without);
     }
 
-    /// <summary>Handles a message from another server. The message also shows that the sender is alive.</summary>
+    /// <summary>Handles a message from another server. Unless this server ignores the message, it also notes that the
+    /// sender is alive.</summary>
     [Rule("ZAB-BEAT-1"), Rule("ZAB-BEAT-2"), Rule("ZAB-BEAT-3")]
     protected virtual Step OnReceived(NodeState s, NodeId from, Message message)
     {

@@ -10,6 +10,11 @@ public partial class Peer
     [Rule("ZAB-VOTE-1")]
     protected virtual bool HasVote(NodeState s) => s.HasVote;
 
+    /// <summary>Returns whether this server is still writing to disk that it may vote. The server joins no leader until
+    /// this write has finished, because the leader wouldn't count the server in its quorum.</summary>
+    [Rule("ZAB-VOTE-1")]
+    private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
+
     /// <summary>Returns the followers that the leader is allowed to count in a quorum. Followers that may have lost
     /// data are left out.</summary>
     [Rule("ZAB-VOTE-1")]

@@ -50,7 +50,8 @@ internal sealed partial class ServerModel
     private IEnumerable<int> SendersOf(Func<Notification, bool> matches) =>
         Ballots.Where(ballot => matches(ballot.Value)).Select(ballot => ballot.Key);
 
-    /// <summary>Decides whether a vote ends the term of a leader or a follower (ZAB-ELECT-8, ZAB-ELECT-9).</summary>
+    /// <summary>Decides whether a received vote makes this server stop leading or following (ZAB-ELECT-8,
+    /// ZAB-ELECT-9).</summary>
     private Reaction ReactionToVote(int from, Notification ballot)
     {
         if (from == Term.Leader) return ballot.Standing == Standing.Leading ? Reaction.Ignore : Reaction.EndTerm;
@@ -67,8 +68,8 @@ internal sealed partial class ServerModel
         else if (Standing == Standing.Looking && ballot.Standing == Standing.Looking) CompareVotes(from, ballot);
     }
 
-    /// <summary>A server votes for the best eligible candidate of the latest round (ZAB-ELECT-4). Its vote therefore
-    /// only improves within a round, and each new round starts from its vote for itself.</summary>
+    /// <summary>Compares a received vote with this server's vote, and keeps the best vote of the latest round
+    /// (ZAB-ELECT-4). In a new round, the server's old vote no longer counts.</summary>
     private void CompareVotes(int from, Notification ballot)
     {
         (int Round, Vote Vote) heard = (ballot.Round, ballot.Vote);
@@ -86,6 +87,7 @@ internal sealed partial class ServerModel
 
     private void DoElectionDuties()
     {
+        if (Unfinished.Contains(new GainVote())) return;    // ZAB-VOTE-1
         if (Ballots.Values.FirstOrDefault(ComesFromLeaderWithQuorum) is { } leader)
         {
             Cast(leader.Round, leader.Vote);
@@ -115,8 +117,8 @@ internal sealed partial class ServerModel
         if (HasEnoughVotes) BeginTerm(self);
     }
 
-    /// <summary>A leader keeps the votes for itself until it has chosen its epoch. Leaders and followers forget all
-    /// other votes (ZAB-ELECT-9).</summary>
+    /// <summary>Discards the received votes after an election. Only a leader that hasn't chosen its epoch yet keeps the
+    /// votes of its supporters (ZAB-ELECT-9).</summary>
     private void ForgetVotes() => Ballots = Leads && Term.Epoch == 0
         ? Ballots.RemoveRange(SendersOf(ballot => !ElectsThisServer(ballot)))
         : Ballots.Clear();

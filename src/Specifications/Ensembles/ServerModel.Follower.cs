@@ -63,8 +63,8 @@ internal sealed partial class ServerModel
         Applied = snapshot.Zxid.Value;
     }
 
-    /// <summary>A follower promises to join an epoch only if it has stored the epoch for this leader
-    /// (ZAB-DISC-5).</summary>
+    /// <summary>Answers NEWEPOCH when the epoch is on disk. The follower promises to join the epoch only if it may vote
+    /// and hadn't accepted this epoch before (ZAB-DISC-5).</summary>
     private void AnswerNewEpoch()
     {
         if (Term.Epoch > Memory.AcceptedEpoch) Store(new AcceptEpoch(Term.Epoch));
@@ -80,8 +80,7 @@ internal sealed partial class ServerModel
         if (!Term.FinishedWrites.Has<EnterEpoch>()) return;
         if (!WithLeader.Has<AckNewLeader>()) Send(Candidate, new AckNewLeader(Term.Epoch, EndOfCopy));
         if (!Disk.MayVote || Term.LastAppended <= EndOfCopy.Value) return;
-        if (Term.ServesClients && finished.Contains(new GainVote()))
-            Send(Candidate, new Ack(new(Math.Max(Term.LastAppended, Log.Start))));
+        if (finished.Contains(new GainVote())) Send(Candidate, new Ack(new(Math.Max(Term.LastAppended, Log.Start))));
         if (finished.Any(write => write is Append)) Send(Candidate, new Ack(new(Term.LastAppended)));
     }
 }

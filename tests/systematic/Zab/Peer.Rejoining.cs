@@ -43,6 +43,24 @@ public class PeerRejoiningTests
             s => Assert.Equal((Phase.Broadcast, true), (s.Phase, s.HasVote)));
     }
 
+    [Fact, Trait("Rule", "ZAB-VOTE-1")]
+    public void A_server_that_gains_its_vote_late_still_completes_a_quorum()
+    {
+        var ensemble = new SmallEnsemble();
+        foreach (var id in (int[])[1, 2, 3]) ensemble.Lose(id);
+        ensemble.Hold(1);
+        ensemble.Start(1, 2, 3);
+        while (!ensemble[2].HasVote) Assert.True(ensemble.Once());
+
+        // Server 2 elects server 3, but dies before it accepts the epoch. Server 1 is still writing GAINVOTE.
+        ensemble.Hold(2);
+        ensemble.Run().Kill(2);
+        ensemble.Hold(1, held: false);
+        ensemble.Run();
+
+        Assert.Equal((Phase.Broadcast, Phase.Broadcast), (ensemble[1].Phase, ensemble[3].Phase));
+    }
+
     [Fact, Trait("Rule", "ZAB-VOTE-2")]
     public void Two_servers_with_empty_disks_elect_no_leader_while_the_third_has_data()
     {
