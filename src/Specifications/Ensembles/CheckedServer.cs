@@ -15,10 +15,12 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
 
     public Taken LastStep { get; private init; }
 
-    /// <summary>The input that finishes the snapshot in progress, or else asks for a new snapshot.</summary>
+    /// <summary>An input that reports the end of the running snapshot. If no snapshot is running, the input asks for
+    /// one.</summary>
     public Input NextSnapshotInput => Snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
-    /// <summary>Creates a server that has read the given disk. Its first input must be <see cref="Started"/>.</summary>
+    /// <summary>Creates a server from the data on a disk. The server's first input must be <see
+    /// cref="Started"/>.</summary>
     public static CheckedServer Boot(Rules rules, int id, EnsembleSetup setup, DiskModel disk) =>
         new(rules.New<Peer>(setup.SettingsOf(id)), Peer.Recover(disk.ToDurable()), new(id, setup, disk));
 
@@ -26,7 +28,7 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
     public DiskModel DiskAfterCrash(Dice dice) =>
         Model.Disk.After(Model.Unfinished.Take(dice.Below(Model.Unfinished.Length + 1)));
 
-    /// <summary>Returns an input that says that one or more of the unfinished writes are on disk.</summary>
+    /// <summary>Returns an input that tells the server that its disk has completed a random number of writes.</summary>
     public Persisted FinishSomeWrites(Dice dice) => new(1 + dice.Below(Model.Unfinished.Length));
 
     public CheckedServer After(Input input, long nowMs = 0)
@@ -47,27 +49,16 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
     /// otherwise null.</summary>
     public Broken? Judge() =>
         ServerComparison.OfEffects(Model.Effects, LastStep.Step.Effects)
+        ?? ServerComparison.OfIgnoredInput(LastStep.Before, LastStep.Step)
         ?? ServerComparison.OfStatus(Model, State)
         ?? ServerComparison.OfBookkeeping(Model, State)
+        ?? VotingRights.Judge(Model, LastStep.Step.Effects)
         ?? Judge(NodeState.Invariants, State)
         ?? Judge(NodeState.StepInvariants, (LastStep.Before, State));
 
     public Broken? Judge<T>(ImmutableArray<Invariant<T>> invariants, T value) =>
         invariants.FirstOrDefault(invariant => !invariant.Holds(value)) is { } broken
             ? new(broken.Rule, broken.Claim, $"server {Model.Self}: {State}") : null;
-
-    public string DescribeLastStep() => LastStep.Input switch
-    {
-        Received received => $"{received.From}→{Model.Self} {received.Message}",
-        Started => $"{Model.Self} starts with this disk: {LastStep.Before.Durable}",
-        Connected link => $"{Model.Self} connects to server {link.Peer}",
-        Disconnected link => $"{Model.Self} loses its link to server {link.Peer}",
-        Persisted writes => $"{Model.Self} finishes {Words.Count(writes.Count, "write")}",
-        AlarmRang rang => $"{Model.Self} hears the alarm {rang.Alarm}",
-        Proposed => $"{Model.Self} is asked to replicate a transaction",
-        SnapshotTaken taken => $"{Model.Self} finishes the snapshot of {taken.Zxid}",
-        _ => $"{Model.Self} is asked to take a snapshot",
-    };
 
     private CheckedServer Run(Effect effect, long nowMs) => effect switch
     {

@@ -16,7 +16,7 @@ internal sealed partial class DataWorld
     {
         var (a, b) = (ExtremeZxid(), ExtremeZxid());
         var (x, y) = (new NodeId(Dice.Below(3)), new NodeId(Dice.Below(3)));
-        Say(() => $"1 compares the zxids {a} and {b}, and the server ids {x} and {y}");
+        Say(() => $"compares the zxids {a} and {b}, and the server ids {x} and {y}");
         Report(Order.Same(OrderOf(a.Value, b.Value), (a < b, a <= b, a >= b, a > b, Math.Sign(a.CompareTo(b)))));
         Report(Order.Same(OrderOf(x.Value, y.Value), (x < y, x <= y, x >= y, x > y, Math.Sign(x.CompareTo(y)))));
         Report(Parts.Same((Zxids.EpochOf(a.Value), Zxids.CounterOf(a.Value)), (a.Epoch, a.Counter)));
@@ -30,14 +30,15 @@ internal sealed partial class DataWorld
     private Zxid ExtremeZxid() =>
         new(Zxids.Of(Dice.AnyOf(0, 1, 2, int.MaxValue - 1), Dice.AnyOf(0u, 1u, 2u, uint.MaxValue - 1, uint.MaxValue)));
 
-    /// <summary>Builds two values of each type from lists of numbers that differ in at most one place.</summary>
+    /// <summary>Tests the <c>Equals</c> methods of ZAB's data types on pairs of values that differ in at most one
+    /// part.</summary>
     private void CheckEquality()
     {
         ImmutableArray<byte> parts = [Bit(), Bit(), Bit(), Bit(), Bit()];
         var otherParts = parts.SetItem(Dice.Below(parts.Length), Bit());
         foreach (var (one, other) in ValuesOf(parts).Zip(ValuesOf(otherParts)))
         {
-            Say(() => $"1 compares {one} with {other}");
+            Say(() => $"compares {one} with {other}");
             Report(Equality.Same(parts.SequenceEqual(otherParts), one.Equals(other)));
             Report(Equality.Same((true, false), (one.Equals(one), one.Equals(null))));
         }
@@ -62,7 +63,7 @@ internal sealed partial class DataWorld
         var times = new AlarmTimes(tickMs, InitLimit: Dice.AnyOf(1, 3, 10), SyncLimit: Dice.AnyOf(1, 2, 5));
         var model = new AlarmModel(tickMs, times.InitLimit, times.SyncLimit);
         var alarm = Dice.AnyIn(Enum.GetValues<Alarm>());
-        Say(() => $"1 sets the alarm {alarm} with {times}");
+        Say(() => $"sets the alarm {alarm} with {times}");
         Report(Delays.Same(model.DelayMs(alarm), times.Of(alarm)));
         Report(Parts.Same(uint.MaxValue, new PeerSettings(default, []).LastCounter));
     }

@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Compares ZAB's data types with plain lists and numbers. This part makes random changes to a disk, and
-/// searches the disk's history.</summary>
+/// <summary>Compares ZAB's data types with plain lists and numbers. The simulation makes random writes to a disk, and
+/// looks up zxids in the history on that disk.</summary>
 internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorld>
 {
     private const string SnapshotIsAhead = "a snapshot is ahead of the log", ManyEpochs = "a log has several epochs";
@@ -51,8 +51,8 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
         }
     }
 
-    /// <summary>Returns a write that appends a transaction, sometimes after a gap. The invariants also search the
-    /// histories of faulty servers, which can have gaps.</summary>
+    /// <summary>Returns a write that appends a transaction. The write sometimes skips a zxid, because lookups must also
+    /// work in the history of a faulty server.</summary>
     private Append NextAppend()
     {
         var epoch = Math.Max(1, Zxids.EpochOf(Log.Last) + Dice.AnyOf(0, 0, 0, 1, 2));
@@ -67,14 +67,14 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
 
     private void Store(Write write)
     {
-        Say(() => $"1 writes {write}");
+        Say(() => $"writes {write}");
         (_model, _disk) = (_model.After(write), _disk.After(write));
         CompareDisks();
     }
 
     private void TakeSnapshot(Zxid zxid)
     {
-        Say(() => $"1 takes a snapshot of {zxid}");
+        Say(() => $"takes a snapshot of {zxid}");
         Reach(SnapshotIsAhead, zxid.Value > Log.Last);
         (_model, _disk) = (_model.WithSnapshot(zxid.Value), _disk with { History = _disk.History.TrimmedTo(zxid) });
         CompareDisks();
@@ -86,7 +86,7 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
     private void Search(Zxid zxid)
     {
         var (history, epochEnds) = (_disk.History, Log.EpochEnds);
-        Say(() => $"1 searches for {zxid} in {history}");
+        Say(() => $"searches for {zxid} in {history}");
         Report(Searches.Same(Log.Points.Contains(zxid.Value), history.Contains(zxid))
             ?? Searches.Same(Log.UpTo(zxid.Value).Entries.Length, history.IndexAfter(zxid))
             ?? Searches.Same(new(Log.Last), history.Last)

@@ -4,8 +4,8 @@ namespace Reference.Specifications.Ensembles;
 
 /// <summary>The settings that all servers of a simulated ensemble share.</summary>
 /// <param name="Members">The ids of all servers.</param>
-/// <param name="LastCounter">The greatest number of transactions in one epoch, or null for the default.</param>
-/// <param name="Retained">How many transactions of a snapshot stay in a server's memory.</param>
+/// <param name="LastCounter">How many transactions one epoch may have, or null for the default limit.</param>
+/// <param name="Retained">How many transactions a server keeps in memory although a snapshot contains them.</param>
 internal sealed record EnsembleSetup(ImmutableArray<int> Members, uint? LastCounter, int Retained)
 {
     public const int MostServers = 5;

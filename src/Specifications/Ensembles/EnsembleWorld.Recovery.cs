@@ -2,8 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that the ensemble recovers during a period without faults. In this period, an alarm rings only when
-/// it is due.</summary>
+/// <summary>Checks that the ensemble recovers during a period without faults. While the ensemble recovers, no alarm
+/// rings early.</summary>
 internal sealed partial class EnsembleWorld
 {
     private const string Recovered = "the ensemble recovers";
@@ -28,9 +28,11 @@ internal sealed partial class EnsembleWorld
             else if (IsHealthy) break;
             else RingNextAlarm();
         }
-        Report(Recovery.Check(IsHealthy, () => string.Join("; ", _servers.Select(server => server.State))));
+        Report(Recovery.Check(IsHealthy, () => string.Join("; ", _servers.Select(Describe))));
         Reach(Recovered);
     }
+
+    private static string Describe(CheckedServer server) => $"server {server.Model.Self}: {server.State}";
 
     private void RingNextAlarm()
     {

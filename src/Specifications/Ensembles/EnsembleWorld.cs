@@ -5,10 +5,9 @@ namespace Reference.Specifications.Ensembles;
 
 /// <summary>Simulates an ensemble of real ZAB servers. Each step of each server is compared with
 /// <see cref="ServerModel"/>, and all servers must apply the same log.</summary>
-internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWorld>, IWorld<EnsembleWorld>
+internal sealed partial class EnsembleWorld(Rules rules)
+    : DrawnWorld<EnsembleWorld>, IWorld<EnsembleWorld>, INarrator<EnsembleWorld>
 {
-    private const int FewestServersToLoseADisk = 3;
-
     private EnsembleSetup _setup = null!;
     private EnsembleHistory _history = null!;
     private ImmutableArray<CheckedServer> _servers;
@@ -21,7 +20,11 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
 
     public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.Common.Select(goal => goal.Name), Recovered];
 
+    public ImmutableArray<string> Facts => [];
+
     private IEnumerable<ServerModel> Models => _servers.Select(server => server.Model);
+
+    public IEnumerable<RunEvent> Tell(EnsembleWorld before, Move move, int number) => StepWords.ToEvents(Trail, number);
 
     protected override void Start()
     {
@@ -100,10 +103,12 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
         }
     }
 
-    /// <summary>Restarts a server. The server may lose its disk, unless some server can't vote yet.</summary>
+    /// <summary>Restarts a server. The server may lose its disk if a quorum of other servers has the right to
+    /// vote.</summary>
     private void Restart(int id)
     {
-        var mayLoseDisk = _servers.Length >= FewestServersToLoseADisk && Models.All(model => model.Disk.MayVote);
+        var otherVoters = Models.Count(model => model.Self != id && model.Disk.MayVote);
+        var mayLoseDisk = 2 * otherVoters > _servers.Length;
         var disk = mayLoseDisk && Dice.OneIn(3) ? DiskModel.Empty : Server(id).DiskAfterCrash(Dice);
         foreach (var peer in Server(id).Model.Links) _network = _network.Close(id, peer);
         _servers = _servers.SetItem(id - 1, CheckedServer.Boot(rules, id, _setup, disk));
@@ -118,7 +123,7 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
         _servers = _servers.SetItem(id - 1, server);
         _network = _network.AfterStepOf(server);
         _history = _history.After(taken.Node, taken.Before, input, taken.Step);
-        Say(server.DescribeLastStep);
+        Say(() => StepWords.Of(taken));
         Report(server.Judge());
         Report(server.Judge(Taken.Invariants, taken));
         Report(server.Judge(EnsembleHistory.Invariants, _history));

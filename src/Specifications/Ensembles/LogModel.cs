@@ -22,8 +22,8 @@ internal sealed record LogModel(long Start, ImmutableArray<Entry> Entries)
     public LogModel After(long zxid) =>
         new(Math.Max(Start, zxid), Entries.RemoveAll(entry => entry.Zxid.Value <= zxid));
 
-    /// <summary>Returns the last zxid that this log shares with another log, or null if they share none. The argument
-    /// lists the last zxid of each epoch in the other log.</summary>
+    /// <summary>Returns the last zxid that this log shares with another log, or null if they share none. The parameter
+    /// <c>epochEnds</c> lists the last zxid of each epoch in the other log.</summary>
     public long? LastSharedWith(ImmutableArray<Zxid> epochEnds) => Points
         .Where(zxid => epochEnds.Any(end => Zxids.EpochOf(end.Value) == Zxids.EpochOf(zxid) && zxid <= end.Value))
         .Max(zxid => (long?)zxid);

@@ -14,15 +14,16 @@ internal sealed class Network(ImmutableArray<(int From, int To, Input Input)> in
     public Network AfterStepOf(CheckedServer server) =>
         server.LastStep.Step.Effects.Aggregate(this, (network, effect) => network.Run(server.Model, effect));
 
-    /// <summary>Closes a link at the server <c>from</c>. The other server notices this after it has received the
-    /// messages in flight.</summary>
+    /// <summary>The server <c>from</c> closes its link to the server <c>to</c>, which first receives the messages in
+    /// flight.</summary>
     public Network Close(int from, int to) => new(inFlight.Add((from, to, new Disconnected(new(from)))));
 
     /// <summary>Drops everything that is in flight between two servers.</summary>
     public Network Clear(int one, int other) =>
         new(inFlight.RemoveAll(item => (item.From, item.To) == (one, other) || (item.From, item.To) == (other, one)));
 
-    /// <summary>Removes the oldest item that is in flight from one server to another.</summary>
+    /// <summary>Removes the next input that one server gets from another: a message, or the news that their link has
+    /// closed.</summary>
     public Network Take(int from, int to, out Input input)
     {
         var index = inFlight.TakeWhile(item => (item.From, item.To) != (from, to)).Count();

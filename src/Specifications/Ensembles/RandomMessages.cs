@@ -2,11 +2,11 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Makes up messages for one server. Their epochs, rounds and zxids are close to the server's own, so that
-/// they test both sides of each comparison.</summary>
+/// <summary>Makes up messages for one server. The epochs, rounds and zxids in the messages are close to the server's
+/// own, so that off-by-one errors show up.</summary>
 internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender)
 {
-    private const int Attempts = 12;
+    private const int Attempts = 16;
 
     private LogModel Log => receiver.Log;
 
@@ -37,7 +37,7 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
 
     private Message Heartbeat() => dice.OneIn(2) ? new Ping() : new Pong();
 
-    /// <summary>Returns a notification that helps the receiver's candidate to win the election.</summary>
+    /// <summary>Returns a notification that supports the candidate for which the receiver votes.</summary>
     private Notification Agreement() => Ballot(receiver.Vote, receiver.Round,
         receiver.Vote.Candidate.Value == sender ? Standing.Leading : Standing.Looking);
 
@@ -57,9 +57,11 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
         () => new Diff(dice.ZxidNear(Log.Last)),
         () => new Trunc(dice.ZxidNear(dice.PointOf(Log).Value)),
         () => new Snap(dice.ZxidNear(dice.AnyOf(receiver.Applied, NextZxid())), dice.Payload()),
+        () => new Snap(ZxidOfAnotherLog(), dice.Payload()),
         () => new Propose(dice.ZxidNear(NextZxid()), dice.Payload()),
         () => new NewLeader(AcceptedEpoch, new(Log.Last)),
-        () => new NewLeader(dice.NumberNear(AcceptedEpoch), dice.ZxidNear(Log.Last)),
+        () => new NewLeader(dice.NumberNear(AcceptedEpoch), new(Log.Last)),
+        () => new NewLeader(AcceptedEpoch, dice.AnyOf(dice.ZxidNear(Log.Last), ZxidOfAnotherLog())),
         () => new UpToDate(dice.PointOf(Log.After(receiver.Applied))),
         () => new Commit(dice.OneIn(4) ? new(Log.Last + 1) : RecentZxid()))();
 
@@ -78,6 +80,8 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
 
     /// <summary>Returns a zxid from the receiver's log. Transactions that aren't applied yet are preferred.</summary>
     private Zxid RecentZxid() => dice.PointOf(dice.OneIn(4) ? Log : Log.After(receiver.Applied));
+
+    private Zxid ZxidOfAnotherLog() => dice.PointOf(dice.Log(AcceptedEpoch));
 
     /// <summary>Returns a zxid that can directly follow the end of the receiver's log.</summary>
     private long NextZxid() => Zxids.Next(Log.Last, Math.Max(1, AcceptedEpoch - dice.Below(2)));

@@ -9,35 +9,65 @@ internal static class ServerComparison
     private static readonly Requirement
         Effects = new("ZAB", "a server takes exactly the specified actions after each input, in the specified order"),
         Data = new("ZAB-DISK", "a server's data in memory is the result of its writes and snapshots"),
-        Status = new("ZAB", "a server has the specified role, links and followers"),
+        Status = new("ZAB", "a server has the specified role, vote, epochs and zxids"),
+        Links = new("ZAB-BEAT", "a server knows to which servers it has an open link"),
+        Followers = new("ZAB", "a leader knows its followers, and what each of them has acknowledged"),
+        Ignoring = new("ZAB", "an input that a server logs as ignored changes nothing"),
         Bookkeeping = new("ZAB", "a server's state has the documented form, and contains no outdated data");
 
-    /// <summary>Compares the effects of a step, except for the explanations that only go to the server's log.</summary>
+    /// <summary>Compares a server's effects with the specified effects, but ignores the wording of log
+    /// messages.</summary>
     public static Broken? OfEffects(ImmutableArray<Effect> specified, ImmutableArray<Effect> actual) =>
         Effects.SameItems(specified, actual.Select(WithoutReason));
 
-    /// <summary>Compares the parts of a server's state that other code reads, such as the admin port.</summary>
+    public static Broken? OfIgnoredInput(NodeState before, Step<NodeState, Effect> step) =>
+        Ignoring.Check(step.Ignored is null || (step.State == before && step.Effects.IsEmpty),
+            () => $"the server reacted to the input, but logs this reason for ignoring it: {step.Ignored}");
+
+    /// <summary>Compares a server's data, role, links and followers with the specification.</summary>
     public static Broken? OfStatus(ServerModel model, NodeState state) =>
         Data.Check(model.Memory.Matches(state.Durable), () => $"{state.Durable} instead of {model.Memory.ToDurable()}")
         ?? Data.SameItems(model.Unfinished, state.Outstanding.Writes)
-        ?? Status.Same(ServerStatus.Of(model), ServerStatus.Of(state))
-        ?? Status.SameItems(model.Links, state.Connected.Select(peer => peer.Value))
-        ?? Status.SameItems(FollowerStatus.AllOf(model), FollowerStatus.AllOf(state));
+        ?? OfRole(model, state)
+        ?? OfProgress(model, state)
+        ?? Links.SameItems(model.Links, state.Connected.Select(peer => peer.Value))
+        ?? Followers.SameItems(FollowerStatus.AllOf(model), FollowerStatus.AllOf(state));
 
-    /// <summary>Checks that the internal fields of a state hold what their documentation says. Leftover or unsorted
-    /// data can cause bugs much later, and makes the explorer count one state as several.</summary>
+    /// <summary>Checks that the internal fields of a server's state match their documentation. Outdated or unsorted
+    /// data would make an exhaustive search treat equal states as different.</summary>
     public static Broken? OfBookkeeping(ServerModel model, NodeState state) =>
         Bookkeeping.SameItems(model.Ballots, state.Ballots.Select(b => KeyValuePair.Create(b.Key.Value, b.Value)))
         ?? Bookkeeping.Check(model.WaitsForVotes == state.Settling, () => $"Settling is {state.Settling}")
         ?? Bookkeeping.Check(state.Outstanding.Abandoned >= 0, () => "the number of abandoned writes is negative")
         ?? (state.Leading is { } leading ? OfLeader(model.Term, leading) : null);
 
+    private static Broken? OfRole(ServerModel model, NodeState state) =>
+        Same("the phase", model.Phase, state.Phase)
+        ?? Same("the role", model.Standing, state.Standing)
+        ?? Same("the leader", model.Term.Leader, state.Leader?.Value)
+        ?? Same("the leader's epoch", model.Term.Epoch, state.Epoch)
+        ?? Same("the flag IsEstablished", model.IsEstablished, state.IsEstablished)
+        ?? Same("the election round", model.Round, state.Round)
+        ?? Same("the vote", model.Vote, state.Vote)
+        ?? Same("the flag HasVote", model.Disk.MayVote, state.HasVote);
+
+    private static Broken? OfProgress(ServerModel model, NodeState state) =>
+        Same("the accepted epoch on disk", model.Disk.AcceptedEpoch, state.SyncedAcceptedEpoch)
+        ?? Same("the current epoch on disk", model.Disk.CurrentEpoch, state.SyncedCurrentEpoch)
+        ?? Same("the last zxid", new Zxid(model.Log.Last), state.LastZxid)
+        ?? Same("the last committed zxid", new Zxid(model.Applied), state.Committed)
+        ?? Same("the last applied zxid", new Zxid(model.Applied), state.Delivered);
+
+    private static Broken? Same<T>(string name, T specified, T actual) =>
+        EqualityComparer<T>.Default.Equals(specified, actual) ? null
+            : new(Status.Rule, Status.Words, $"{name} is '{actual}', but the specification expects '{specified}'");
+
     private static Broken? OfLeader(Term term, Leading leading)
     {
         var onDisk = term.FinishedWrites.Has<EnterEpoch>() ? Math.Max(leading.Initial.Value, term.LastAppended) : 0;
-        return Bookkeeping.Check(leading.Position.Value == onDisk, () => $"the leader's position is {leading.Position}")
+        return Bookkeeping.Check(leading.Position.Value == onDisk, () => $"Leading.Position is {leading.Position}")
             ?? Bookkeeping.Check(IsSorted(leading.Promises) && IsSorted(leading.Acks), () => "server ids are unsorted")
-            ?? Bookkeeping.Check(!leading.Learners.Any(HasOutdatedReport), () => "the leader keeps a used ACKEPOCH");
+            ?? Bookkeeping.Check(!leading.Learners.Any(HasOutdatedReport), () => "the leader keeps an old ACKEPOCH");
     }
 
     private static bool IsSorted(ImmutableArray<NodeId> servers) =>
@@ -48,8 +78,8 @@ internal static class ServerComparison
 
     private static Effect WithoutReason(Effect effect) => effect switch
     {
-        Disconnect e => e with { Why = "" },
-        Depose e => e with { Why = "" },
+        Disconnect e => e with { Why = ServerModel.AnyReason },
+        Depose e => e with { Why = ServerModel.AnyReason },
         _ => effect,
     };
 }

@@ -43,8 +43,8 @@ internal sealed partial class ServerModel
         if (Follows) Acknowledge(finished);
     }
 
-    /// <summary>Records that a snapshot is on disk. Only the snapshot's last few transactions stay in memory
-    /// (ZAB-DISK-5).</summary>
+    /// <summary>Records that a snapshot is on disk. The server removes old transactions from memory, but keeps a few
+    /// for slow followers (ZAB-DISK-5).</summary>
     private void FinishSnapshot(long zxid)
     {
         Disk = Disk.WithSnapshot(zxid);

@@ -9,8 +9,8 @@ internal sealed partial class ServerModel
     public static long Acknowledged(Transcript dialog) =>
         MayVote(dialog) ? dialog.Latest<Ack>()?.Zxid.Value ?? dialog.Latest<AckNewLeader>()?.LastZxid.Value ?? 0 : 0;
 
-    /// <summary>Returns whether a leader may count a follower in a quorum. A follower that lost its data counts from
-    /// its first ACK on (ZAB-VOTE-4).</summary>
+    /// <summary>Returns whether a leader may count a follower in a quorum. A follower that lost its data counts again
+    /// once it has sent an ACK (ZAB-VOTE-4).</summary>
     public static bool MayVote(Transcript dialog) => dialog.Latest<CEpoch>()!.HasVote || dialog.Has<Ack>();
 
     private IEnumerable<int> Followers(Func<Transcript, bool> matches) =>
@@ -66,7 +66,8 @@ internal sealed partial class ServerModel
         Require(new SetAlarm(Alarm.Heartbeat));
     }
 
-    /// <summary>A leader steps down unless it has heard from a quorum since its last check (ZAB-BEAT-3).</summary>
+    /// <summary>A leader steps down unless it has heard from a quorum since the alarm <c>QuorumCheck</c> last rang
+    /// (ZAB-BEAT-3).</summary>
     private void CheckQuorum()
     {
         if (IsQuorum([self, .. Followers(MayVote).Intersect(Term.Live)])) Require(new SetAlarm(Alarm.QuorumCheck));

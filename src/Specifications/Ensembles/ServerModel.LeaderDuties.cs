@@ -2,11 +2,11 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Specifies what a leader must do as soon as its disk and its followers allow it.</summary>
+/// <summary>Specifies how a leader chooses its epoch, synchronizes its followers and commits transactions.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>Takes the leader and each follower as far through the phases of ZAB as the recorded facts
-    /// allow.</summary>
+    /// <summary>Takes each step of discovery, synchronization and broadcast for which the leader no longer has to
+    /// wait.</summary>
     private void DoLeaderDuties()
     {
         if (Term.Epoch == 0 && IsQuorum([self, .. Followers(MayVote)])) ChooseEpoch();

@@ -17,8 +17,8 @@ internal sealed partial class ServerModel
         return Reaction.Ignore;
     }
 
-    /// <summary>Returns the messages exchanged with another server, if it is this server's leader or follower.
-    /// Otherwise, the result is empty.</summary>
+    /// <summary>Returns the messages that this server has exchanged with its leader or with one of its followers. For
+    /// any other server, the result is empty.</summary>
     public Transcript DialogWith(int peer) => Term.Dialogs.GetValueOrDefault(peer, Transcript.Empty);
 
     private static Reaction AcceptUnless(bool endsTerm) => endsTerm ? Reaction.EndTerm : Reaction.Accept;
@@ -53,7 +53,8 @@ internal sealed partial class ServerModel
         Require(new Send(new(to), message));
     }
 
-    /// <summary>Adds a message to the dialog between a leader and a follower. Each dialog begins with CEPOCH.</summary>
+    /// <summary>Records a message between a leader and its follower. Messages before the follower's CEPOCH aren't
+    /// recorded.</summary>
     private void Record(int peer, Message message)
     {
         if (message is CEpoch || Term.Dialogs.ContainsKey(peer))

@@ -3,10 +3,13 @@ using Reference.Zab;
 namespace Reference.Specifications.Ensembles;
 
 /// <summary>Specifies everything that one ZAB server must do after each input, according to spec/zab.md.</summary>
-/// <remarks>The model first records what an input says. It then takes every action that the recorded facts require.
-/// Only <see cref="After"/> changes fields, and it works on a copy.</remarks>
+/// <remarks>The model first records an input, and then takes every action that the rules now require.
+/// <see cref="After"/> returns a changed copy, so callers can treat a model as immutable.</remarks>
 internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskModel disk)
 {
+    /// <summary>Replaces the explanation in an effect, because the wording of log messages isn't specified.</summary>
+    public const string AnyReason = "(any reason)";
+
     public int Self => self;
 
     public EnsembleSetup Setup => setup;
@@ -16,7 +19,7 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
 
     public Term Term { get; private set; } = Term.None;
 
-    /// <summary>The effects that the latest input must have. No other effects are allowed.</summary>
+    /// <summary>The exact effects that a real server must return for its latest input.</summary>
     public ImmutableArray<Effect> Effects { get; private set; } = [];
 
     public bool IsElecting => Term.Leader is null;
@@ -100,10 +103,10 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
     /// <summary>The server stops leading or following, and returns to the election (ZAB-BEAT-5).</summary>
     private void EndTerm(bool keepsRound = false)
     {
-        if (Term.ServesClients) Require(new Depose(Why: ""));
+        if (Term.ServesClients) Require(new Depose(AnyReason));
         foreach (var peer in Term.Dialogs.Keys)
         {
-            Require(new Disconnect(new(peer), Why: ""));
+            Require(new Disconnect(new(peer), AnyReason));
             Forget(peer);
         }
         Term = Term.None;

@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 
 /// <summary>Simulates one real ZAB server, and makes up the messages of all other servers. Each step of the real server
 /// is compared with <see cref="ServerModel"/>.</summary>
-internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld<ServerWorld>
+internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld<ServerWorld>, INarrator<ServerWorld>
 {
     private CheckedServer _server = null!;
 
@@ -23,7 +23,11 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
 
     public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.All.Select(goal => goal.Name)];
 
+    public ImmutableArray<string> Facts => [];
+
     private ServerModel Model => _server.Model;
+
+    public IEnumerable<RunEvent> Tell(ServerWorld before, Move move, int number) => StepWords.ToEvents(Trail, number);
 
     protected override void Start()
     {
@@ -36,7 +40,7 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
     {
         foreach (var peer in Model.Others)
         {
-            if (Model.Links.Contains(peer)) Add(Kind.ValidMessage, Model.Follows ? Model.Term.Leader!.Value : peer);
+            if (Model.Links.Contains(peer)) Add(Kind.ValidMessage, LeaderOr(peer));
             else Add(Kind.Connect, peer);
             if (Model.Term.Epoch == 0) Add(Kind.Vote, peer);
         }
@@ -67,7 +71,7 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
         Kind.ValidMessage => From(peer, messages => messages.Causing(Reaction.Accept)),
         Kind.AnyMessage when Dice.OneIn(2) => From(AnyLink(), messages => messages.Causing(Reaction.Ignore)),
         Kind.AnyMessage => From(AnyLink(), messages => messages.Any()),
-        Kind.FatalMessage => From(AnyLink(), messages => messages.Causing(Reaction.EndTerm)),
+        Kind.FatalMessage => From(LeaderOr(AnyLink()), messages => messages.Causing(Reaction.EndTerm)),
         Kind.Vote => From(peer, messages => messages.Ballot()),
         Kind.Disk => _server.FinishSomeWrites(Dice),
         Kind.Propose => new Proposed(Dice.Payload()),
@@ -87,6 +91,9 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
 
     private AlarmRang AnyAlarm() => new(Dice.AnyIn(_server.Alarms).Alarm);
 
+    /// <summary>Returns the leader's id if the simulated server is a follower, and otherwise the given id.</summary>
+    private int LeaderOr(int peer) => Model.Follows ? Model.Term.Leader!.Value : peer;
+
     private int AnyLink() => Dice.AnyIn(Model.Links);
 
     private Received From(int peer, Func<RandomMessages, Message> draw) => new(new(peer), draw(new(Dice, Model, peer)));
@@ -100,8 +107,9 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
     private void Give(Input input)
     {
         _server = _server.After(input);
-        Say(_server.DescribeLastStep);
+        var taken = _server.LastStep;
+        Say(() => StepWords.Of(taken));
         Report(_server.Judge());
-        foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(_server.LastStep));
+        foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(taken));
     }
 }

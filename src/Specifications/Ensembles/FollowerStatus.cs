@@ -2,21 +2,6 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>The facts that a server reports about itself. The real server and its specification must agree on
-/// them.</summary>
-internal sealed record ServerStatus(
-    Phase Phase, Standing Standing, int? Leader, int Epoch, bool IsEstablished, int Round, Vote Vote,
-    bool MayVote, int AcceptedEpochOnDisk, int CurrentEpochOnDisk, Zxid Last, Zxid Committed, Zxid Applied)
-{
-    public static ServerStatus Of(ServerModel m) => new(
-        m.Phase, m.Standing, m.Term.Leader, m.Term.Epoch, m.IsEstablished, m.Round, m.Vote,
-        m.Disk.MayVote, m.Disk.AcceptedEpoch, m.Disk.CurrentEpoch, new(m.Log.Last), new(m.Applied), new(m.Applied));
-
-    public static ServerStatus Of(NodeState s) => new(
-        s.Phase, s.Standing, s.Leader?.Value, s.Epoch, s.IsEstablished, s.Round, s.Vote,
-        s.HasVote, s.SyncedAcceptedEpoch, s.SyncedCurrentEpoch, s.LastZxid, s.Committed, s.Delivered);
-}
-
 /// <summary>The facts that a leader knows about one of its followers.</summary>
 internal sealed record FollowerStatus(int Id, bool ServesClients, bool MayVote, bool IsLive, Zxid Acknowledged)
 {

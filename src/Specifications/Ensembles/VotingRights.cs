@@ -1,0 +1,27 @@
+using Reference.Checking;
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Checks that a follower's messages can't mislead its leader about the follower's right to vote.</summary>
+internal static class VotingRights
+{
+    private static readonly Requirement
+        Promises = new("ZAB-VOTE-1", "a follower promises to join an epoch only if its CEPOCH said that it may vote"),
+        Votes = new("ZAB-ELECT-9", "a follower sends its leader no notification, which would count as a vote");
+
+    public static Broken? Judge(ServerModel sender, ImmutableArray<Effect> effects) =>
+        effects.OfType<Send>().Select(send => Judge(sender, send)).FirstOrDefault(broken => broken is not null);
+
+    private static Broken? Judge(ServerModel sender, Send send)
+    {
+        return send.Message switch
+        {
+            AckEpoch { Promised: true } => Promises.Check(ServerModel.MayVote(sender.DialogWith(send.To.Value)), Facts),
+            Notification { Standing: Standing.Following } m => Votes.Check(m.Vote.Candidate != send.To, Facts),
+            _ => null,
+        };
+
+        string Facts() => $"server {sender.Self} sends server {send.To} the message {send.Message}";
+    }
+}
