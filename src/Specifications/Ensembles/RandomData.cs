@@ -23,7 +23,7 @@ internal static class RandomData
     public static DiskModel Disk(this Dice dice)
     {
         var accepted = dice.Below(Epochs + 1);
-        return new(accepted, dice.Below(accepted + 1), MayVote: !dice.OneIn(4), dice.Log(accepted));
+        return new(accepted, dice.Below(accepted + 1), MayVote: !dice.OneIn(3), dice.Log(accepted));
     }
 
     /// <summary>Returns the zxid at which the log starts, or the zxid of one of its transactions.</summary>

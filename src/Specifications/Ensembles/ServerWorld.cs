@@ -63,6 +63,16 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
     {
         if ((Kind)move.Kind != Kind.Restart) Give(InputOf((Kind)move.Kind, move.Other));
         else Boot(Model.Self, Model.Setup, Dice.OneIn(4) ? DiskModel.Empty : _server.DiskAfterCrash(Dice));
+        if ((Kind)move.Kind is Kind.ValidMessage or Kind.Disk) TryFatalMessage();
+    }
+
+    /// <summary>Gives a copy of the server a message that must make it stop leading or following. If the copy reacts
+    /// correctly, the run continues without this message, so that the server can reach the next phase.</summary>
+    private void TryFatalMessage()
+    {
+        if (Broken is not null || Model.Links.IsEmpty || Model.Phase is Phase.Election or Phase.Broadcast) return;
+        var message = FatalMessage();
+        if (_server.After(message).Judge() is not null) Give(message);
     }
 
     private Input InputOf(Kind kind, int peer) => kind switch
@@ -71,7 +81,7 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
         Kind.ValidMessage => From(peer, messages => messages.Causing(Reaction.Accept)),
         Kind.AnyMessage when Dice.OneIn(2) => From(AnyLink(), messages => messages.Causing(Reaction.Ignore)),
         Kind.AnyMessage => From(AnyLink(), messages => messages.Any()),
-        Kind.FatalMessage => From(LeaderOr(AnyLink()), messages => messages.Causing(Reaction.EndTerm)),
+        Kind.FatalMessage => FatalMessage(),
         Kind.Vote => From(peer, messages => messages.Ballot()),
         Kind.Disk => _server.FinishSomeWrites(Dice),
         Kind.Propose => new Proposed(Dice.Payload()),
@@ -88,6 +98,8 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
         return Dice.AnyOf(new Connected(anyone), new Disconnected(anyone), From(anyone.Value, all => all.Any()),
             new Proposed(Dice.Payload()), _server.NextSnapshotInput, new SnapshotTaken(new(Model.Applied + 1)));
     }
+
+    private Received FatalMessage() => From(LeaderOr(AnyLink()), messages => messages.Causing(Reaction.EndTerm));
 
     private AlarmRang AnyAlarm() => new(Dice.AnyIn(_server.Alarms).Alarm);
 
