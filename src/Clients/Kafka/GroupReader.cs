@@ -406,7 +406,7 @@ public sealed class GroupReader : IAsyncDisposable
         _lastCommitMs = NowMs;
         ConsumerState state;
         lock (_gate) state = _core.State;
-        var due = offsets.Where(o => state.Owned.Contains(o.Key) && _committed.GetValueOrDefault(o.Key, -1) != o.Value)
+        var due = offsets.Where(o => MayCommit(state, o.Key) && _committed.GetValueOrDefault(o.Key, -1) != o.Value)
             .ToList();
         if (due.Count == 0 || state.Generation < 0) return;
         try
@@ -436,6 +436,11 @@ public sealed class GroupReader : IAsyncDisposable
             _say($"offsets of {Names(due.Select(d => d.Key))} were not committed: {e.Message}");
         }
     }
+
+    /// <summary>A member may commit offsets for its own partitions, and for partitions that it is giving up. A
+    /// cooperative member removes partitions from <c>Owned</c> before it commits their last offsets.</summary>
+    private static bool MayCommit(ConsumerState state, TopicPartition partition) =>
+        state.Owned.Contains(partition) || state.Phase == ConsumerPhase.Releasing;
 
     private void Committed(List<KeyValuePair<TopicPartition, long>> offsets)
     {

@@ -1,0 +1,59 @@
+using Reference.Clients.Kafka;
+using Reference.Replication.Groups.Membership;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Integration.Kafka;
+
+/// <summary>Tests how a partition moves from one <see cref="GroupReader"/> to another.</summary>
+public sealed class PartitionHandover
+{
+    private const string Topic = "topic";
+    private const int Partitions = 2;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private static readonly GroupReaderSettings NoPeriodicCommits =
+        new() { FromEarliest = true, AutoCommitMs = int.MaxValue };
+
+    private readonly List<ConsumedRecord> _read = [];
+    private volatile bool _hasMoved;
+
+    [Theory, InlineData(Assignor.Range), InlineData(Assignor.CooperativeSticky), Trait("Rule", "GROUP-MEMBER-7")]
+    public async Task The_new_owner_of_a_partition_continues_where_the_old_owner_stopped(string assignor)
+    {
+        await using var ensemble = TestEnsemble.Start();
+        await using var broker = await TestBroker.StartAsync(1, ensemble.Connect);
+        using var cluster = TestBroker.Client(broker.Port);
+        await new AdminClient(cluster)
+            .CreateTopicsAsync(new CreatableTopic { Name = Topic, PartitionCount = Partitions, ReplicationFactor = 1 });
+        await using var oldOwner = Member(NoPeriodicCommits);
+        await WriteToEachPartition(cluster);
+        await PollUntil(() => TimesRead(offset: 0) == Partitions, oldOwner);
+
+        await using var newOwner = Member(NoPeriodicCommits with { Assigned = (_, owned) => _hasMoved = owned.Any() });
+        await PollUntil(() => _hasMoved, oldOwner, newOwner);
+        await WriteToEachPartition(cluster);
+        await PollUntil(() => TimesRead(offset: 1) >= Partitions, oldOwner, newOwner);
+
+        Assert.Distinct(_read.Select(record => (record.Partition, record.Offset)));
+
+        GroupReader Member(GroupReaderSettings settings) => new(cluster, TestBroker.Client(broker.Port), "group",
+            new([Topic], [assignor], HeartbeatMs: 50), settings, _ => { });
+    }
+
+    private static async Task WriteToEachPartition(ClusterClient cluster)
+    {
+        using var producer = new Producer(cluster, new());
+        for (var partition = 0; partition < Partitions; partition++)
+            Assert.Equal(ErrorCode.None, (await producer.SendAsync(Topic, null, new byte[1], partition)).Error);
+    }
+
+    private int TimesRead(long offset) => _read.Count(record => record.Offset == offset);
+
+    private async Task PollUntil(Func<bool> isDone, params GroupReader[] members)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (!isDone())
+            foreach (var member in members) _read.AddRange(await member.PollAsync().WaitAsync(patience.Token));
+    }
+}
