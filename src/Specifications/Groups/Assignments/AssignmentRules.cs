@@ -14,7 +14,7 @@ internal static class AssignmentRules
         "an assignment lists every member, and gives each existing partition to at most one of its subscribers");
 
     private static readonly Requirement IsAsInKafka = new("GROUP-MEMBER-6",
-        "range gives each member consecutive partitions, and roundrobin serves the members in turn");
+        "the assignor range gives each member consecutive partitions, and roundrobin lets the members take turns");
 
     private static readonly Requirement IsCooperative = new("GROUP-MEMBER-7",
         "a free partition gets an owner, and an owned partition never goes directly to another member");
@@ -25,8 +25,8 @@ internal static class AssignmentRules
     private static readonly Requirement IsEven = new("GROUP-MEMBER-6",
         "when all partitions have owners, no owner has two partitions more than another subscriber of the topic");
 
-    /// <summary>Returns null if the assignor with the given name may produce these shares, and otherwise a
-    /// failure.</summary>
+    /// <summary>Checks the partitions that an assignor has given to each member. Returns the first broken requirement,
+    /// or null.</summary>
     public static Broken? Check(string assignor, AssignmentTask task,
         IReadOnlyDictionary<string, ImmutableSortedSet<TopicPartition>> shares)
     {
@@ -39,12 +39,16 @@ internal static class AssignmentRules
 
         return IsValid.Check(isValid, Facts) ?? assignor switch
         {
-            Range => IsAsInKafka.SameItems(OwnersByRange(task), wanted.Select(p => owners.GetValueOrDefault(p))),
-            RoundRobin => IsAsInKafka.SameItems(OwnersInTurn(task), wanted.Select(p => owners.GetValueOrDefault(p))),
+            Range => HasOwners(OwnersByRange(task)),
+            RoundRobin => HasOwners(OwnersInTurn(task)),
             _ => IsCooperative.Check(wanted.All(IsHandedOverSafely), Facts)
                 ?? IsSticky.Check(KeepsMost(task, owners), Facts)
                 ?? IsEven.Check(owners.Count < wanted.Count || wanted.All(HasFairOwner), Facts),
         };
+
+        Broken? HasOwners(IEnumerable<string> specified) =>
+            IsAsInKafka.Check(specified.SequenceEqual(wanted.Select(p => owners.GetValueOrDefault(p))),
+                () => $"{Facts()}, but {Print.List(wanted)} must have the owners {Print.List(specified)}");
 
         bool IsHandedOverSafely(TopicPartition p) =>
             task.Owner(p) is { } former ? owners.GetValueOrDefault(p, former) == former : owners.ContainsKey(p);
@@ -55,8 +59,8 @@ internal static class AssignmentRules
         string Facts() => $"{task}, assignment {Print.List(shares.Select(s => $"{s.Key}: {Print.List(s.Value)}"))}";
     }
 
-    /// <summary>Returns the owners that the assignor <c>range</c> chooses. Dealing out a topic's partitions like cards
-    /// gives each member the right number, and sorting makes each member's partitions consecutive.</summary>
+    /// <summary>Returns the owner of each partition under the assignor <c>range</c>. The subscribers of a topic take
+    /// turns, and their ids are then sorted, so that each subscriber gets consecutive partitions.</summary>
     private static IEnumerable<string> OwnersByRange(AssignmentTask task) =>
         from topic in task.Wanted.GroupBy(partition => partition.Topic)
         let readers = task.Readers(topic.Key)
@@ -75,6 +79,8 @@ internal static class AssignmentRules
         }
     }
 
+    /// <summary>Returns whether the members keep as many of their partitions as an even division allows. Always
+    /// returns true if the members read different topics.</summary>
     private static bool KeepsMost(AssignmentTask task, Dictionary<TopicPartition, string> owners)
     {
         var wanted = task.Wanted.ToList();

@@ -14,7 +14,7 @@ internal sealed record AssignmentTask(
 
     private static readonly ImmutableArray<string> TopicNames = ["t", "u"];
 
-    /// <summary>The partitions of all topics to which a member subscribes, in sorted order.</summary>
+    /// <summary>The partitions of all topics that have at least one subscriber, in sorted order.</summary>
     public IEnumerable<TopicPartition> Wanted =>
         from topic in Topics
         where Readers(topic.Key).Count > 0
@@ -39,10 +39,12 @@ internal sealed record AssignmentTask(
     public List<string> Readers(string topic) =>
         [.. Members.Where(member => member.Value.Topics.Contains(topic)).Select(member => member.Key)];
 
-    /// <summary>Returns the subscriber that claims a partition, or null unless there is exactly one.</summary>
+    /// <summary>Returns the subscriber that claims to own a partition. Returns null if no subscriber or several
+    /// subscribers claim the partition.</summary>
     public string? Owner(TopicPartition partition) =>
         Readers(partition.Topic).FindAll(id => Members[id].Owned.Contains(partition)) is [var owner] ? owner : null;
 
     public override string ToString() =>
-        $"topics {Print.List(Topics)}, members {Print.List(Members.Select(m => $"{m.Key} {Print.Of(m.Value)}"))}";
+        $"topics {Print.List(Topics.Select(topic => $"{topic.Key} with {topic.Value} partitions"))}, "
+        + $"members {Print.List(Members.Select(m => $"{m.Key} {Print.Of(m.Value)}"))}";
 }

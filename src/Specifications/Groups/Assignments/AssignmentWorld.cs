@@ -67,8 +67,8 @@ internal sealed class AssignmentWorld : DrawnWorld<AssignmentWorld>, IWorld<Assi
         bool IsComplete() => task.Members.Values.Sum(member => member.Owned.Count) == task.Wanted.Count();
     }
 
-    /// <summary>Divides the partitions, and returns the subscriptions with which the members would join
-    /// again.</summary>
+    /// <summary>Runs an assignor and checks its result. Returns the input for the next rebalance, in which each member
+    /// owns its newly assigned partitions.</summary>
     private AssignmentTask Assign(string assignor, AssignmentTask task)
     {
         if (Broken is not null) return task;
@@ -104,7 +104,8 @@ internal sealed class AssignmentWorld : DrawnWorld<AssignmentWorld>, IWorld<Assi
     private void CheckEncoding(Opaque specified, Opaque actual) =>
         Report(BytesAreAsInKafka.Same(Print.Of(specified), Print.Of(actual)));
 
-    /// <summary>Returns the given bytes, which may have been changed, cut off or extended.</summary>
+    /// <summary>Returns a copy of a message with random damage. The copy may have a changed byte, end too early, or
+    /// have additional bytes.</summary>
     private Opaque Transmit(Opaque sent)
     {
         var bytes = sent.Bytes;

@@ -30,7 +30,7 @@ internal static class WireFormat
         return reader.IsValid ? new([.. topics], owned) : null;
     }
 
-    /// <summary>Decodes an assignment, or returns null if the bytes are invalid. Zero bytes are a valid assignment
+    /// <summary>Decodes an assignment, or returns null if the bytes are invalid. An empty message is a valid assignment
     /// without partitions.</summary>
     public static ImmutableSortedSet<TopicPartition>? DecodeAssignment(Opaque bytes)
     {
@@ -55,8 +55,8 @@ internal static class WireFormat
     private static byte[] Partitions(IEnumerable<TopicPartition> partitions) =>
         List(partitions.ToLookup(p => p.Topic, p => p.Partition), topic => [.. Text(topic.Key), .. List(topic, Int32)]);
 
-    /// <summary>Reads one byte at a time. A missing byte, or a negative count or version, makes the whole input
-    /// invalid.</summary>
+    /// <summary>Decodes the fields of a message. The message is invalid if it ends too early, or if a count or the
+    /// version is negative.</summary>
     private sealed class Reader(Opaque bytes)
     {
         private readonly Queue<byte> _rest = new(bytes.Bytes);

@@ -49,8 +49,8 @@ internal sealed partial class ConsumerModel
         else Refused(error);
     }
 
-    /// <summary>An error ends the member's current attempt to join. Some errors also cost the member its id or its
-    /// partitions, and unexpected errors are fatal (GROUP-MEMBER-4).</summary>
+    /// <summary>Handles an error from the coordinator (GROUP-MEMBER-4). Every error ends the member's current attempt
+    /// to join. Depending on the error, the member may also lose its id or its partitions, or stop for good.</summary>
     private void Refused(GroupError error)
     {
         if (error is GroupError.NotCoordinator or GroupError.NotAvailable) LoseCoordinator();
@@ -60,8 +60,8 @@ internal sealed partial class ConsumerModel
         if (IsJoining) _awaited = null;
     }
 
-    /// <summary>A member that was joining looks for the new coordinator at the next poll. Any other member looks at
-    /// once (GROUP-MEMBER-8).</summary>
+    /// <summary>The member has lost its coordinator, and must look for the new one (GROUP-MEMBER-8). A joining member
+    /// starts this search when its application polls next, and other members start immediately.</summary>
     private void LoseCoordinator()
     {
         if (IsJoining) _awaited = null;

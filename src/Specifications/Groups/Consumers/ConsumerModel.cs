@@ -4,17 +4,18 @@ using Reference.Specifications.Groups.Assignments;
 
 namespace Reference.Specifications.Groups.Consumers;
 
-/// <summary>The specification of a group member. It says which requests the coordinator gets, and which instructions
-/// the application gets.</summary>
-/// <remarks>The specification has no phases. It remembers which result the member awaits, and three
-/// deadlines.</remarks>
+/// <summary>The specification of a group member. It says which requests the member sends to its coordinator, and which
+/// partitions the member reads.</summary>
+/// <remarks>Unlike the real member, the specification has no phases. It remembers which result the member awaits, and
+/// the deadlines for the next poll, the next heartbeat and the session.</remarks>
 internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
 {
     private const int NoGeneration = -1;
 
     private List<ConsumerEffect> _effects = [];
 
-    /// <summary>The effect whose result the member needs before it can continue to join its group, or null.</summary>
+    /// <summary>The unfinished step of joining the group, such as a JoinGroup request without a response. The value is
+    /// null if no such step is in progress.</summary>
     private ConsumerEffect? _awaited;
 
     /// <summary>Whether the member has received an assignment, and has neither lost it nor joined again.</summary>
@@ -31,8 +32,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>What the member must do for the last input. A message for the user has only the words that the real
-    /// message must contain.</summary>
+    /// <summary>The effects that the real member must return for the latest input. The text of a <c>Say</c> effect is
+    /// only a phrase that the real message must contain.</summary>
     public IReadOnlyList<ConsumerEffect> Effects => _effects;
 
     public ImmutableArray<long> Deadlines => [PollDueMs, _heartbeatDueMs, _sessionEndMs];
@@ -43,7 +44,7 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
 
     private bool IsJoining => _awaited is SendJoin or SendSync;
 
-    /// <summary>Returns the specification after an input. This object doesn't change.</summary>
+    /// <summary>Returns a copy of this model that has processed the given input.</summary>
     public ConsumerModel After(ConsumerInput input, long nowMs)
     {
         var next = (ConsumerModel)MemberwiseClone();
@@ -72,8 +73,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
         }
     }
 
-    /// <summary>Only a poll makes a member start to join its group (GROUP-MEMBER-1). An eager member first gives up its
-    /// partitions (GROUP-MEMBER-7).</summary>
+    /// <summary>A member starts to join its group only when its application polls (GROUP-MEMBER-1). An eager member
+    /// first gives up its partitions (GROUP-MEMBER-7).</summary>
     private void Poll()
     {
         _polledMs = _nowMs;

@@ -20,7 +20,8 @@ internal sealed partial class ConsumerWorld
     private static readonly Requirement OnlyLeaderAssigns = new("GROUP-MEMBER-6",
         "only the group leader sends an assignment");
 
-    /// <summary>Completes an effect as a healthy coordinator would, whose group often rebalances.</summary>
+    /// <summary>Gives the member a normal result for one of its requests. The result often says that the group is
+    /// rebalancing.</summary>
     private void Respond(ConsumerEffect effect)
     {
         var error = effect switch
@@ -32,7 +33,8 @@ internal sealed partial class ConsumerWorld
         Complete(effect, error, WireFormat.Encode(Dice.SomeOf(Partitions)));
     }
 
-    /// <summary>Completes an effect with any error code, and with a missing or invalid assignment.</summary>
+    /// <summary>Responds to a member's request with a random error code. A response to SyncGroup also has an empty or
+    /// invalid assignment.</summary>
     private void Refuse(ConsumerEffect effect)
     {
         var error = Dice.OneIn(2) ? Dice.AnyIn(CommonErrors)

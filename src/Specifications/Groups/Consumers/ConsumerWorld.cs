@@ -12,7 +12,7 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
 {
     private const int MostRoundsToRecover = 30;
     private const string Led = "the member assigns partitions", Moved = "a cooperative member gives up a partition",
-        Lost = "a timeout costs the member its partitions", Left = "the member leaves because of a late poll",
+        Lost = "the member loses partitions in a timeout", Left = "the member leaves because of a late poll",
         Failed = "the member stops after a fatal error", Recovered = "the member recovers after the faults stop";
 
     private static readonly Requirement EffectsAreSpecified = new("GROUP-MEMBER",
@@ -23,6 +23,9 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
 
     private static readonly Requirement UserLearnsWhy = new("GROUP-MEMBER",
         "a member that drops out of its group tells the user why");
+
+    private static readonly Requirement InputHasTime = new("GROUP-MEMBER",
+        "each input of a member contains the time of its event, because traces record this time");
 
     private static readonly Requirement MemberRecovers = new("GROUP-LIVE-2",
         "after the faults stop, a member that keeps polling gets an assignment and sends heartbeats");
@@ -58,9 +61,7 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
             SessionTimeoutMs: Dice.AnyOf(12, 30), HeartbeatMs: Dice.AnyOf(1, 4), MaxPollMs: Dice.AnyOf(10, 50));
         _consumer = rules.New<GroupConsumer>(_settings);
         (_state, _model, _open, _late) = (ConsumerState.Start, new(_settings), [], []);
-        Say(() => $"a consumer starts with {Print.List(assignors)}, instance '{_settings.Instance}', session timeout "
-            + $"{_settings.SessionTimeoutMs} ms, heartbeat interval {_settings.HeartbeatMs} ms and poll interval "
-            + $"{_settings.MaxPollMs} ms");
+        Say(() => $"a consumer starts with {Print.Of(_settings)}");
     }
 
     protected override void Offer(List<Move> moves)
@@ -100,8 +101,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
         }
     }
 
-    /// <summary>Lets the member look at its clock just before a deadline, and sometimes also at the deadline and after
-    /// it.</summary>
+    /// <summary>Makes the member check its timeouts one millisecond before a deadline. Sometimes the member checks
+    /// again at the deadline, and one millisecond later.</summary>
     private void TickAround(long deadlineMs)
     {
         var lastMs = Dice.Near(deadlineMs);
@@ -117,10 +118,12 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
     private ImmutableArray<ConsumerEffect> Give(ConsumerInput input)
     {
         if (Broken is not null) return [];
+        Say(() => Print.Of(input));
         (_state, var effects, _) = _consumer.Take(_state, input);
         _model = _model.After(input, _nowMs);
         _open = _open.AddRange(effects.Where(e => e is FindCoordinator or SendJoin or SendSync or SendBeat or Revoke));
-        Say(() => $"{Print.Of(input)}; effects: {Print.List(effects.Select(Print.Of))}");
+        foreach (var effect in effects) Say(() => Print.Of(effect));
+        Report(InputHasTime.Same(_nowMs, input.NowMs));
         Compare(effects);
         Reach(Moved, effects is [Revoke, Assign]);
         Reach(Lost, input is Ticked && effects is [Lose, ..]);
@@ -142,7 +145,7 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
 
     private void RunWithoutFaults()
     {
-        Say(() => "the faults stop");
+        Say(() => "the faults stop until the consumer sends a heartbeat");
         var sendsHeartbeat = false;
         for (var round = 0; round < MostRoundsToRecover && !sendsHeartbeat; round++)
         {

@@ -18,12 +18,12 @@ internal sealed class CoordinatorModel(GroupSettings settings)
 
     public ImmutableArray<GroupModel> Groups { get; private set; } = NewGroups(settings);
 
-    /// <summary>What the coordinator must do for the last input.</summary>
+    /// <summary>The responses and log operations that the real coordinator must return for the latest input.</summary>
     public Expectation Expected { get; private set; } = new(0, 0);
 
     public GroupModel this[string name] => Groups[Names.IndexOf(name)];
 
-    /// <summary>Returns the specification after an input. This object doesn't change.</summary>
+    /// <summary>Returns a copy of this model that has processed the given input.</summary>
     public CoordinatorModel After(GroupInput input, long nowMs)
     {
         var next = (CoordinatorModel)MemberwiseClone();

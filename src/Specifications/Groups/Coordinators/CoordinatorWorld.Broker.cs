@@ -16,7 +16,7 @@ internal sealed partial class CoordinatorWorld
     /// <summary>Starts the broker's process. Only the log survives a restart.</summary>
     private void StartBroker()
     {
-        Say(() => $"the broker starts with {_settings}");
+        Say(() => $"the broker starts with {Print.Of(_settings)}");
         CutOffAppends();
         (_state, _model) = (CoordinatorState.Start, new(_settings));
         (_appends, _timers, _unanswered) = ([], [], []);
@@ -26,8 +26,9 @@ internal sealed partial class CoordinatorWorld
     private void Give(GroupInput input)
     {
         if (Broken is not null) return;
-        Say(() => (input is GroupRequest ? "2→1 " : "") + Print.Of(input));
+        Say(() => (input is GroupRequest or ListRequested ? "2→1 " : "") + Print.Of(input));
         if (input is GroupRequest or ListRequested) _unanswered = _unanswered.Add(_token);
+        if (input is GroupRequest request) Report(RequestHasTime.Same(_nowMs, request.NowMs));
         var (before, modelBefore, step) = (_state, _model, _coordinator.Take(_state, input));
         (_state, _model) = (step.State, _model.After(input, _nowMs));
         foreach (var effect in step.Effects) Run(effect);
@@ -90,19 +91,21 @@ internal sealed partial class CoordinatorWorld
         CheckLog();
     }
 
-    /// <summary>Reports that an append has failed. After a timeout, the records may be in the log anyway.</summary>
+    /// <summary>Tells the coordinator that an append has failed. Sometimes the records reach the log anyway, as they
+    /// can after a real timeout.</summary>
     private void FailAppend()
     {
         var isWritten = Dice.OneIn(4);
         var append = isWritten ? _appends[0] : Dice.AnyIn(_appends);
         if (isWritten) _log = _log.AddRange(append.Records);
-        _isLogInDoubt |= isWritten || append != _appends[^1]; // A later record may repeat the failed change.
+        // A later append may contain the failed change too, because a group's record lists all members.
+        _isLogInDoubt |= isWritten || append != _appends[^1];
         _appends = _appends.Remove(append);
         Give(new AppendFailed(append.Number, Dice.AnyOf(GroupError.NotAvailable, GroupError.NotCoordinator), _nowMs));
     }
 
-    /// <summary>Decides how many unfinished appends of an earlier term reach the log. The results of these appends can
-    /// still arrive later.</summary>
+    /// <summary>Simulates the end of a coordinator's term, when only some of the unfinished appends reach the log. The
+    /// coordinator may still receive the results of all these appends later.</summary>
     private void CutOffAppends()
     {
         _log = _log.AddRange(_appends.Take(Dice.Below(_appends.Length + 1)).SelectMany(append => append.Records));
@@ -126,7 +129,8 @@ internal sealed partial class CoordinatorWorld
         (_unread, _isLogInDoubt) = (_log, false);
     }
 
-    /// <summary>Takes one step towards a coordinator that serves its groups.</summary>
+    /// <summary>Takes the next step in starting a coordinator: elects the broker, reads some records, or reports the
+    /// end of the log.</summary>
     private void ContinueLoading()
     {
         var epoch = _model.Epoch ?? -1;
@@ -145,6 +149,8 @@ internal sealed partial class CoordinatorWorld
     {
         if (_model.Epoch is not { } latest) return;
         var epoch = _model.Phase == CoordinatorPhase.Idle ? latest : latest - 1;
+        if (epoch < 0) return;
+        Say(() => "a late result arrives from an earlier attempt to read the log");
         Give(Dice.OneIn(2) ? new LogRead(epoch, _nowMs) : new RecordsRead(epoch, _log[..Dice.Below(_log.Length + 1)]));
     }
 }

@@ -17,6 +17,12 @@ internal sealed partial class CoordinatorWorld
     private static readonly Requirement TimersMatchDeadlines = new("GROUP",
         "a coordinator has a timer for each deadline of a session or a rebalance, and only for existing groups");
 
+    private static readonly Requirement RequestHasTime = new("GROUP",
+        "each request contains its time of arrival, because traces record this time");
+
+    private static readonly Requirement GroupsExist = new("GROUP",
+        "a coordinator is in the specified phase, and has exactly the specified groups");
+
     private static readonly Requirement GroupsAreSpecified = new("GROUP-DESCRIBE-1",
         "each group has the specified phase, generation, members and offsets");
 
@@ -42,19 +48,21 @@ internal sealed partial class CoordinatorWorld
     private void CheckTimers(ImmutableArray<GroupEffect> effects)
     {
         foreach (var timer in _model.Groups.SelectMany(group => group.Timers()))
-            Report(TimersMatchDeadlines.Check(_timers.Contains(timer), () => $"{timer} is missing"));
+            Report(TimersMatchDeadlines.Check(_timers.Contains(timer),
+                () => $"{Print.Timer(timer.Group, timer.Member)} isn't running with the deadline {timer.AtMs} ms"));
         foreach (var timer in effects.Select(TimerOf).OfType<GroupTimer>())
             Report(TimersMatchDeadlines.Check(_model.Groups.Any(group => group.Exists && group.Name == timer.Group),
-                () => $"{timer} belongs to no group"));
+                () => $"{Print.Timer(timer.Group, timer.Member)} is set, but the group doesn't exist"));
     }
 
-    /// <summary>Compares the groups that the last input has touched, in the coordinator or in the
-    /// specification.</summary>
+    /// <summary>Compares the coordinator's groups with the specified groups. Skips each group that the latest input has
+    /// left unchanged on both sides.</summary>
     private void CheckGroups(CoordinatorState before, CoordinatorModel modelBefore)
     {
-        Report(GroupsAreSpecified.Same(_model.Phase, _state.Phase));
+        Report(GroupsExist.Same(_model.Phase, _state.Phase));
         if (_model.Phase == CoordinatorPhase.Loading) return;
-        Report(GroupsAreSpecified.Same(_model.Groups.Count(group => group.Exists), _state.Groups.Count));
+        var names = _model.Groups.Where(group => group.Exists).Select(group => group.Name);
+        Report(GroupsExist.SameItems(names.Select(Print.Name), _state.Groups.Keys.Select(Print.Name)));
         foreach (var specified in _model.Groups)
         {
             var actual = _state.Groups.GetValueOrDefault(specified.Name);
@@ -66,17 +74,32 @@ internal sealed partial class CoordinatorWorld
 
     private void CheckGroup(GroupModel specified, Group? actual)
     {
-        Report(GroupsAreSpecified.Same(specified.Exists ? specified.Name : null, actual?.Name));
+        Report(GroupsAreSpecified.Check(actual?.Name == (specified.Exists ? specified.Name : null),
+            () => $"the group '{specified.Name}' must {(specified.Exists ? "exist" : "not exist")}"));
         if (actual is null) return;
-        var snapshot = specified.Snapshot();
-        Report(GroupsAreSpecified.Same(
-            (specified.Phase, snapshot.Generation, snapshot.ProtocolType, snapshot.Protocol, snapshot.Leader),
-            (actual.Phase, actual.Generation, actual.ProtocolType, actual.Protocol, actual.Leader)));
-        if (snapshot.ProtocolType is not null) Report(GroupsAreSpecified.Same(snapshot.SinceMs, actual.SinceMs));
-        Report(GroupsAreSpecified.SameItems(specified.Offsets, actual.Offsets));
-        Report(GroupsAreSpecified.SameItems(snapshot.Members, actual.Members.Values.Select(m => new StoredMember(
-            m.Id, m.Instance, m.ClientId, m.ClientHost, m.SessionTimeoutMs, m.RebalanceTimeoutMs,
-            m.MetadataFor(actual.Protocol), m.Assignment))));
+        Report(GroupsAreSpecified.Same(specified.Phase, actual.Phase));
+        CheckOffsets(GroupsAreSpecified, specified, actual.Offsets);
+        CheckGeneration(specified.Snapshot(), actual);
+    }
+
+    private void CheckOffsets(Requirement requirement, GroupModel specified,
+        IEnumerable<KeyValuePair<TopicPartition, CommittedOffset>> actual) =>
+        Report(requirement.Check(specified.Offsets.SequenceEqual(actual), () =>
+            $"the group '{specified.Name}' must have {Print.Of(specified.Offsets)}, but has {Print.Of(actual)}"));
+
+    private void CheckGeneration(StoredGeneration specified, Group group)
+    {
+        // If a group has never had members, the time of its last phase change doesn't matter.
+        var sinceMs = specified.ProtocolType is null ? specified.SinceMs : group.SinceMs;
+        var actual = new StoredGeneration(group.ProtocolType, group.Generation, group.Protocol, group.Leader, sinceMs,
+            [.. group.Members.Values.Select(Stored)]);
+        var isSame = specified.Members.SequenceEqual(actual.Members)
+            && specified == actual with { Members = specified.Members };
+        Report(GroupsAreSpecified.Check(isSame,
+            () => $"the group '{group.Name}' must have {Print.Of(specified)}, but has {Print.Of(actual)}"));
+
+        StoredMember Stored(Member m) => new(m.Id, m.Instance, m.ClientId, m.ClientHost, m.SessionTimeoutMs,
+            m.RebalanceTimeoutMs, m.MetadataFor(group.Protocol), m.Assignment);
     }
 
     private void CheckInvariants(CoordinatorState before)
@@ -91,8 +114,8 @@ internal sealed partial class CoordinatorWorld
         }
     }
 
-    /// <summary>Checks that a new coordinator would know everything that clients have been promised. This check also
-    /// finds mistakes that the coordinator and the specification have in common.</summary>
+    /// <summary>Checks that a new coordinator would find all acknowledged offsets and assignments in the log. This
+    /// check can fail even if the coordinator and its specification make the same mistake.</summary>
     private void CheckLog()
     {
         if (_isLogInDoubt || !_appends.IsEmpty || _model.Phase != CoordinatorPhase.Active) return;
@@ -101,7 +124,7 @@ internal sealed partial class CoordinatorWorld
             var stored = new GroupModel(served.Name, _settings);
             stored.Restore(_log);
             Report(LogIsCurrent.Check(served.Exists || !stored.Exists, () => $"the log has the group {served.Name}"));
-            Report(LogIsCurrent.SameItems(served.Offsets, stored.Offsets));
+            CheckOffsets(LogIsCurrent, served, stored.Offsets);
             if (served.Phase == GroupPhase.Stable) Report(LogIsCurrent.Same(Assignments(served), Assignments(stored)));
         }
 
@@ -120,8 +143,9 @@ internal sealed partial class CoordinatorWorld
             else if (_state.Groups.IsEmpty) break;
             else WaitForNextTimeout();
         }
-        Report(EverythingEnds.SameItems([], _unanswered));
-        Report(EverythingEnds.SameItems([], _state.Groups.Keys));
+        Report(EverythingEnds.Check(_unanswered.IsEmpty, () => $"the requests {Print.List(_unanswered)} still wait"));
+        Report(EverythingEnds.Check(_state.Groups.IsEmpty, () => $"groups {Print.List(_state.Groups.Keys)} remain"));
+        if (Broken is null) Say(() => "no group is left, and the clients start again");
     }
 
     private void WaitForNextTimeout()

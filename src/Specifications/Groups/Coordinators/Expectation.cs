@@ -14,7 +14,8 @@ internal sealed class Expectation(long nowMs, long lastAppend)
 
     public List<GroupEffect> Effects { get; } = [];
 
-    /// <summary>The coverage goals that the input has reached.</summary>
+    /// <summary>The rare situations from <c>CoordinatorGoals</c> that occurred while the model processed the
+    /// input.</summary>
     public List<string> Goals { get; } = [];
 
     public void Respond(GroupRequest request, GroupAnswer response) => Effects.Add(new Answer(request.Token, response));

@@ -4,8 +4,8 @@ namespace Reference.Specifications.Groups.Coordinators;
 
 internal sealed partial class GroupModel
 {
-    /// <summary>Returns the error with which the coordinator must refuse a request, or null. The first matching line
-    /// decides. A refused request changes nothing.</summary>
+    /// <summary>Returns the error with which the coordinator must refuse a request, or null if the request is valid. If
+    /// several errors apply, the first one in this method wins.</summary>
     private GroupError? ErrorFor(GroupRequest request) => request switch
     {
         JoinRequested or SyncRequested or HeartbeatReceived or LeaveRequested or DeleteRequested when name == "" =>

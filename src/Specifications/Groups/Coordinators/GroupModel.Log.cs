@@ -8,7 +8,8 @@ internal sealed partial class GroupModel
 
     public bool IsWriting(long append) => _writes.Any(write => write.Append.Number == append);
 
-    /// <summary>Fills a new group with the last record of each key in a log (GROUP-LOAD-2, GROUP-LOAD-3).</summary>
+    /// <summary>Restores a group from the coordinator's log (GROUP-LOAD-2, GROUP-LOAD-3). If several records have the
+    /// same key, only the last one counts.</summary>
     public void Restore(IEnumerable<GroupRecord> log)
     {
         var records = log.Where(record => record.Group == name).ToList();
@@ -29,7 +30,8 @@ internal sealed partial class GroupModel
             _expect.Respond(request, GroupError.NotCoordinator);
     }
 
-    /// <summary>Returns the inputs of the given type whose records are still being written.</summary>
+    /// <summary>Returns the inputs of type <c>T</c> that have started an append to the log, if this append is still
+    /// unfinished.</summary>
     private IEnumerable<T> Writing<T>() => _writes.Select(write => write.Cause).OfType<T>();
 
     private void Store(GroupInput? cause, IEnumerable<GroupRecord> records, string? formerId = null) =>
@@ -43,8 +45,8 @@ internal sealed partial class GroupModel
         return new(name, future.Snapshot());
     }
 
-    /// <summary>Writes the new id of a restarted static member. The record replaces the group's earlier records, so it
-    /// must also contain the new ids that are still being written.</summary>
+    /// <summary>Writes the new id of a restarted static member to the log. Only a group's last record counts, so the
+    /// record also contains the new ids of other members that are restarting.</summary>
     private void StoreNewId(MemberModel member, JoinRequested join)
     {
         List<JoinRequested> restarts = [.. Writing<JoinRequested>(), join];
@@ -54,8 +56,8 @@ internal sealed partial class GroupModel
 
     private void StoreEmptyGroup() => Store(null, [new GenerationRecord(name, Snapshot())]);
 
-    /// <summary>Repeats the failed write of an empty group. No record may follow the group's deletion, so the write is
-    /// postponed during a deletion.</summary>
+    /// <summary>Tries again to write to the log that the group is empty. While the group is being deleted, the write is
+    /// postponed, because it would bring the group back.</summary>
     private void StoreEmptyGroupAgain()
     {
         _dueMs = IsBeingDeleted ? NowMs + settings.StoreRetryMs : null;

@@ -30,8 +30,8 @@ internal sealed partial class GroupModel
         Rebalance();
     }
 
-    /// <summary>A known member's JoinGroup causes a rebalance only if the member has changed its protocols, or leads a
-    /// stable group (GROUP-JOIN-5).</summary>
+    /// <summary>An existing member has sent JoinGroup again (GROUP-JOIN-5). The group rebalances only if the member has
+    /// changed its protocols, or is the leader of a stable group.</summary>
     private void Rejoin(MemberModel member, JoinRequested join)
     {
         var hasChanged = Print.Of(member.Protocols) != Print.Of(join.Protocols);
@@ -64,7 +64,8 @@ internal sealed partial class GroupModel
         member.Join(join, NowMs);
     }
 
-    /// <summary>Only the group leader's first SyncGroup in a generation is written to the log (GROUP-SYNC-1).</summary>
+    /// <summary>A member asks for its partitions (GROUP-SYNC-1). The coordinator stores the assignment from the group
+    /// leader's first SyncGroup request in each generation.</summary>
     private void Sync(SyncRequested sync)
     {
         var member = WithId(sync.Member)!;

@@ -8,7 +8,7 @@ internal sealed partial class GroupModel
 
     private bool IsPreparing => Phase == GroupPhase.PreparingRebalance;
 
-    /// <summary>When the members' longest rebalance timeout would end if it started now.</summary>
+    /// <summary>The current time plus the longest rebalance timeout of any member.</summary>
     private long TimeoutEndMs => NowMs + _members.Select(m => m.Timeouts.RebalanceMs).DefaultIfEmpty().Max();
 
     /// <summary>Changes the group's phase. Both phases of a rebalance have a time limit (GROUP-REBALANCE-3).</summary>
@@ -38,7 +38,7 @@ internal sealed partial class GroupModel
         else if (NowMs < _dueMs) return;
         else if (IsPreparing) StopWaitingForJoins();
         else if (_writes.IsEmpty) StopWaitingForSyncs();
-        else _dueMs = TimeoutEndMs; // A slow log is no reason to remove members.
+        else _dueMs = TimeoutEndMs; // Members aren't removed while the group waits for a write to the log.
     }
 
     private void StopWaitingForJoins()
@@ -83,7 +83,7 @@ internal sealed partial class GroupModel
         bool IsCommon(GroupProtocol protocol) => _members.All(m => m.Supports(protocol.Name));
     }
 
-    /// <summary>The time in which a group that was empty waits for more members (GROUP-REBALANCE-1). New members extend
-    /// this time, but not beyond <c>LimitMs</c>.</summary>
+    /// <summary>After its first member has joined, a group waits for more members (GROUP-REBALANCE-1). New members
+    /// extend this wait, but not beyond the time <c>LimitMs</c>.</summary>
     private sealed record InitialDelay(long LimitMs, bool HasNewMembers);
 }

@@ -35,7 +35,7 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
 
     private IEnumerable<MemberModel> MembersById => _members.OrderBy(m => m.Id, StringComparer.Ordinal);
 
-    /// <summary>Returns a copy of the group that reports its responses and writes to the given object.</summary>
+    /// <summary>Returns a copy of the group. The copy adds its responses and log writes to <c>expect</c>.</summary>
     public GroupModel Copy(Expectation expect)
     {
         var copy = (GroupModel)MemberwiseClone();
@@ -76,8 +76,8 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
         Settle();
     }
 
-    /// <summary>Starts a generation if no member is missing (GROUP-REBALANCE-2). Then responds to each waiting request
-    /// whose result the group's phase decides (GROUP-REBALANCE-4, GROUP-SYNC-2).</summary>
+    /// <summary>Starts the next generation if all members have joined (GROUP-REBALANCE-2). Then responds to the
+    /// JoinGroup and SyncGroup requests that no longer need to wait (GROUP-REBALANCE-4, GROUP-SYNC-2).</summary>
     private void Settle()
     {
         if (IsPreparing && _initialDelay is null && Invited.IsEmpty && _members.All(m => m.HasJoined))

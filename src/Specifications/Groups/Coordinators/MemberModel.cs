@@ -18,7 +18,7 @@ internal sealed record MemberModel(string Id, string? Instance)
     /// <summary>The member's JoinGroup or SyncGroup request that has no response yet, or null.</summary>
     public GroupRequest? Waiting { get; set; }
 
-    /// <summary>When the member's session timeout last started.</summary>
+    /// <summary>When the coordinator last extended the member's session.</summary>
     public long SeenMs { get; set; }
 
     public long SessionEndMs => SeenMs + Timeouts.SessionMs;
@@ -35,7 +35,8 @@ internal sealed record MemberModel(string Id, string? Instance)
             SeenMs = nowMs,
         };
 
-    /// <summary>Takes the member's settings from a JoinGroup request, which then waits for its response.</summary>
+    /// <summary>Copies the member's settings from a JoinGroup request, and remembers that this request needs a
+    /// response.</summary>
     public void Join(JoinRequested join, long nowMs)
     {
         Client = (join.ClientId, join.ClientHost);

@@ -5,7 +5,8 @@ namespace Reference.Specifications.Groups.Coordinators;
 /// <summary>Makes up one request for a group. Most requests are valid, but each field is sometimes wrong.</summary>
 internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel group, long token, long nowMs)
 {
-    /// <summary>A field has a wrong or unusual value in about one of this many requests.</summary>
+    /// <summary>Each field of a request gets a wrong or unusual value with a probability of about 1 in
+    /// <c>Rarely</c>.</summary>
     private const int Rarely = 16;
 
     private const int LongestRebalanceMs = 40;
@@ -13,7 +14,8 @@ internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel gro
     private static readonly ImmutableArray<TopicPartition> Partitions = [new("t", 0), new("t", 1), new("u", 0)];
     private static readonly ImmutableArray<string> ProtocolNames = ["range", "roundrobin", "sticky"];
 
-    /// <summary>Returns a request that helps the group to become stable, or a heartbeat.</summary>
+    /// <summary>Returns the JoinGroup or SyncGroup request that a correct member would send next. Returns a heartbeat
+    /// if all members are waiting for responses.</summary>
     public GroupRequest NextInProtocol()
     {
         if (!group.Invited.IsEmpty && dice.OneIn(2)) return Join(dice.AnyIn(group.Invited).Key, null, AnyProtocols());
