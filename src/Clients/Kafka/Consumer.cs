@@ -42,7 +42,7 @@ public sealed record ConsumerSettings
 public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
 {
     private readonly Dictionary<(string Topic, int Partition), long> _positions = [];
-    private readonly Dictionary<int, Task<FetchResponse>> _underWay = [];
+    private readonly Dictionary<int, Fetching> _underWay = [];
     private readonly Dictionary<(string Topic, int Partition), long> _ends = [];
     private readonly OneCaller _caller = new("a consumer");
 
@@ -83,13 +83,13 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             await cluster.Clock.Delay(settings.RetryBackoffMs, default).ConfigureAwait(false);
             return [];
         }
-        await Task.WhenAny([.. _underWay.Values]).ConfigureAwait(false);
+        await Task.WhenAny([.. _underWay.Values.Select(fetch => fetch.Response)]).ConfigureAwait(false);
         List<ConsumedRecord> records = [];
         var stale = false;
-        foreach (var (broker, task) in _underWay.Where(one => one.Value.IsCompleted).ToList())
+        foreach (var (broker, fetch) in _underWay.Where(one => one.Value.Response.IsCompleted).ToList())
         {
             _underWay.Remove(broker);
-            stale |= !await Take(broker, task, records).ConfigureAwait(false);
+            stale |= !await Take(broker, fetch, records).ConfigureAwait(false);
         }
         if (stale) await Refresh().ConfigureAwait(false);
         return records;
@@ -117,7 +117,8 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
                             MaxBytes = settings.PartitionMaxBytes })],
                 })],
             };
-            _underWay[leader.Key] = FetchFrom(leader.Key, request);
+            _underWay[leader.Key] = new(leader.ToDictionary(p => p, p => _positions[p]),
+                FetchFrom(leader.Key, request));
         }
     }
 
@@ -130,16 +131,17 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
 
     /// <summary>Adds the records in a broker's response to a list. Returns false if the consumer needs new metadata,
     /// for example because a partition has a new leader.</summary>
-    private async Task<bool> Take(int broker, Task<FetchResponse> task, List<ConsumedRecord> records)
+    private async Task<bool> Take(int broker, Fetching fetch, List<ConsumedRecord> records)
     {
         try
         {
-            using var response = await task.ConfigureAwait(false);
+            using var response = await fetch.Response.ConfigureAwait(false);
             if (response.Error != ErrorCode.None)
                 throw new KafkaException(response.Error, $"fetch from broker {broker}");
             var found = true;
             foreach (var topic in response.Topics)
-                foreach (var partition in topic.Partitions) found &= Take(topic.Name, partition, records);
+                foreach (var partition in topic.Partitions.Where(p => IsCurrent(fetch, (topic.Name, p.Index))))
+                    found &= Take(topic.Name, partition, records);
             return found;
         }
         catch (IOException)
@@ -149,11 +151,16 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         }
     }
 
+    /// <summary>Returns false if the caller has moved or unassigned a partition while a fetch was in flight.</summary>
+    private bool IsCurrent(Fetching fetch, (string, int) partition) =>
+        _positions.TryGetValue(partition, out var now) && fetch.Offsets.TryGetValue(partition, out var asked)
+        && asked == now;
+
     private bool Take(string topic, FetchPartitionResult partition, List<ConsumedRecord> records)
     {
         if (partition.Error != ErrorCode.None) return partition.Error.IsRetriable() ? false
             : throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index}");
-        if (!_positions.TryGetValue((topic, partition.Index), out var position)) return true;
+        var position = _positions[(topic, partition.Index)];
         _ends[(topic, partition.Index)] = partition.HighWatermark;
         for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault; )
         {
@@ -207,4 +214,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         try { await cluster.RefreshAsync([.. _positions.Keys.Select(p => p.Topic).Distinct()]).ConfigureAwait(false); }
         catch (IOException) { await cluster.Clock.Delay(settings.RetryBackoffMs, default).ConfigureAwait(false); }
     }
+
+    /// <summary>A fetch request that is in flight, with the offset that it asks for in each partition.</summary>
+    private sealed record Fetching(Dictionary<(string, int), long> Offsets, Task<FetchResponse> Response);
 }
