@@ -4,7 +4,8 @@ namespace Reference.Coordination;
 
 public sealed partial record Specification
 {
-    /// <summary>The expected version with which a client accepts every version of a znode.</summary>
+    /// <summary>A client sends this value as the expected version if its write should succeed for any version of the
+    /// znode.</summary>
     public const int AnyVersion = -1;
 
     /// <summary>Returns why a write is refused, or null if it is allowed. For each kind of request, the conditions are

@@ -1,9 +1,9 @@
 namespace Reference.Coordination;
 
-/// <summary>A simple model of the service: a map of znodes, which one request after another reads or changes. Tests
+/// <summary>A simple model of the coordination service: a map of znodes that handles one request at a time. Simulations
 /// compare the real service with this model.</summary>
-/// <remarks>The model has no replicas, no connections and no clocks. It calls none of the service's rules, so that a
-/// bug in a rule can't also be in the model.</remarks>
+/// <remarks>The model has no replicas, no connections and no clocks. The model doesn't call the real service's request
+/// handling, so it doesn't inherit the service's bugs.</remarks>
 public sealed partial record Specification(ImmutableSortedDictionary<string, Specification.Znode> Znodes,
     ImmutableSortedSet<SessionId> Sessions) : IFingerprinted
 {
@@ -28,7 +28,8 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
     }
 
     /// <summary>Returns a model with the znodes and the sessions of the given state.</summary>
-    /// <remarks>To keep explored states small, the result doesn't contain ZooKeeper's own znodes.</remarks>
+    /// <remarks>The model omits <c>/zookeeper</c> and the znodes below it, so that an exhaustive search needs less
+    /// memory.</remarks>
     public static Specification Of(ServiceState service) => new(
         service.Tree.Nodes.Where(n => !IsOwn(n.Key))
             .ToImmutableSortedDictionary(n => n.Key, n => Znode.Of(n.Value), StringComparer.Ordinal),
@@ -41,8 +42,8 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
     public static bool IsPath(string path) =>
         path == "/" || path.StartsWith('/') && path[1..].Split('/').All(IsName);
 
-    /// <summary>Returns whether the real service has the same znodes and sessions as this model. ZooKeeper's own
-    /// znodes are ignored.</summary>
+    /// <summary>Returns whether the real service has the same znodes and sessions as this model. The comparison ignores
+    /// <c>/zookeeper</c> and the znodes below it.</summary>
     public bool Describes(ServiceState service)
     {
         var count = 0;

@@ -34,8 +34,6 @@ public sealed partial class Watches : IFingerprinted
     // For each path, one set of connections for each kind of watch.
     [NotInFingerprint("the hash counts each watch")]
     private readonly ImmutableDictionary<string, ImmutableArray<ImmutableSortedSet<ConnectionId>>> _byPath;
-    [NotInFingerprint("follows from the watches")]
-    private readonly int _recursive;
     private readonly ulong _hash;
 
     private Watches(
@@ -46,7 +44,7 @@ public sealed partial class Watches : IFingerprinted
         _byPath = byPath;
         ByConnection = byConnection;
         Count = count;
-        _recursive = recursive;
+        RecursiveCount = recursive;
         _hash = hash;
     }
 
@@ -56,6 +54,10 @@ public sealed partial class Watches : IFingerprinted
 
     /// <summary>The number of watches.</summary>
     public int Count { get; }
+
+    /// <summary>The number of recursive watches.</summary>
+    [NotInFingerprint("follows from the watches")]
+    internal int RecursiveCount { get; }
 
     /// <summary>The number of paths with at least one watch.</summary>
     public int PathCount => _byPath.Count;
@@ -75,7 +77,7 @@ public sealed partial class Watches : IFingerprinted
             _byPath.SetItem(path, watchers.SetItem((int)kind, watchers[(int)kind].Add(connection))),
             ByConnection.SetItem(connection, paths.Add(path)),
             Count + 1,
-            _recursive + (kind == WatchKind.Recursive ? 1 : 0),
+            RecursiveCount + (kind == WatchKind.Recursive ? 1 : 0),
             _hash + HashOf(kind, path, connection));
     }
 
@@ -90,7 +92,7 @@ public sealed partial class Watches : IFingerprinted
             left.All(w => w.IsEmpty) ? _byPath.Remove(path) : _byPath.SetItem(path, left),
             left.Any(w => w.Contains(connection)) ? ByConnection : Forget(connection, path),
             Count - 1,
-            _recursive - (kind == WatchKind.Recursive ? 1 : 0),
+            RecursiveCount - (kind == WatchKind.Recursive ? 1 : 0),
             _hash - HashOf(kind, path, connection));
     }
 
@@ -130,7 +132,7 @@ public sealed partial class Watches : IFingerprinted
         var whom = Of(WatchKind.Persistent, path);
         if (data) whom = whom.Union(Of(WatchKind.Data, path));
         if (child) whom = whom.Union(Of(WatchKind.Child, path));
-        if (_recursive > 0 && type != WatchEventType.ChildrenChanged)
+        if (RecursiveCount > 0 && type != WatchEventType.ChildrenChanged)
             for (var above = path; ; above = Paths.Parent(above))
             {
                 whom = whom.Union(Of(WatchKind.Recursive, above));

@@ -16,33 +16,32 @@ internal static class EffectComparison
 
     private enum Receiver { Client, Server, Timer, Zab }
 
-    /// <summary>Returns a proposal in which a <c>Barrier</c> stands for any successful operation. The real operation is
-    /// checked later, by comparing the znodes of each server that applies it.</summary>
+    /// <summary>Creates a proposal that says only whether a write succeeds or why it fails. A <c>Barrier</c> stands for
+    /// every successful write, because the resulting znodes are compared separately.</summary>
     public static Propose Proposal(Header header, Fail? refusal) =>
         new(new(header, (Operation?)refusal ?? new Barrier()));
 
-    /// <summary>Returns the first difference between two lists of effects, or null if there is none.</summary>
+    /// <summary>Returns a failure if two lists of effects differ, and otherwise null.</summary>
     public static Broken? Compare(ImmutableArray<Effect> specified, ImmutableArray<Effect> actual)
     {
-        var (expected, real) = (Normalize(specified), Normalize(actual));
-        for (var i = 0; i < Math.Max(expected.Length, real.Length); i++)
+        foreach (var receiver in specified.Concat(actual).Select(ReceiverOf).Distinct())
         {
-            var (one, other) = (expected.ElementAtOrDefault(i), real.ElementAtOrDefault(i));
-            // Fingerprints cover the items of lists, which the equality of records doesn't.
-            if (one is not null && other is not null && Fingerprint.Of(one) == Fingerprint.Of(other)) continue;
-            var requirement = ReceiverOf(one ?? other!).Kind == Receiver.Client ? ToClients : ToOthers;
-            return requirement.Check(false,
-                () => $"the specification expects {Text(one)}, but the server's effect is {Text(other)}");
+            var expected = specified.Where(effect => ReceiverOf(effect) == receiver);
+            var real = actual.Where(effect => ReceiverOf(effect) == receiver);
+            if (expected.Select(Hash).SequenceEqual(real.Select(Hash))) continue;
+            var requirement = receiver.Kind == Receiver.Client ? ToClients : ToOthers;
+            return requirement.Check(false, () => Difference([.. expected], [.. real]));
         }
         return null;
     }
 
-    private static Effect[] Normalize(ImmutableArray<Effect> effects) =>
-        [.. effects.Select(WithoutUnspecifiedParts).OrderBy(ReceiverOf)];
+    /// <remarks>Effects are compared by their hashes, because <c>Equals</c> doesn't compare the items of a list inside
+    /// a record.</remarks>
+    private static ulong Hash(Effect effect) => Fingerprint.Of(WithoutUnspecifiedParts(effect));
 
     private static Effect WithoutUnspecifiedParts(Effect effect) => effect switch
     {
-        Close e => e with { Why = "for any reason" },
+        Close e => e with { Why = "" },
         Propose e => Proposal(e.Transaction.Header, e.Transaction.Operation as Fail),
         _ => effect,
     };
@@ -58,25 +57,17 @@ internal static class EffectComparison
         _ => (Receiver.Zab, 0),
     };
 
-    private static string Text(Effect? effect) => effect switch
+    private static string Difference(Effect[] expected, Effect[] real)
     {
-        null => "nothing",
-        Propose { Transaction: { Operation: Barrier, Header: var header } } =>
-            $"a proposal of a successful write by {header}, with the time {header.WallMs}",
-        AnswerConnect e => $"{e} with the password {Convert.ToHexString(e.Password.Span)}",
-        Reply e => $"{e} {Details(e.Result)}",
-        _ => $"{effect}",
-    };
+        var needsDetails = Briefly(expected).SequenceEqual(Briefly(real));
+        if (expected.Length == 0) return $"the server {Text(real)}, but the specification doesn't expect this";
+        return $"the specification expects that the server {Text(expected)}, "
+            + $"but the server {(real.Length == 0 ? "doesn't" : Text(real))}";
 
-    private static string Details(Result result) => result switch
-    {
-        CreatedResult r => $"{r.Stat}",
-        StatResult r => $"{r.Stat}",
-        DataResult r => $"{Convert.ToHexString(r.Data.Span)} {r.Stat}",
-        AclResult r => $"{r.Stat}",
-        ChildrenResult r => $"{string.Join(", ", r.Names)} {r.Stat}",
-        PathsResult r => string.Join(", ", r.Paths),
-        MultiResult r => string.Join("; ", r.Results.Select(Details)),
-        _ => "",
-    };
+        string Text(Effect[] effects) =>
+            string.Join(" and then ", effects.Select(e => needsDetails ? Wording.InDetail(e) : Wording.Of(e)));
+
+        static IEnumerable<string> Briefly(Effect[] effects) =>
+            effects.Select(effect => Wording.Of(WithoutUnspecifiedParts(effect)));
+    }
 }

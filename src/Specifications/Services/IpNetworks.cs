@@ -3,15 +3,17 @@ using System.Net;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Specifies the IP addresses and networks in ACLs (COORD-ACL-5). Both are modelled as texts of zeros and
-/// ones, and a network contains the addresses that begin with the network's text.</summary>
+/// <summary>Specifies the IP addresses and networks in ACLs (COORD-ACL-5). This class writes addresses and networks as
+/// strings of zeros and ones. An address belongs to a network if it begins with the network's string.</summary>
 internal static class IpNetworks
 {
     public static bool IsValid(string network) => NetworkBits(network) is not null;
 
-    public static bool Contains(string network, string address) =>
-        NetworkBits(network) is var (prefix, addressLength) && Bits(address) is { } bits
-        && bits.Length == addressLength && bits.StartsWith(prefix, StringComparison.Ordinal);
+    public static bool Contains(string network, string address)
+    {
+        if (NetworkBits(network) is not var (prefix, addressLength) || Bits(address) is not { } bits) return false;
+        return bits.Length == addressLength && bits.StartsWith(prefix, StringComparison.Ordinal);
+    }
 
     private static (string Prefix, int AddressLength)? NetworkBits(string network)
     {

@@ -14,13 +14,14 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
     public ImmutableArray<Identity> Names =>
         [.. Identities.Select(identity => identity.Scheme == Digest ? new(Digest, UserIn(identity.Id)) : identity)];
 
-    /// <summary>Returns the identity that credentials of the form <c>user:password</c> prove.</summary>
-    public static Identity ProvedBy(ReadOnlySpan<byte> credentials) => new(Digest,
-        $"{UserIn(Encoding.UTF8.GetString(credentials))}:{Convert.ToBase64String(SHA1.HashData(credentials))}");
+    /// <summary>Returns the identity that a client gets when it logs in with <c>user:password</c>.</summary>
+    public static Identity ProvedBy(ReadOnlySpan<byte> credentials)
+    {
+        var user = UserIn(Encoding.UTF8.GetString(credentials));
+        return new(Digest, $"{user}:{Convert.ToBase64String(SHA1.HashData(credentials))}");
+    }
 
-    public static AclList WithoutHashes(AclList acl) =>
-        new([.. acl.Entries.Select(entry => entry.Scheme == Digest ? entry with { Id = $"{UserIn(entry.Id)}:x" }
-            : entry)]);
+    public static AclList WithoutHashes(AclList acl) => new([.. acl.Entries.Select(WithoutHash)]);
 
     public KnownCaller With(Identity identity) => this with { Identities = [.. Identities.Union([identity])] };
 
@@ -50,6 +51,9 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
         entry.Scheme == Auth ? Ids(Digest).Select(id => new Acl(entry.Permissions, Digest, id)) : [entry];
 
     private IEnumerable<string> Ids(string scheme) => Identities.Where(i => i.Scheme == scheme).Select(i => i.Id);
+
+    private static Acl WithoutHash(Acl entry) =>
+        entry.Scheme == Digest ? entry with { Id = $"{UserIn(entry.Id)}:x" } : entry;
 
     private static string UserIn(string id) => id.Split(':')[0];
 }

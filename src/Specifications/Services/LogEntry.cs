@@ -4,15 +4,19 @@ namespace Reference.Specifications.Services;
 
 /// <summary>A transaction in the model's log, with the state that every server must have after applying it.</summary>
 /// <param name="Zxid">The zxid of the transaction.</param>
-/// <param name="Header">The origin and the time of the transaction.</param>
+/// <param name="Header">Says which client and server asked for the transaction, and when.</param>
 /// <param name="Written">The znodes after the transaction, and the response to the client.</param>
 /// <param name="Sessions">The timeout and the password of each session that is open after the transaction.</param>
 internal sealed record LogEntry(long Zxid, Header Header, Specification.Written Written,
     ImmutableDictionary<SessionId, Session> Sessions)
 {
-    private const int NotInMulti = -1, CounterBits = 32;
+    /// <summary>The number of bits in a zxid that count the transactions within an epoch.</summary>
+    public const int CounterBits = 32;
 
-    /// <summary>The entry with the zxid 0, which contains the znodes of a new ensemble.</summary>
+    private const int NotInMulti = -1;
+
+    /// <summary>Creates the first entry of a log. This entry has the zxid 0, and contains only ZooKeeper's built-in
+    /// znodes.</summary>
     public static LogEntry First()
     {
         var znodes = ImmutableSortedDictionary.Create<string, Specification.Znode>(StringComparer.Ordinal)
@@ -25,7 +29,8 @@ internal sealed record LogEntry(long Zxid, Header Header, Specification.Written 
 
     public Specification Data => Written.After;
 
-    /// <summary>Whether this is an empty transaction that ZAB has proposed by itself.</summary>
+    /// <summary>Whether ZAB has added this transaction without a request from the coordination service. Such a
+    /// transaction changes nothing.</summary>
     public bool IsEmpty => Zxid > 0 && Header == default;
 
     /// <summary>The operation that the leader must propose for a refused write, or null if the write
@@ -41,7 +46,8 @@ internal sealed record LogEntry(long Zxid, Header Header, Specification.Written 
     /// <summary>Returns the zxid that ZAB gives to the transaction after this one, in the given epoch.</summary>
     public long NextZxid(long epoch) => Zxid >> CounterBits == epoch ? Zxid + 1 : (epoch << CounterBits) + 1;
 
-    /// <remarks>As in ZooKeeper, a znode with built-in children begins with a negative child version.</remarks>
+    /// <remarks>As in ZooKeeper, a built-in znode with two children begins with the child version (<c>Cversion</c>)
+    /// −2.</remarks>
     private static Specification.Znode BuiltIn(Permissions permissions, int children) =>
         new(Blob.Of([]), new([new(permissions, KnownCaller.World, KnownCaller.Anyone)]),
             new Stat { NumChildren = children, Cversion = -children }, Creations: 0, IsContainer: false);

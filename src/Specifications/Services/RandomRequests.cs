@@ -2,11 +2,11 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Makes up a client's requests. Most requests name existing znodes and their current versions, so that many
-/// of them succeed.</summary>
+/// <summary>Creates random requests for a client. Most requests name existing znodes and their current versions, so
+/// that many requests succeed.</summary>
 internal sealed class RandomRequests(Dice dice, Specification data, ClientModel client)
 {
-    /// <summary>A number that is no valid mode or type in any request.</summary>
+    /// <summary>A number that isn't a valid <c>CreateMode</c>, <c>WatchMode</c> or <c>WatcherType</c>.</summary>
     private const int Unknown = 9;
 
     private const int CreateWithTtlOpcode = 21, MostOperations = 5, EnoughZnodes = 10;
@@ -22,8 +22,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     {
         0 or 1 => new GetAclRequest(Path()),
         2 => new GetAllChildrenNumberRequest(Path()),
-        3 => new GetEphemeralsRequest(dice.OneIn(2) ? null : Path()),
-        4 => new MultiReadRequest(dice.UpTo(3, DataOrChildren)),
+        3 => new GetEphemeralsRequest(dice.OneIn(3) ? null : Prefix()),
+        4 => new MultiReadRequest(dice.UpTo(3, () => dice.OneIn(8) ? new GetAclRequest(Path()) : DataOrChildren())),
         5 => new WhoAmIRequest(),
         6 => dice.OneIn(2) ? new PingRequest() : new RefusedRequest(CreateWithTtlOpcode, ErrorCode.Unimplemented),
         7 => new AuthRequest(dice.OneIn(4) ? dice.AnyOf(KnownCaller.Ip, "x509") : KnownCaller.Digest,
@@ -55,9 +55,12 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         };
     }
 
-    private CreateRequest Create() => new(dice.OneIn(8) ? Path() : ChildPath(), Blob.Wrap(dice.Bytes()),
-        dice.OneIn(3) ? dice.Acl() : AclList.Open,
-        dice.OneIn(4) ? CreateMode.Container : Any<CreateMode>(), dice.OneIn(2));
+    private CreateRequest Create() => new(
+        Path: dice.OneIn(6) ? dice.AnyOf(Path(), Misspelled(ChildPath())) : ChildPath(),
+        Data: Blob.Wrap(dice.Bytes()),
+        Acl: dice.OneIn(3) ? dice.Acl() : AclList.Open,
+        Mode: dice.OneIn(4) ? CreateMode.Container : Any<CreateMode>(),
+        WantsStat: dice.OneIn(2));
 
     private WriteRequest WriteNotAllowedInMulti()
     {
@@ -89,8 +92,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     private Request DataOrChildren() => dice.OneIn(2) ? new GetDataRequest(Path(), !dice.OneIn(3))
         : new GetChildrenRequest(Path(), !dice.OneIn(3), dice.OneIn(2));
 
-    /// <summary>Returns the watches of a client that lost its connection at about the time when a znode
-    /// changed.</summary>
+    /// <summary>Creates the request with which a reconnected client restores its watches. The last zxid that the client
+    /// has seen is close to the zxid of a znode's last change.</summary>
     private SetWatchesRequest SetWatches()
     {
         var (path, znode) = dice.AnyIn(data.Znodes);
@@ -102,11 +105,22 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
 
     private string Path() => dice.Below(12) switch
     {
-        0 => dice.OddPath(),
+        0 => dice.OneIn(3) ? Misspelled(CreatedPath()) : dice.OddPath(),
         1 => ChildPath(),
         2 => dice.AnyIn(data.Znodes).Key,
         _ => CreatedPath(),
     };
+
+    /// <summary>Returns the given path in capital letters, without its first slash, or with a final slash.</summary>
+    private string Misspelled(string path) => dice.AnyOf(path.ToUpperInvariant(), path.TrimStart('/'), path + "/");
+
+    /// <summary>Returns a prefix for <c>getEphemerals</c>. The prefix often matches or nearly matches one of the
+    /// client's ephemeral znodes.</summary>
+    private string Prefix()
+    {
+        var path = dice.AnyIn<string>([.. data.OwnedBy(client.Session).DefaultIfEmpty("/a")]);
+        return dice.AnyOf(path[..dice.Below(path.Length + 1)], Misspelled(path), Path());
+    }
 
     /// <summary>Returns the path of a znode that a client has created, or <c>/a</c> if there is none.</summary>
     private string CreatedPath() => dice.AnyIn<string>([.. data.Znodes.Keys.Where(IsCreated).DefaultIfEmpty("/a")]);

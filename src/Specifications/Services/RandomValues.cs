@@ -4,10 +4,11 @@ using static Reference.Specifications.Services.KnownCaller;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Makes up valid and invalid paths, addresses, passwords and ACLs.</summary>
+/// <summary>Creates random paths, addresses, passwords and ACLs, some of which are invalid.</summary>
 internal static class RandomValues
 {
-    /// <summary>The first and the last character of each range that paths can't contain.</summary>
+    /// <summary>ZooKeeper forbids four ranges of characters in paths. This string contains the first and the last
+    /// character of each range.</summary>
     private const string CharacterLimits = "\u0000\u001f\u007f\u009f\ud800\uf8ff\ufff0\uffff";
 
     private const int Version4Parts = 4, Version6Groups = 8, Version4Bits = 32, Version6Bits = 128;
@@ -29,8 +30,8 @@ internal static class RandomValues
     }
 
     /// <summary>Returns a text that looks like a path, but is often invalid.</summary>
-    public static string OddPath(this Dice dice) => dice.AnyOf("/", "/", "/", "") + string.Concat(dice.UpTo(4,
-        () => dice.OneIn(6) ? $"{(char)dice.Near(dice.AnyOf<char>(CharacterLimits))}" : dice.AnyOf("/", "a", ".")));
+    public static string OddPath(this Dice dice) =>
+        (dice.OneIn(4) ? "" : "/") + string.Concat(dice.UpTo(4, () => PathCharacter(dice)));
 
     public static string ClientAddress(this Dice dice) => dice.AnyOf("10.1.2.3", "10.2.2.3", "::ffff:10.1.2.3", "::1");
 
@@ -51,7 +52,7 @@ internal static class RandomValues
     public static string PrefixLength(this Dice dice) => dice.Below(6) switch
     {
         0 => "",
-        1 => dice.AnyOf("", "/", "/x", "/+8", "/8/8"),
+        1 => dice.AnyOf("", "/", "/x", "/+8", "/ 8", "/8 ", "/8/8"),
         2 => $"/{dice.Near(dice.AnyOf(0, Version4Bits, Version6Bits))}",
         _ => $"/{dice.Below(dice.AnyOf(Version4Bits, Version6Bits))}",
     };
@@ -62,6 +63,9 @@ internal static class RandomValues
 
     public static AclList Acl(this Dice dice) =>
         new(dice.OneIn(20) ? [] : [Entry(dice), .. dice.UpTo(2, () => Entry(dice))]);
+
+    private static char PathCharacter(Dice dice) =>
+        dice.OneIn(6) ? (char)dice.Near(dice.AnyOf<char>(CharacterLimits)) : dice.AnyOf('/', 'a', '.');
 
     private static Acl Entry(Dice dice)
     {
@@ -78,13 +82,20 @@ internal static class RandomValues
         };
     }
 
-    private static string Version4(Dice dice) => string.Join('.', Repeat(
-        dice.OneIn(8) ? (int)dice.Near(Version4Parts) : Version4Parts,
-        () => dice.OneIn(20) ? dice.AnyOf("", "255", "256", "-1", "a") : $"{dice.Below(byte.MaxValue)}"));
+    private static string Version4(Dice dice)
+    {
+        var count = dice.OneIn(8) ? (int)dice.Near(Version4Parts) : Version4Parts;
+        return string.Join('.', Repeat(count, () => Version4Part(dice)));
+    }
 
-    private static string Groups(Dice dice, int count) => string.Join(':', Repeat(count,
-        () => dice.OneIn(16) ? dice.AnyOf("", "00001", "g", "1.2.3", "1.2.3.4", "1.2.3.4")
-            : $"{dice.Below(dice.AnyOf(2, ushort.MaxValue)):x}"));
+    private static string Version4Part(Dice dice) =>
+        dice.OneIn(20) ? dice.AnyOf("", "255", "256", "-1", "+1", " 1", "a") : $"{dice.Below(byte.MaxValue)}";
+
+    private static string Groups(Dice dice, int count) => string.Join(':', Repeat(count, () => Group(dice)));
+
+    private static string Group(Dice dice) => dice.OneIn(16)
+        ? dice.AnyOf("", "00001", "g", " 1", "A", "1.2.3", "1.2.3.4", "1.2.3.4")
+        : $"{dice.Below(dice.AnyOf(2, ushort.MaxValue)):x}";
 
     private static IEnumerable<T> Repeat<T>(int count, Func<T> draw) => Enumerable.Range(0, count).Select(_ => draw());
 }

@@ -4,7 +4,8 @@ namespace Reference.Specifications.Services;
 
 internal sealed partial class ServerModel
 {
-    /// <summary>The session timeout with which a server tells a client that its session is invalid.</summary>
+    /// <summary>A server sends this value as the session timeout to tell a client that the client's session is
+    /// invalid.</summary>
     private const int RefusedTimeoutMs = 0;
 
     private const int PasswordBytes = 16;
@@ -12,12 +13,12 @@ internal sealed partial class ServerModel
     private void Connect(ConnectRequested i, ServerState real)
     {
         var client = new ClientModel(i.Connection, new(i.Session, [new(KnownCaller.Ip, i.Address)]), i.Password);
-        if (Epoch is null || i.LastZxidSeen > Applied.Zxid) Disconnect(client.Id);
+        if (Activation is null || i.LastZxidSeen > Applied.Zxid) Disconnect(client.Id);
         else if (i.Session == SessionId.None) OpenSession(client, i, real);
         else
         {
             Store(client);
-            Send(Epoch.Leader, new Revalidate(client.Id, i.Session, i.Password), i.At);
+            TellLeader(new Revalidate(client.Id, i.Session, i.Password), i.At);
         }
     }
 
@@ -70,7 +71,7 @@ internal sealed partial class ServerModel
     {
         Store(client with { Waiting = client.Waiting.Add(asked) });
         if (asked.Request is WriteRequest write)
-            Send(Epoch!.Leader, new Forward(client.Session, client.Id, asked.Xid, client.Caller.Identities, write), at);
+            TellLeader(new Forward(client.Session, client.Id, asked.Xid, client.Caller.Identities, write), at);
         AnswerReads(client.Id);
     }
 

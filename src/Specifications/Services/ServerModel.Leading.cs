@@ -4,18 +4,18 @@ namespace Reference.Specifications.Services;
 
 internal sealed partial class ServerModel
 {
-    /// <summary>The server at which each session was last opened or continued in this epoch.</summary>
+    /// <summary>For each session, the server to which the session's client has last connected in this epoch.</summary>
     private ImmutableDictionary<SessionId, ServerId> _serverOf = [];
 
-    /// <summary>The time at which each open session expires if the leader hears nothing more of its client.</summary>
+    /// <summary>The time at which each open session expires if its client stays silent.</summary>
     public ImmutableDictionary<SessionId, long> Deadlines { get; private set; } = [];
 
     private LogEntry Proposed => Log[^1];
 
-    private long NextZxid => Proposed.NextZxid(Epoch!.Epoch);
+    private long NextZxid => Proposed.NextZxid(Activation!.Epoch);
 
-    /// <summary>Each write takes effect at the end of the log, unless its session has moved to another
-    /// server.</summary>
+    /// <summary>The leader checks a client's write against the znodes of the last log entry, and proposes the result.
+    /// The write fails if the client's session has moved to another server.</summary>
     private void Decide(ServerId from, Forward m, Moment at)
     {
         var hasMoved = m.Request is not OpenSessionRequest && _serverOf.GetValueOrDefault(m.Session, from) != from;

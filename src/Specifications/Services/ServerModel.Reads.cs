@@ -25,7 +25,7 @@ internal sealed partial class ServerModel
             _ => new CountResult(Data.Znodes.Keys.Count(path => path != r.Path && Watch.IsInSubtree(path, r.Path)))),
         GetEphemeralsRequest r => new PathsResult(
             [.. Data.OwnedBy(client.Session).Where(path => path.StartsWith(r.Prefix ?? "", StringComparison.Ordinal))]),
-        MultiReadRequest r => new MultiResult([.. r.Operations.Select(one => Read(client, one))]),
+        MultiReadRequest r => new MultiResult([.. r.Operations.Select(one => ReadInMulti(client, one))]),
         WhoAmIRequest => new WhoAmIResult(client.Caller.Names),
         AddWatchRequest r when !Enum.IsDefined(r.Mode) => new ErrorResult(ErrorCode.MarshallingError),
         AddWatchRequest => WatchAddedResult.Instance,
@@ -35,7 +35,13 @@ internal sealed partial class ServerModel
         _ => Data.Read(client.Caller, request),
     };
 
-    private Result ReadAcl(KnownCaller caller, string path) =>
-        Data.Find(path) is { } own && caller.May(Permissions.Admin, own.Acl) ? new AclResult(own.Acl, own.Stat)
-            : Data.IfReadable(caller, path, znode => new AclResult(KnownCaller.WithoutHashes(znode.Acl), znode.Stat));
+    private Result ReadInMulti(ClientModel client, Request request) => request is GetDataRequest or GetChildrenRequest
+        ? Read(client, request) : new ErrorResult(ErrorCode.Unimplemented);
+
+    private Result ReadAcl(KnownCaller caller, string path)
+    {
+        if (Data.Find(path) is { } own && caller.May(Permissions.Admin, own.Acl))
+            return new AclResult(own.Acl, own.Stat);
+        return Data.IfReadable(caller, path, znode => new AclResult(KnownCaller.WithoutHashes(znode.Acl), znode.Stat));
+    }
 }

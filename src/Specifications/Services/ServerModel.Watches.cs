@@ -35,8 +35,8 @@ internal sealed partial class ServerModel
         _ => client.Watches,
     };
 
-    /// <summary>Sends a reconnected client the events that it has missed. Returns the watches that have missed
-    /// nothing.</summary>
+    /// <summary>Sends a reconnected client the watch events that it has missed. Returns the client's remaining
+    /// watches.</summary>
     private IEnumerable<Watch> Resume(ConnectionId id, SetWatchesRequest r)
     {
         (WatchKind Kind, string Path, WatchEventType? Missed)[] oneTime =

@@ -4,15 +4,15 @@ namespace Reference.Specifications.Services;
 
 /// <summary>Specifies what one server must send to clients and to other servers, and which timers it must
 /// set.</summary>
-/// <remarks>A model server has no znodes of its own. All model servers share one log that contains the state after each
-/// transaction, and each of them has only a position in this log. <see cref="After"/> changes a copy of the
-/// model.</remarks>
+/// <remarks>The models of all servers share one log, which contains the znodes after each transaction. Each model knows
+/// how much of this log its server has applied.</remarks>
 internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableArray<LogEntry> log, int position)
 {
     /// <summary>The sessions whose activity this server hasn't reported to the leader yet.</summary>
     private ImmutableArray<SessionId> _active = [];
 
-    /// <summary>The shared log after this server's last step. It includes proposals that aren't committed.</summary>
+    /// <summary>The log that the models of all servers share, as this model last saw it. The log includes proposals
+    /// that aren't committed.</summary>
     public ImmutableArray<LogEntry> Log { get; private set; } = log;
 
     /// <summary>The index of the last log entry that this server has applied.</summary>
@@ -20,18 +20,21 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
 
     public LogEntry Applied => Log[Position];
 
-    /// <summary>The epoch in which this server leads or follows, or null if the server has no leader.</summary>
-    public Activated? Epoch { get; private set; }
+    /// <summary>The input that told this server its current epoch and leader, or null if the server has no
+    /// leader.</summary>
+    public Activated? Activation { get; private set; }
 
-    public bool Leads => Epoch?.Leader == me;
+    public bool Leads => Activation?.Leader == me;
+
+    public Role Role => Activation is null ? Role.Inactive : Leads ? Role.Leading : Role.Following;
 
     public ImmutableArray<ClientModel> Clients { get; private set; } = [];
 
-    /// <summary>The effects that the real server's last step must have.</summary>
+    /// <summary>The effects that the real server must have produced for its last input.</summary>
     public ImmutableArray<Effect> Effects { get; private set; } = [];
 
-    /// <summary>Returns the model after an input. The model looks at the real server's step only for two choices that
-    /// the rules leave open: the id of a new session, and the order in which sessions expire.</summary>
+    /// <summary>Returns a copy of this model that has handled an input. The model takes only two choices from the real
+    /// server: the id of a new session, and the order in which sessions expire.</summary>
     public ServerModel After(Input input, ImmutableArray<LogEntry> sharedLog, Step<ServerState, Effect> real)
     {
         var next = (ServerModel)MemberwiseClone();
@@ -52,7 +55,7 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
             case Requested i when Find(i.Connection) is { } client: Accept(client, i); break;
             case ConnectionClosed i: Forget(i.Connection); break;
             case Received i: Receive(i.From, i.Message, i.At); break;
-            case AlarmRang { Alarm: Alarm.Heartbeat } i when Epoch is not null: Beat(i.At, real.Effects); break;
+            case AlarmRang { Alarm: Alarm.Heartbeat } i when Activation is not null: Beat(i.At, real.Effects); break;
             case AlarmRang { Alarm: Alarm.Containers } i when Leads: DeleteEmptiedContainers(i.At); break;
         }
     }
@@ -64,14 +67,14 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
             case Forward m when Leads: Decide(from, m, at); break;
             case Revalidate m when Leads: MoveSession(from, m, at); break;
             case Touched m when Leads: RestartTimeouts(m.Sessions, at); break;
-            case Revalidated m when from == Epoch?.Leader: FinishConnecting(m); break;
-            case Moved m when from == Epoch?.Leader: Disconnect(m.Session); break;
+            case Revalidated m when from == Activation?.Leader: FinishConnecting(m); break;
+            case Moved m when from == Activation?.Leader: Disconnect(m.Session); break;
         }
     }
 
     private void Activate(Activated epoch)
     {
-        Epoch = epoch;
+        Activation = epoch;
         Expect(new SetAlarm(Alarm.Heartbeat, timing.HeartbeatMs));
         if (!Leads) return;
         Expect(new SetAlarm(Alarm.Containers, timing.ContainerCheckMs));
@@ -81,7 +84,7 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     private void Deactivate()
     {
         foreach (var client in Clients) Disconnect(client.Id);
-        (Epoch, _active, _serverOf, Deadlines) = (null, [], [], []);
+        (Activation, _active, _serverOf, Deadlines) = (null, [], [], []);
     }
 
     private void ApplyNext()
@@ -98,11 +101,13 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
 
     private void Beat(Moment at, ImmutableArray<Effect> realEffects)
     {
-        if (!_active.IsEmpty) Send(Epoch!.Leader, new Touched([.. _active.OrderBy(session => session.Value)]), at);
+        if (!_active.IsEmpty) TellLeader(new Touched([.. _active.OrderBy(session => session.Value)]), at);
         _active = [];
         if (Leads) ExpireSilentSessions(at, realEffects);
         Expect(new SetAlarm(Alarm.Heartbeat, timing.HeartbeatMs));
     }
+
+    private void TellLeader(Message message, Moment at) => Send(Activation!.Leader, message, at);
 
     private void Send(ServerId to, Message message, Moment at)
     {

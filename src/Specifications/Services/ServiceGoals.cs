@@ -6,11 +6,17 @@ namespace Reference.Specifications.Services;
 /// <summary>The situations that the runs of <see cref="SpecifiedService"/> must reach.</summary>
 internal static class ServiceGoals
 {
-    private const string Expired = "a session expires", Moves = "a session moves", Refused = "a session is refused",
-        MovedWrite = "a write arrives through a session's old server", Container = "an emptied container is deleted",
-        LongMulti = "a multi of several operations succeeds", FailedMulti = "a later operation of a multi fails",
-        Missed = "a client gets a missed event", Waited = "a read waits for a write",
-        Hidden = "a password hash is hidden";
+    private const string
+        Expired = "a session expires",
+        Moves = "a session moves to another server",
+        Refused = "a server refuses a client's session",
+        MovedWrite = "a write comes from a server that its session has left",
+        Container = "an emptied container is deleted",
+        LongMulti = "a multi request with several operations succeeds",
+        FailedMulti = "a multi request fails after its first operation",
+        Missed = "a client restores a watch and gets an event that it has missed",
+        Waited = "a read waits for a write",
+        Hidden = "a client reads an ACL whose password hashes are hidden";
 
     private static readonly ErrorCode[] Errors =
     [
@@ -24,7 +30,8 @@ internal static class ServiceGoals
         .. Errors.Select(Name), .. Enum.GetValues<WatchEventType>().Select(Name),
     ];
 
-    /// <summary>Returns the goal that a server reaches if it reacts to an input with an effect, or null.</summary>
+    /// <summary>Returns the coverage goal that a run reaches when a server reacts to this input with this effect.
+    /// Returns null if there is no such goal.</summary>
     public static string? ReachedBy(Input input, Effect effect) => (input, effect) switch
     {
         (AlarmRang, Propose { Transaction.Operation: CloseSession }) => Expired,

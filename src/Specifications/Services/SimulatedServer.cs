@@ -11,5 +11,7 @@ internal sealed record SimulatedServer(ServerId Id, Server Core, ServerState Sta
     /// <summary>The messages that are on their way to this server, oldest first.</summary>
     public ImmutableArray<(ServerId From, Message Message)> Inbox { get; init; } = [];
 
-    public bool IsActive => Model.Epoch is not null;
+    public bool IsActive => Model.Activation is not null;
+
+    public override string ToString() => $"server {Id}";
 }

@@ -4,8 +4,8 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Compares the map that stores a server's znodes with a plain dictionary. The hashes of the paths are equal
-/// or differ in only a few bits, which rarely happens with a real hash function.</summary>
+/// <summary>Compares <c>PathMap</c>, which stores a server's znodes, with a plain dictionary. This simulation chooses
+/// paths whose hashes are equal or nearly equal, because such paths are rare with a real hash function.</summary>
 internal sealed class SpecifiedPathMap : DrawnWorld<SpecifiedPathMap>, IWorld<SpecifiedPathMap>
 {
     private const string Collision = "three paths have the same hash", Emptied = "the last path is removed";
@@ -65,7 +65,7 @@ internal sealed class SpecifiedPathMap : DrawnWorld<SpecifiedPathMap>, IWorld<Sp
     {
         var wrong = _paths.FirstOrDefault(path => model.GetValueOrDefault(path) != map.Find(path));
         return LikeDictionary.Check(wrong is null, () => $"looking up {wrong} gives a wrong result")
-            ?? LikeDictionary.Same(model.Count, map.Count);
+            ?? LikeDictionary.Same(model.Count, map.Count)?.For("the number of entries");
     }
 
     /// <summary>A hash function that reads the hash from the path. The path <c>/2a/1</c> has the hash 0x2a.</summary>

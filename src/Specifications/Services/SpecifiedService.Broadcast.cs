@@ -10,10 +10,7 @@ internal sealed partial class SpecifiedService
     private static readonly Transaction Empty = new(default, new Barrier());
 
     private static readonly Requirement Snapshots = new("COORD-INV-10",
-        "a state has the same hash after it was written to a snapshot and read again");
-
-    private static readonly Requirement RoleIsFixed = new("COORD-ROLE-1",
-        "a server that serves clients throws an exception if it is given a snapshot or a second epoch");
+        "a server's data has the same hash after it was written to a snapshot and read again");
 
     private ImmutableArray<LogEntry> _log = [];
 
@@ -42,27 +39,15 @@ internal sealed partial class SpecifiedService
         if (Leader is null) BeginEpoch();
         else if (Dice.OneIn(2)) Give(node, new Restored(ThroughSnapshot(Leader.State.Committed)));
 
-        var repeated = Dice.Below(3);
-        for (var i = Math.Max(1, _servers[node].Model.Position + 1 - repeated); i <= _committed; i++) Deliver(node, i);
+        // ZAB may deliver a few transactions that the server has already applied.
+        var first = Math.Max(1, _servers[node].Model.Position + 1 - Dice.Below(3));
+        for (var index = first; index <= _committed; index++) Deliver(node, index);
         Give(node, new Activated(_epoch, (Leader ?? _servers[node]).Id, Now));
-        if (Dice.OneIn(16)) CheckThatRoleIsFixed(_servers[node]);
+        if (Dice.OneIn(8)) Misuse(_servers[node]);
     }
 
-    private void CheckThatRoleIsFixed(SimulatedServer active)
-    {
-        var input = Dice.AnyOf<Input>(new Restored(active.State.Committed), new Activated(_epoch + 1, active.Id, Now));
-        try
-        {
-            active.Core.Take(active.State, input);
-            Report(RoleIsFixed.Check(false, () => $"server {active.Id} accepts {input}"));
-        }
-        catch (InvalidOperationException)
-        {
-            Say(() => $"server {active.Id} rightly rejects {input}");
-        }
-    }
-
-    /// <summary>Commits the first few of the old leader's uncommitted proposals, and drops the others.</summary>
+    /// <summary>Begins a new epoch. A random number of the previous leader's oldest uncommitted proposals are
+    /// committed, and the rest are dropped.</summary>
     private void BeginEpoch()
     {
         _epoch += 1 + Dice.Below(2);
@@ -70,14 +55,14 @@ internal sealed partial class SpecifiedService
         (_log, _transactions) = (_log[..(_committed + 1)], _transactions[..(_committed + 1)]);
     }
 
-    /// <summary>A server leaves its epoch, and may restart. If the server was leader, its followers leave,
-    /// too.</summary>
+    /// <summary>A server stops leading or following, and may restart. If the server was the leader, all other servers
+    /// lose their leader.</summary>
     private void Leave(int node)
     {
         var server = _servers[node];
         foreach (var leaving in server.Model.Leads ? Nodes : [node]) Give(leaving, new Deposed());
         if (Dice.OneIn(2)) return;
-        Say(() => $"server {server.Id} restarts from a snapshot");
+        Say(() => $"{server} restarts from a snapshot");
         Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Model.Position));
     }
 
@@ -92,8 +77,8 @@ internal sealed partial class SpecifiedService
         Give(node, new Delivered(_log[index].Zxid, _transactions[index]));
     }
 
-    /// <summary>ZAB uses a zxid for a transaction of its own, without telling the leader's service
-    /// (ZAB-VOTE-3).</summary>
+    /// <summary>ZAB adds an empty transaction to the log (ZAB-VOTE-3). The coordination service learns of this
+    /// transaction only when it is committed.</summary>
     private void ProposeEmptyTransaction()
     {
         var last = _log[^1];
@@ -102,7 +87,7 @@ internal sealed partial class SpecifiedService
         Say(() => "ZAB proposes an empty transaction");
     }
 
-    /// <summary>Rebuilds a state from only those fields that a real snapshot contains.</summary>
+    /// <summary>Copies a server's znodes and sessions as if they were written to a snapshot and read again.</summary>
     private ServiceState ThroughSnapshot(ServiceState state)
     {
         var nodes = state.Tree.Nodes.Select(znode => KeyValuePair.Create(znode.Key, Copy(znode.Value)));

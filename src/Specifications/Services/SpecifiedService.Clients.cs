@@ -3,13 +3,13 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>This part of the simulation plays the clients.</summary>
+/// <summary>This part of the simulation connects clients to the servers, and sends the clients' requests.</summary>
 internal sealed partial class SpecifiedService
 {
     private const int BitsBelowServerId = 56;
 
     private static readonly Requirement SessionIds = new("COORD-SESSION-1",
-        "a new session's id begins with its server's number, and other random bits give another id");
+        "a new session's id begins with its server's number, and depends on the server's random numbers");
 
     private ImmutableArray<AnswerConnect> _recentSessions = [];
     private (ulong A, ulong B) _lastDraws;
@@ -29,8 +29,8 @@ internal sealed partial class SpecifiedService
         if (Dice.OneIn(3)) Settle();
     }
 
-    /// <summary>Asks for a new session. Sometimes the server gets the same random bits twice, so that two sessions
-    /// would have the same id.</summary>
+    /// <summary>A client asks for a new session. Sometimes the simulation repeats the random numbers from which a
+    /// server computes session ids, so that two sessions would have the same id.</summary>
     private void OpenSession(int node, ConnectRequested request)
     {
         var random = new Draws((ulong)Dice.Below(int.MaxValue));
@@ -45,8 +45,8 @@ internal sealed partial class SpecifiedService
         (_lastDraws, _lastNewSession) = (draws, id);
     }
 
-    /// <summary>Asks to continue a session, which may have ended. Sometimes a stray message confirms the session before
-    /// the leader has responded.</summary>
+    /// <summary>A client asks to continue an earlier session, which may have ended. Sometimes the simulation forges a
+    /// confirmation of the session, which arrives before the leader's response.</summary>
     private void ContinueSession(int node, ConnectRequested request, AnswerConnect old)
     {
         var isWrong = Dice.OneIn(4);

@@ -41,7 +41,7 @@ internal sealed partial class SpecifiedService
 
     private void ReceiveStray(int node, Message message)
     {
-        Say(() => "the simulation makes up the next message");
+        Say(() => "the simulation forges the next message");
         Give(node, new Received(Dice.AnyIn(_servers.RemoveAt(node)).Id, message, Now));
     }
 
@@ -57,6 +57,6 @@ internal sealed partial class SpecifiedService
         }
         var stuck = _servers.SelectMany(server => server.State.Connections.Values)
             .FirstOrDefault(connection => connection.Phase != ConnectionPhase.Open || !connection.Waiting.IsEmpty);
-        Report(AllAreAnswered.Check(stuck is null, () => $"the connection {stuck}"));
+        Report(AllAreAnswered.Check(stuck is null, () => $"client {stuck!.Id} still waits"));
     }
 }

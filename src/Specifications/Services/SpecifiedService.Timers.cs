@@ -8,12 +8,12 @@ internal sealed partial class SpecifiedService
     private static readonly Requirement SilentSessionsEnd = new("COORD-LIVE-3",
         "if all clients fall silent, every server that has a leader ends all sessions");
 
-    /// <summary>Whether all clients have already fallen silent in this run. This happens at most once, so that sessions
-    /// can grow old.</summary>
+    /// <summary>Whether this run has already had a pause in which all sessions expired. A run has at most one such
+    /// pause, so that some sessions last long.</summary>
     private bool _hasBeenSilent;
 
     /// <summary>Fires a timer, which may be early or late. Sometimes the clock first jumps to within a millisecond of
-    /// the next session's deadline.</summary>
+    /// the earliest session deadline.</summary>
     private void RingAnyTimer(int node)
     {
         var (alarm, deadlines) = (Dice.AnyIn(_servers[node].Timers), _servers[node].Model.Deadlines);
@@ -33,12 +33,13 @@ internal sealed partial class SpecifiedService
     private void FallSilent()
     {
         _hasBeenSilent = true;
+        Say(() => "all clients stay silent for longer than the longest session timeout");
         Settle();
         BeatEverywhere();
         _nowMs += _timing.MaxTimeoutMs + _timing.HeartbeatMs;
         BeatEverywhere();
         var open = _servers.Where(server => server.IsActive).SelectMany(server => server.State.Committed.Sessions.Keys);
-        Report(SilentSessionsEnd.SameItems([], open));
+        Report(SilentSessionsEnd.SameItems([], open)?.For("the open sessions"));
     }
 
     private void BeatEverywhere()

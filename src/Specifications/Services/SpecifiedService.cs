@@ -9,7 +9,8 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
 {
     public const int MostServers = 3;
 
-    /// <summary>The difference between the clock that shows the date and the clock that measures timeouts.</summary>
+    /// <summary>How far the simulated wall clock is ahead of the clock that measures timeouts. The clocks differ so
+    /// that a run fails if a server reads the wrong clock.</summary>
     private const long WallOffsetMs = 1_000_000;
 
     private const int MostClients = 3;
@@ -41,7 +42,8 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
         var (count, firstId) = (1 + Dice.Below(MostServers), Dice.AnyOf(1, 1, sbyte.MaxValue));
         (_timing, _log) = (Timing.Draw(Dice), [LogEntry.First()]);
         _servers = [.. Enumerable.Range(firstId, count).Select(id => Boot(new(id), ServiceState.Initial, 0))];
-        Say(() => $"the ensemble has {Words.Count(count, "server")}, numbered from {firstId}, and {_timing}");
+        Say(() => $"the ensemble has {Words.Count(count, "server")}, numbered from {firstId}");
+        Say(_timing.ToString);
         foreach (var node in Nodes) Join(node);
     }
 
@@ -93,16 +95,17 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
         _ => true,
     };
 
-    /// <summary>Gives an input to a real server and to its model, compares both, and carries out the effects.</summary>
+    /// <summary>Gives an input to a real server and to its model, and compares their results. Then carries out the real
+    /// server's effects.</summary>
     private void Give(int node, Input input)
     {
         if (Broken is not null) return;
         var before = _servers[node];
         var step = before.Core.Take(before.State, input);
         var model = before.Model.After(input, _log, step);
-        Say(() => Describe(node, input, step.Effects));
+        Describe(before, input, step.Effects);
         Report(EffectComparison.Compare(model.Effects, step.Effects));
-        Report(CompareStates(input, before.State, step.State, model));
+        CompareStates(input, before.State, step.State, model);
         if (Broken is not null) return;
 
         _log = model.Log;
@@ -114,15 +117,20 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
         }
     }
 
-    /// <remarks>To save time, the comparisons that look at every znode or watch run only in some steps.</remarks>
-    private Broken? CompareStates(Input input, ServerState before, ServerState after, ServerModel model) =>
-        StateComparison.CompareStatus(model, after)
-        ?? (before.Committed == after.Committed ? null
-            : StateComparison.CompareData(model.Applied, after.Committed)
-                ?? StateComparison.CheckLastApplied(input, after))
-        ?? (before.Watches == after.Watches ? null : StateComparison.CompareWatches(model, after.Watches))
-        ?? StateComparison.FirstBroken(Invariants.OfSteps, (before, after))
-        ?? (Dice.OneIn(16) ? StateComparison.FirstBroken(Invariants.OfServers, after) : null);
+    /// <remarks>To save time, znodes and watches are compared only when they have changed, and the invariants of a
+    /// server's whole state are checked only after some inputs.</remarks>
+    private void CompareStates(Input input, ServerState before, ServerState after, ServerModel model)
+    {
+        Report(StateComparison.CompareStatus(model, after));
+        if (before.Committed != after.Committed || model.Applied.Zxid != after.Committed.LastZxid)
+            Report(StateComparison.CompareData(model.Applied, after.Committed));
+        if (before.Watches != after.Watches) Report(StateComparison.CompareWatches(model, after.Watches));
+        Report(StateComparison.CheckFactsForInvariants(input, before, after));
+        if (Broken is not null) return;
+
+        Report(StateComparison.FirstBroken(Invariants.OfSteps, (before, after)));
+        if (Dice.OneIn(16)) Report(StateComparison.FirstBroken(Invariants.OfServers, after));
+    }
 
     private void CarryOut(int node, Effect effect)
     {
@@ -135,10 +143,6 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
             case AnswerConnect { TimeoutMs: > 0 } e: _recentSessions = WithNewest(_recentSessions, e); break;
         }
     }
-
-    private string Describe(int node, Input input, ImmutableArray<Effect> effects) =>
-        (input is Received i ? $"{NodeOf(i.From) + 1}→{node + 1} {i.Message}" : $"server {_servers[node].Id}: {input}")
-        + (effects.IsEmpty ? "" : $" ⇒ {string.Join("; ", effects)}");
 
     private int NodeOf(ServerId id) => id.Value - _servers[0].Id.Value;
 

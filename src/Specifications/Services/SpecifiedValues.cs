@@ -45,11 +45,9 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
 
     private void CheckPath(string path)
     {
-        Say(() => $"is “{string.Concat(path.Select(Printable))}” a path?");
+        Say(() => $"is “{Wording.Printable(path)}” a path?");
         Report(PathRule.Same(Specification.IsPath(path), Paths.IsValid(path)));
         Reach(ValidPath, Specification.IsPath(path));
-
-        static string Printable(char c) => c is > ' ' and <= '~' ? $"{c}" : $"\\u{(int)c:x4}";
     }
 
     private void CheckNetwork(string start)
@@ -57,11 +55,12 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
         var (network, address) = (start + Dice.PrefixLength(), AddressNear(start));
         Say(() => $"is “{network}” a network, and does it contain “{address}”?");
         var (isValid, contains) = (IpNetworks.IsValid(network), IpNetworks.Contains(network, address));
-        Report(NetworkRule.Same((isValid, contains), (IpPrefix.IsValid(network), IpPrefix.Contains(network, address))));
+        Report(NetworkRule.Same(isValid, IpPrefix.IsValid(network))?.For("“the network is valid”"));
+        Report(NetworkRule.Same(contains, IpPrefix.Contains(network, address))?.For("“the address is in the network”"));
         Reach(contains ? Inside : Outside, isValid);
     }
 
-    /// <summary>Usually returns the given address in its standard spelling, with at most one bit changed.</summary>
+    /// <summary>Returns an IP address that usually differs from the given address in at most one bit.</summary>
     private string AddressNear(string address)
     {
         if (Dice.OneIn(8) || !IPAddress.TryParse(address.Split('%')[0], out var parsed)) return Dice.Address();
@@ -80,11 +79,15 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
         var wanted = Dice.AnyOf(Permissions.Read, Permissions.Write, Permissions.Create, Permissions.Admin);
         Say(() => $"the client {string.Join(", ", caller.Identities)} sets the ACL {acl}, and then needs {wanted}");
         var stored = caller.Stored(acl);
-        Report(AclRule.Same(stored?.ToString(), Access.Resolve(acl, caller.Identities)?.ToString()));
+        var resolved = Access.Resolve(acl, caller.Identities);
+        var isUnchanged = stored is not null && acl.Entries.SequenceEqual(stored.Entries);
+        Report(AclRule.Same(stored?.ToString(), resolved?.ToString())?.For("the stored ACL"));
+        Report(AclRule.Same(isUnchanged, acl.Equals((object?)stored))?.For("“the ACL is stored unchanged”"));
         if (stored is null) return;
-        Report(AclRule.Same(acl.Entries.SequenceEqual(stored.Entries), Equals(acl, stored)));
-        Report(AclRule.SameItems(KnownCaller.WithoutHashes(stored).Entries, Access.Mask(stored).Entries));
-        Report(AclRule.Same(caller.May(wanted, stored), Access.Allows(stored, wanted, caller.Identities)));
+
+        var (shown, isAllowed) = (Access.Mask(stored), Access.Allows(stored, wanted, caller.Identities));
+        Report(AclRule.SameItems(KnownCaller.WithoutHashes(stored).Entries, shown.Entries)?.For("the shown ACL"));
+        Report(AclRule.Same(caller.May(wanted, stored), isAllowed)?.For("“the client has the permission”"));
         Reach(Denied, !caller.May(wanted, stored));
     }
 
@@ -92,8 +95,11 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
     {
         var (one, other, areEqual) = (Blob.Wrap(first), Blob.Wrap(second), Text(first) == Text(second));
         Say(() => $"are the blobs {Text(first)} and {Text(second)} equal?");
-        Report(Equality.Same((areEqual, areEqual, !areEqual), (Equals(one, other), one == other, one != other)));
-        Report(Equality.Same((first is null, first.AsSpan().SequenceEqual(second)), (one.IsNone, one.IsSecret(other))));
+        Report(Equality.Same(areEqual, Equals(one, other))?.For("Equals"));
+        Report(Equality.Same(areEqual, one == other)?.For("the operator =="));
+        Report(Equality.Same(!areEqual, one != other)?.For("the operator !="));
+        Report(Equality.Same(first is null, one.IsNone)?.For(nameof(Blob.IsNone)));
+        Report(Equality.Same(first.AsSpan().SequenceEqual(second), one.IsSecret(other))?.For(nameof(Blob.IsSecret)));
 
         static string Text(byte[]? bytes) => bytes is null ? "none" : $"[{Convert.ToHexString(bytes)}]";
     }

@@ -5,7 +5,8 @@ namespace Reference.Specifications.Services;
 /// <summary>The timeouts and intervals of a simulated ensemble, in milliseconds.</summary>
 internal sealed record Timing(int MinTimeoutMs, int MaxTimeoutMs, int HeartbeatMs, int ContainerCheckMs)
 {
-    /// <summary>ZooKeeper's defaults. A server must use these values if its settings contain no others.</summary>
+    /// <summary>ZooKeeper's default timeouts and intervals. A server must use these values unless its settings override
+    /// them.</summary>
     private static readonly Timing Default = new(4_000, 40_000, 1_000, 60_000);
 
     public static Timing Draw(Dice dice) => dice.OneIn(4) ? Default
@@ -18,4 +19,7 @@ internal sealed record Timing(int MinTimeoutMs, int MaxTimeoutMs, int HeartbeatM
         HeartbeatMs = HeartbeatMs,
         ContainerCheckMs = ContainerCheckMs,
     };
+
+    public override string ToString() => $"session timeouts range from {MinTimeoutMs} to {MaxTimeoutMs} ms, "
+        + $"heartbeats are due every {HeartbeatMs} ms, and containers are checked every {ContainerCheckMs} ms";
 }

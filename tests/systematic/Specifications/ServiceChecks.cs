@@ -1,0 +1,23 @@
+using Reference.Checking;
+using Reference.Specifications.Services;
+using Reference.Worlds.Catalog;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Systematic.Specifications;
+
+public class ServiceChecksTests
+{
+    public static TheoryData<string> Bugs => [.. ZooBugs.All.Where(bug => bug.Fits(Service)).Select(bug => bug.Id)];
+
+    private static WorldEntry Service => ServiceChecks.All.Single(world => world.Name == "spec-service");
+
+    [Theory, MemberData(nameof(Bugs))]
+    public void The_specification_finds_each_known_bug_of_the_coordination_service(string id)
+    {
+        var rules = ZooBugs.Find(id)!.AddTo(Rules.True);
+
+        var result = Service.Unguarded(new(rules, [])).Simulate(seed: 1, runs: 1000);
+
+        Assert.NotNull(result.Found);
+    }
+}
