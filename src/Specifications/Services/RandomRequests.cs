@@ -9,12 +9,13 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     /// <summary>A number that isn't a valid <c>CreateMode</c>, <c>WatchMode</c> or <c>WatcherType</c>.</summary>
     private const int Unknown = 9;
 
-    private const int CreateWithTtlOpcode = 21, MostOperations = 5, EnoughZnodes = 10;
+    private const int CreateWithTtlOpcode = 21, MostOperations = 5, EnoughZnodes = 10, WrongVersion = 1000;
 
-    public WriteRequest Write() => dice.Below(12) switch
+    public WriteRequest Write() => dice.Below(13) switch
     {
         0 or 1 or 2 => Multi(),
         3 or 4 => WriteNotAllowedInMulti(),
+        5 => WriteWithSeveralMistakes(),
         _ => Operation(),
     };
 
@@ -61,6 +62,21 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         Acl: dice.OneIn(3) ? dice.Acl() : AclList.Open,
         Mode: dice.OneIn(4) ? CreateMode.Container : Any<CreateMode>(),
         WantsStat: dice.OneIn(2));
+
+    /// <summary>Creates a write that often fails several checks. The error in the response shows which check the leader
+    /// makes first.</summary>
+    private WriteRequest WriteWithSeveralMistakes()
+    {
+        var path = dice.AnyOf(Path(), dice.OddPath(), Misspelled(ChildPath()));
+        var acl = dice.OneIn(2) ? new([]) : dice.Acl();
+        return dice.Below(5) switch
+        {
+            0 => new DeleteRequest(path, WrongVersion),
+            1 => new SetDataRequest(path, Blob.None, WrongVersion),
+            2 => new SetAclRequest(path, acl, WrongVersion),
+            _ => Create() with { Path = path, Acl = acl },
+        };
+    }
 
     private WriteRequest WriteNotAllowedInMulti()
     {
