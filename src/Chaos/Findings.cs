@@ -22,6 +22,9 @@ public enum Broken
     /// <summary>A znode or a committed offset has returned to an older value.</summary>
     WentBack,
 
+    /// <summary>No order of the operations on a shared znode explains the responses that the clients got.</summary>
+    NotLinearizable,
+
     /// <summary>A process ended although nobody killed it.</summary>
     EndedByItself,
 

@@ -65,5 +65,5 @@ public sealed class Judge
             + $"order {Count(Broken.OutOfOrder)}, duplicated {Count(Broken.Duplicated)}, gone back "
             + $"{Count(Broken.WentBack)}, ended by themselves {Count(Broken.EndedByItself)}"
         + (Count(Broken.Skipped) + Count(Broken.OwnedTwice) + Count(Broken.ClientFailed) + Count(Broken.NotHealed)
-            is > 0 and var others ? $", other findings {others}" : "");
+            + Count(Broken.NotLinearizable) is > 0 and var others ? $", other findings {others}" : "");
 }

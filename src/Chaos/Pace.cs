@@ -5,7 +5,8 @@ namespace Reference.Chaos;
 /// <param name="ZnodeMs">How long a ZooKeeper client pauses between two operations.</param>
 /// <param name="PollMs">How long a consumer pauses between two polls.</param>
 /// <param name="TopicMs">How long the client that creates topics pauses between two topics.</param>
-public sealed record Pace(int RecordsPerSecond, int ZnodeMs = 5, int PollMs = 0, int TopicMs = 1000)
+/// <param name="RetryMs">How long a producer pauses before it repeats a failed request.</param>
+public sealed record Pace(int RecordsPerSecond, int ZnodeMs = 5, int PollMs = 0, int TopicMs = 1000, int RetryMs = 20)
 {
     /// <summary>A function that adjusts how long a test client pauses between requests. The function takes the usual
     /// pause and returns the actual pause, both in milliseconds.</summary>

@@ -90,6 +90,7 @@ public sealed class Readback(ClusterAccess access, Judge judge)
         var (contents, children) = await Ask(address, async client =>
         {
             await client.SyncAsync();
+            await new Register(client, judge.Znodes.Shared).ReadAsync();
             var contents = await Task.WhenAll(paths.Select(path => Find(client, path)));
             return (contents, await Task.WhenAll(parents.Select(parent => client.GetChildrenAsync(parent))));
         });

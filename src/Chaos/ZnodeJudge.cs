@@ -2,8 +2,8 @@ namespace Reference.Chaos;
 
 /// <summary>Remembers the acknowledged changes to znodes, and checks the znodes that clients read. This class is
 /// thread-safe.</summary>
-/// <remarks>Each znode has one writer, and each write names the version that it replaces. So versions only grow, and
-/// each version has only one content.</remarks>
+/// <remarks>Each znode that this class checks has one writer, and each write names the version that it replaces. So
+/// versions only grow, and each version has only one content.</remarks>
 public sealed class ZnodeJudge(Findings findings)
 {
     private readonly object _gate = new();
@@ -11,6 +11,9 @@ public sealed class ZnodeJudge(Findings findings)
     private readonly SortedSet<string> _created = new(StringComparer.Ordinal), _deleted = new(StringComparer.Ordinal);
     private readonly Dictionary<(long Session, string Path), int> _read = [];
     private long _acknowledged;
+
+    /// <summary>Checks the only znode that several clients write.</summary>
+    public RegisterJudge Shared { get; } = new(findings);
 
     /// <summary>The number of writes, creations and deletions that were acknowledged.</summary>
     public long Acknowledged => Interlocked.Read(ref _acknowledged);

@@ -5,10 +5,10 @@ using Reference.Coordination;
 
 namespace Reference.Chaos;
 
-/// <summary>A ZooKeeper client that changes znodes, and remembers which changes were acknowledged. No other client
-/// changes these znodes.</summary>
-/// <remarks>The client overwrites a few znodes, creates and deletes sequential znodes, and keeps some ephemeral znodes.
-/// The client also reads and watches a znode that another client writes.</remarks>
+/// <summary>A ZooKeeper client that changes znodes, and remembers which changes were acknowledged.</summary>
+/// <remarks>The client overwrites a few znodes of its own, creates and deletes sequential znodes, and keeps some
+/// ephemeral znodes. The client reads and watches a znode that another client writes. All clients also compete for one
+/// shared znode.</remarks>
 public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int seed, ZnodeJudge judge) : IAsyncDisposable
 {
     public const string Root = "/chaos";
@@ -36,6 +36,7 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
     {
         foreach (var path in new[] { Root, $"{Root}/{id}", Sequential, Ephemeral }) await Make(path, Blob.None);
         for (var i = 0; i < Versioned; i++) await Make(PathOf(i), Data("version 0"));
+        await Make(Register.Path, Register.DataOf(RegisterJudge.FirstValue));
     }
 
     /// <summary>Changes znodes until the caller cancels. The session stays open, and keeps its ephemeral
@@ -120,8 +121,19 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
             case 1: await CreateEphemeral(); break;
             case 2 or 3 or 4: await ReadVersion(_random.Next(Versioned)); break;
             case 5 or 6 or 7: await ReadNeighbour(); break;
+            case 8: await Compete(shared => shared.ReadAsync()); break;
+            case 9 or 10: await Compete(shared => shared.OverwriteAsync()); break;
+            case 11 or 12 or 13: await Compete(shared => shared.CompareAndSetAsync()); break;
             default: await Overwrite(_random.Next(Versioned)); break;
         }
+    }
+
+    /// <summary>Runs an operation on the shared znode. All clients start such operations at multiples of the same
+    /// interval, so that the operations often overlap.</summary>
+    private async Task Compete(Func<Register, Task> operation)
+    {
+        await access.Clock.Delay(pace.ZnodeMs - access.Clock.NowMs % pace.ZnodeMs, CancellationToken.None);
+        await operation(new(_client, judge.Shared));
     }
 
     /// <summary>Writes a znode, and then reads and watches a znode of another client. Writes are linearizable, so the

@@ -3,13 +3,17 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Machines;
 
-/// <summary>Simulates the clock of a machine. Each clock is up to 3 % too fast or too slow for the whole run.</summary>
+/// <summary>Simulates the clock of a machine. Each clock starts at a different time, and is up to 3 % too fast or too
+/// slow for the whole run.</summary>
 internal sealed class Clock(Scheduler scheduler) : IClock
 {
+    private const int MostHeadStartUs = 600_000_000;
+
     private readonly int _speedPercent = scheduler.Random.Next(97, 104);
+    private readonly int _headStartUs = scheduler.Random.Next(MostHeadStartUs);
     private long _wallAtStartMs = 1_800_000_000_000;
 
-    public long NowUs => scheduler.NowUs * _speedPercent / 100;
+    public long NowUs => _headStartUs + scheduler.NowUs * _speedPercent / 100;
 
     public long NowMs => NowUs / 1000;
 

@@ -25,6 +25,12 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
     /// <summary>Before this simulated time, no asynchronous flush finishes.</summary>
     public long StalledUntilUs { get; set; }
 
+    /// <summary>How much longer than usual each asynchronous flush takes.</summary>
+    public long SlownessUs { get; init; }
+
+    /// <summary>The paths of all files.</summary>
+    public IEnumerable<string> Files => Now.Keys.Where(Exists);
+
     private Names Now => _versions[^1];
 
     public void LosePower()
@@ -35,12 +41,7 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
 
     public void Empty() => _versions = [Nothing];
 
-    /// <summary>Flips one bit in one file of a folder, if the folder contains data.</summary>
-    public void Rot(string folder)
-    {
-        var files = Below(folder).Select(path => Now[path]).Where(file => file?.Used > 0).ToList();
-        if (files.Count > 0) files[scheduler.Random.Next(files.Count)]!.FlipBit(scheduler.Random);
-    }
+    public StoredFile Find(string path) => Now.GetValueOrDefault(path) ?? throw new FileNotFoundException(path);
 
     public bool Exists(string path) => Now.GetValueOrDefault(path) is not null;
 
@@ -82,8 +83,6 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
 
     private bool HasFolder(string folder) => folder == "" || Now.ContainsKey(folder);
 
-    private StoredFile Find(string path) => Now.GetValueOrDefault(path) ?? throw new FileNotFoundException(path);
-
     /// <summary>Returns the paths of a folder and of everything in it.</summary>
     private IEnumerable<string> Below(string folder) =>
         Now.Keys.Where(path => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal));
@@ -105,8 +104,8 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
     private async Task FlushAsync(StoredFile file)
     {
         var changes = file.Changes;
-        await Process.Running.Sleep(
-            Math.Max(0, StalledUntilUs - scheduler.NowUs) + scheduler.Random.Next(LeastFlushUs, MostFlushUs));
+        var stallUs = Math.Max(0, StalledUntilUs - scheduler.NowUs);
+        await Process.Running.Sleep(stallUs + SlownessUs + scheduler.Random.Next(LeastFlushUs, MostFlushUs));
         file.Flush(changes);
     }
 

@@ -60,7 +60,7 @@ internal sealed class StoredFile
         _unflushed.Clear();
     }
 
-    public void FlipBit(Random random) => _bytes[random.Next(Used)] ^= (byte)(1 << random.Next(8));
+    public void FlipBit(int at, int bit) => _bytes[at] ^= (byte)(1 << bit);
 
     private Span<byte> Stored(int at, int count) =>
         at < _bytes.Length ? _bytes.AsSpan(at, Math.Min(count, _bytes.Length - at)) : [];

@@ -83,7 +83,7 @@ internal sealed class ClusterRun
         foreach (var server in Servers) server.Start();
         if (!await Recovers()) return;
         var injector = new Injector(this);
-        var pace = new Pace(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 60_000)
+        var pace = new Pace(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 60_000, RetryMs: 100)
         {
             // Most bugs need a request in flight during a fault, so the clients are busiest when a fault begins.
             Stretch = ms => _minutes.Count < Plan.Minutes ? Math.Clamp(injector.CalmMs, ms, 20 * ms) : ms,
@@ -162,9 +162,10 @@ internal sealed class ClusterRun
             await producer.SendAsync(Workload.Plain, null, [], partition: 0);
             times.Add(_access.Clock.NowMs - began);
         }
-        if (times.Order().ElementAt(Probes / 2) is > PromptMs and var median)
+        var (median, mostMs) = (times.Order().ElementAt(Probes / 2), PromptMs + Plan.DiskSlownessMs);
+        if (median > mostMs)
             Judge.NotHealed($"the idle cluster needs {median} ms to acknowledge a record, but the network and the "
-                + $"disks explain at most {PromptMs} ms: a server sleeps although it has work");
+                + $"disks explain at most {mostMs} ms: a server sleeps although it has work");
     }
 
     private void OnSent(int machine, byte[] bytes)

@@ -1,5 +1,4 @@
 using Reference.Deterministic.Scheduling;
-using Reference.Ensemble.Storage;
 
 namespace Reference.Deterministic.Runs;
 
@@ -10,9 +9,11 @@ namespace Reference.Deterministic.Runs;
 internal sealed class Injector(ClusterRun run)
 {
     private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MostJumpMs = 3_600_000, NearMs = 1000;
+    private const int RottenUntilMs = 55_000;       // measured from the start of the current minute
 
     private readonly List<Server> _lostData = [];
     private readonly List<long> _beginningsMs = [];
+    private readonly List<(int Machine, FaultKind Kind)> _active = [];
 
     /// <summary>The milliseconds until the clients should send at full speed, which is from one second before a fault
     /// begins to one second after. During those two seconds, the value is negative.</summary>
@@ -39,8 +40,8 @@ internal sealed class Injector(ClusterRun run)
             FaultKind.Pause => Pause(server, fault),
             FaultKind.PowerLoss => LosePower(server, fault),
             FaultKind.EmptyDisk => Kill(server, fault, "the process is killed", server.EmptyDisk),
-            FaultKind.RottenDisk => Kill(server, fault, "the process is killed, and a bit flips on disk", Rot),
-            FaultKind.FullDisk => Switch(server, fault, "the disk is full", on => server.Disk.IsFull = on),
+            FaultKind.RottenDisk => Rot(server, fault),
+            FaultKind.FullDisk => Hold(server, fault, "the disk is full", on => server.Disk.IsFull = on),
             FaultKind.StalledDisk => Stall(server, fault.LastsMs),
             FaultKind.OneWayLink => Cut(server, fault, $"no packet reaches {Plan.NameOf(fault.Other)}",
                 [(fault.Machine, fault.Other)]),
@@ -49,12 +50,6 @@ internal sealed class Injector(ClusterRun run)
             FaultKind.ClockJump => Jump(server, fault, run.Scheduler.Random.Next(-MostJumpMs, MostJumpMs)),
             _ => throw new ArgumentOutOfRangeException(nameof(fault)),
         });
-
-        void Rot()
-        {
-            server.Disk.Rot(StorageNames.Folder);
-            server.IsRotten = true;
-        }
     }
 
     private bool MayHit(Server server, FaultKind kind)
@@ -73,8 +68,22 @@ internal sealed class Injector(ClusterRun run)
         server.Log(LogLine.OfFault, what);
         server.Kill(losesPower);
         damage?.Invoke();
+        server.Outages++;
         await Sleep(fault.LastsMs);
+        server.Outages--;
         server.Start();
+    }
+
+    /// <summary>Flips a bit on a server's disk while the server is down. A broker notices such damage only when it
+    /// reads the damaged batch. If the broker hasn't noticed it near the end of the minute, its disk is replaced, so
+    /// that later faults may destroy other copies of the data.</summary>
+    private async Task Rot(Server server, Fault fault)
+    {
+        var replacement = Sleep(Math.Max(0, RottenUntilMs - fault.AtMs % Plan.MinuteMs));
+        await Kill(server, fault, "the process is killed", () => BitRot.Strike(server, run.Scheduler.Random));
+        await replacement;
+        if (server is { IsBroker: true, IsRotten: true })
+            await Kill(server, fault with { LastsMs = 0 }, "the process is killed", server.EmptyDisk);
     }
 
     private static async Task ShutDown(Server server, Fault fault)
@@ -96,7 +105,7 @@ internal sealed class Injector(ClusterRun run)
     private Task Stall(Server server, int ms)
     {
         server.Log(LogLine.OfFault, $"the disk finishes no flush for {ms} ms");
-        server.Disk.StalledUntilUs = run.Scheduler.NowUs + ms * 1000L;
+        server.Disk.StalledUntilUs = Math.Max(server.Disk.StalledUntilUs, run.Scheduler.NowUs + ms * 1000L);
         return Sleep(ms);
     }
 
@@ -107,7 +116,7 @@ internal sealed class Injector(ClusterRun run)
         return Task.CompletedTask;
     }
 
-    private static Task Pause(Server server, Fault fault) => Switch(server, fault, "the process is paused", on =>
+    private Task Pause(Server server, Fault fault) => Hold(server, fault, "the process is paused", on =>
     {
         if (on) server.Process?.Pause();
         else server.Process?.Resume();
@@ -125,6 +134,16 @@ internal sealed class Injector(ClusterRun run)
 
     private static (int, int)[] LinksOf(int machine) => [.. Enumerable.Range(1, Plan.Clients).Except([machine])
         .SelectMany(other => new[] { (machine, other), (other, machine) })];
+
+    /// <summary>Switches a fault on for a while. If faults of one kind overlap on a machine, only the end of the last
+    /// one switches the fault off.</summary>
+    private Task Hold(Server server, Fault fault, string what, Action<bool> set) => Switch(server, fault, what, on =>
+    {
+        var key = (fault.Machine, fault.Kind);
+        if (on) _active.Add(key);
+        else _active.Remove(key);
+        set(_active.Contains(key));
+    });
 
     /// <summary>Switches a fault on, and switches it off when its time is over.</summary>
     private static async Task Switch(Server server, Fault fault, string what, Action<bool> set)

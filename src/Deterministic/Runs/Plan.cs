@@ -27,7 +27,10 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
 public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArray<Fault> Faults)
 {
     public const int MinuteMs = 60_000, PerKind = Chaos.FaultPlan.PerKind, Servers = 2 * PerKind, Clients = Servers + 1;
-    private const int MinutesOfRun = 10, SeedsOfAttempt = 3;
+    private const int MinutesOfRun = 10, SeedsOfAttempt = 3, SlowDisksOneIn = 20, MostSlownessMs = 100;
+
+    /// <summary>How much longer than usual each flush of a broker takes, during the whole run.</summary>
+    public int DiskSlownessMs { get; init; }
 
     /// <summary>Divides the given simulated time into runs of at most ten minutes, and chooses random faults for each
     /// run.</summary>
@@ -36,7 +39,10 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         var random = new Random(seed);
         foreach (var run in Enumerable.Range(0, minutes).Chunk(MinutesOfRun))
             yield return new(random.Next(1_000_000_000), run.Length, random.Next(2) == 0,
-                [.. Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random))]);
+                [.. Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random))])
+            {
+                DiskSlownessMs = random.Next(SlowDisksOneIn) == 0 ? random.Next(MostSlownessMs) : 0,
+            };
     }
 
     public static string NameOf(int machine) =>
@@ -55,6 +61,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         foreach (var minute in minutes) yield return Only([minute]);
         foreach (var minute in minutes) yield return Only([.. minutes.Except([minute]).Order()]);
         foreach (var fault in Faults) yield return this with { Faults = Faults.Remove(fault) };
+        if (DiskSlownessMs > 0) yield return this with { DiskSlownessMs = 0 };
     }
 
     private Plan Only(int[] minutes) => this with
@@ -78,8 +85,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
 
         T Any<T>(T[] choices) => choices[random.Next(choices.Length)];
         int Time(int mostMs) => random.Next(Any([mostMs / 50, mostMs / 15, mostMs / 5, mostMs]));
-        Fault One(int atMs, FaultKind what, int machine) => new(atMs, Time(15_000), what,
-            what == FaultKind.RottenDisk ? machine % PerKind + 1 : machine,
+        Fault One(int atMs, FaultKind what, int machine) => new(atMs, Time(15_000), what, machine,
             what == FaultKind.OneWayLink ? (machine + random.Next(Servers)) % Clients + 1 : 0);
     }
 }

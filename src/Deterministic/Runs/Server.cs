@@ -26,7 +26,7 @@ internal sealed class Server
     public Server(ClusterRun run, int machine)
     {
         (_run, Machine, Clock) = (run, machine, new(run.Scheduler));
-        Disk = new(run.Scheduler, Clock);
+        Disk = new(run.Scheduler, Clock) { SlownessUs = IsBroker ? run.Plan.DiskSlownessMs * 1000L : 0 };
     }
 
     public int Machine { get; }
@@ -38,9 +38,12 @@ internal sealed class Server
     /// <summary>The running process, or null while the server is down.</summary>
     public Process? Process { get; private set; }
 
-    /// <summary>Whether the simulation has corrupted a file of this server. If so, a refusal to start doesn't count as
-    /// a bug.</summary>
+    /// <summary>Whether the simulation has corrupted a file of this server. If so, the server may stop and report the
+    /// damage.</summary>
     public bool IsRotten { get; set; }
+
+    /// <summary>The number of faults that currently keep the server from starting.</summary>
+    public int Outages { get; set; }
 
     public bool IsBroker => Machine > Plan.PerKind;
 
@@ -53,10 +56,10 @@ internal sealed class Server
 
     public string Address => $"{Endpoint.Host}:{Endpoint.Port}";
 
-    /// <summary>Starts the server's simulated process, unless the process is already running.</summary>
+    /// <summary>Starts the server's simulated process, unless it already runs or a fault keeps it down.</summary>
     public void Start()
     {
-        if (Process is not null) return;
+        if (Process is not null || Outages > 0) return;
         Log(LogLine.OfRepair, "the process starts");
         _run.Network.PowerOn(Machine);
         (_stop, _serves, Process) = (new(), () => false, new(_run.Scheduler, $"boot-{_boots}", OnCrash));

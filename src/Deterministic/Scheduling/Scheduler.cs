@@ -4,10 +4,9 @@ namespace Reference.Deterministic.Scheduling;
 /// simulated clock jumps to the time of the next scheduled callback, so waiting takes no real time.</summary>
 internal sealed class Scheduler(int seed)
 {
-    private readonly PriorityQueue<Work, (long AtUs, long Number)> _queue = new();
+    private readonly PriorityQueue<Work, long> _queue = new();      // ordered by the time when the work is due
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private volatile string? _failure;
-    private long _added;
 
     /// <summary>The source of all random choices in the run.</summary>
     public Random Random { get; } = new(seed);
@@ -29,7 +28,7 @@ internal sealed class Scheduler(int seed)
 
     public void After(long us, Work work)
     {
-        if (IsOnOwnThread()) _queue.Enqueue(work, (NowUs + us, _added++));
+        if (IsOnOwnThread()) _queue.Enqueue(work, NowUs + us);
     }
 
     /// <summary>Returns whether the caller runs on the scheduler's thread. If not, the run fails, because the seed
@@ -48,9 +47,9 @@ internal sealed class Scheduler(int seed)
         var outer = SynchronizationContext.Current;
         try
         {
-            while (_failure is null && !isOver() && _queue.TryDequeue(out var work, out var due))
+            while (_failure is null && !isOver() && _queue.TryDequeue(out var work, out var dueUs))
             {
-                NowUs = due.AtUs;
+                NowUs = dueUs;
                 Steps++;
                 SynchronizationContext.SetSynchronizationContext(work.Owner);
                 if (work.Owner is null) work.Callback(work.State);
@@ -65,7 +64,7 @@ internal sealed class Scheduler(int seed)
 }
 
 /// <summary>A callback that the scheduler runs without interruption.</summary>
-internal readonly record struct Work(Process? Owner, SendOrPostCallback Callback, object? State)
+internal sealed record Work(Process? Owner, SendOrPostCallback Callback, object? State)
 {
     public static Work Of(Process? owner, Action action) => new(owner, static state => ((Action)state!)(), action);
 }

@@ -40,6 +40,7 @@ public static class SimulateCommand
             + "disks and clocks, and with random faults. Example: simulate --seed 1 --minutes 100. Exit code 0: the "
             + "cluster kept all its promises. 1: the cluster broke a promise.") { seed, minutes, json, bug, replay };
         command.SetAction(parsed => parsed.GetValue(replay) is { } file ? Replay(file)
+            : !SimulationRuntime.IsConfigured ? SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value))
             : Search(parsed.GetValue(seed) ?? Random.Shared.Next(100_000), parsed.GetValue(minutes),
                 parsed.GetValue(bug), parsed.GetValue(json)));
         return command;

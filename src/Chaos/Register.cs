@@ -1,0 +1,46 @@
+using System.Text;
+using Reference.Clients.ZooKeeper;
+using Reference.Coordination;
+
+namespace Reference.Chaos;
+
+/// <summary>Reads and writes a znode that all test clients share. Passes each response to a
+/// <see cref="RegisterJudge"/>, which checks that the operations are linearizable.</summary>
+internal sealed class Register(ZooKeeperClient client, RegisterJudge judge)
+{
+    public const string Path = ZnodeWriter.Root + "/shared";
+
+    public static Blob DataOf(int value) => Blob.Of(Encoding.ASCII.GetBytes($"{value}"));
+
+    /// <summary>Reads the znode, which must be at least as new as in every earlier response to any client.</summary>
+    public Task ReadAsync() => ReadAtLeast(judge.Newest);
+
+    /// <summary>Writes the znode, whatever version the znode has.</summary>
+    public Task OverwriteAsync() => Write(RegisterJudge.AnyVersion);
+
+    /// <summary>Writes the znode on the condition that it still has the newest version that a client has
+    /// seen.</summary>
+    public Task CompareAndSetAsync() => Write(judge.Newest);
+
+    private async Task Write(int expected)
+    {
+        var value = judge.BeginWrite(expected);
+        try
+        {
+            judge.Observe((await client.SetDataAsync(Path, DataOf(value), expected)).Version, value);
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion && expected != RegisterJudge.AnyVersion)
+        {
+            // The refusal is correct only if another write has replaced the expected version.
+            judge.Refuse(value);
+            await ReadAtLeast(expected + 1);
+        }
+    }
+
+    private async Task ReadAtLeast(int version)
+    {
+        await client.SyncAsync(Path);
+        var found = await client.GetDataAsync(Path);
+        judge.Read(found.Stat.Version, int.Parse(found.Data.Span), version);
+    }
+}

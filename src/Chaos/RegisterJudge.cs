@@ -1,0 +1,88 @@
+namespace Reference.Chaos;
+
+/// <summary>Checks that the operations of competing clients on one znode are linearizable. Each operation must seem to
+/// happen at one moment between its request and its response. This class is thread-safe.</summary>
+/// <remarks>Each write has a unique value, and the znode's version numbers reveal the order of the writes. So the check
+/// needn't search for an order. A write without a response may take effect at any later time, or never.</remarks>
+public sealed class RegisterJudge(Findings findings)
+{
+    /// <summary>The value of the znode before the first write.</summary>
+    public const int FirstValue = 0;
+
+    /// <summary>The expected version of a write that has no condition.</summary>
+    public const int AnyVersion = -1;
+
+    private readonly object _gate = new();
+    private readonly List<Write> _writes = [new(AnyVersion, NewestAtStart: -1) { Version = 0 }];   // indexed by value
+    private readonly Dictionary<int, int> _valueOfVersion = new() { [0] = FirstValue };
+    private int _newest;
+
+    /// <summary>The highest version of the znode that any client has seen in a response.</summary>
+    public int Newest => Volatile.Read(ref _newest);
+
+    /// <summary>Records that a client is about to write the znode. Returns the unique value to write.</summary>
+    /// <param name="expected">The version that the write must replace, or <see cref="AnyVersion"/>.</param>
+    public int BeginWrite(int expected)
+    {
+        lock (_gate)
+        {
+            _writes.Add(new(expected, _newest));
+            return _writes.Count - 1;
+        }
+    }
+
+    /// <summary>Checks a response which says that a version of the znode contains a certain value.</summary>
+    public void Observe(int version, int value)
+    {
+        lock (_gate)
+        {
+            if (Contradiction(version, value) is { } why) Report($"version {version} has the value {value}, but {why}");
+            else (_writes[value].Version, _valueOfVersion[version]) = (version, value);
+            _newest = Math.Max(_newest, version);
+        }
+    }
+
+    /// <summary>Records that the ensemble has refused a write because the znode didn't have the expected
+    /// version.</summary>
+    public void Refuse(int value)
+    {
+        lock (_gate)
+        {
+            _writes[value].IsRefused = true;
+            if (_writes[value].Version is { } version) Observe(version, value);
+        }
+    }
+
+    /// <summary>Checks the result of a read that has followed a <c>sync</c> request.</summary>
+    /// <param name="version">The version that the client has read.</param>
+    /// <param name="value">The value that the client has read.</param>
+    /// <param name="least">A version that the znode was known to have reached before the <c>sync</c>.</param>
+    public void Read(int version, int value, int least)
+    {
+        if (version < least) Report($"a client read version {version}, but earlier responses imply version {least}");
+        Observe(version, value);
+    }
+
+    private string? Contradiction(int version, int value)
+    {
+        if (_writes.ElementAtOrDefault(value) is not { } write) return "no client has written this value";
+        if (version >= _writes.Count) return $"the clients have sent only {_writes.Count - 1} writes";
+        if (write.IsRefused) return "the write of this value was refused";
+        if (write.Version is { } other && other != version) return $"version {other} has this value, too";
+        if (_valueOfVersion.GetValueOrDefault(version, value) != value) return "a client saw another value in it";
+        if (version <= write.NewestAtStart) return $"version {write.NewestAtStart} existed before the write began";
+        if (write.Expected != AnyVersion && version != write.Expected + 1)
+            return $"the write was only allowed to replace version {write.Expected}";
+        return null;
+    }
+
+    private void Report(string what) => findings.Add(Broken.NotLinearizable, $"the shared znode: {what}");
+
+    private sealed record Write(int Expected, int NewestAtStart)
+    {
+        /// <summary>The version that this write has created, or null if no client has seen the written value.</summary>
+        public int? Version { get; set; }
+
+        public bool IsRefused { get; set; }
+    }
+}

@@ -1,0 +1,38 @@
+using System.Diagnostics;
+
+namespace Reference.Commands;
+
+/// <summary>Runs the command <c>simulate</c> in a child process, with .NET settings that make simulations faster. The
+/// program's usual settings suit servers, and .NET reads its settings only when a process starts.</summary>
+internal static class SimulationRuntime
+{
+    private const int MiB = 1024 * 1024;
+
+    private static readonly (string Variable, int Value)[] Settings =
+    [
+        // Profiling all methods of the servers costs more time than it saves in a short simulation.
+        ("DOTNET_TieredPGO", 0),
+        // By default, .NET postpones optimizing while new methods are still being called, and faults keep calling some.
+        ("DOTNET_TC_CallCountingDelayMs", 0),
+        // Methods that are rarely called aren't worth optimizing.
+        ("DOTNET_TC_CallCountThreshold", 500),
+        // Each garbage collection stops all simulated clusters, so collections should be rare.
+        ("DOTNET_GCgen0size", 128 * MiB),
+        // A restarted server reads its log into a large array, which would otherwise cause a full garbage collection.
+        ("DOTNET_GCLOHThreshold", 2 * MiB),
+    ];
+
+    /// <summary>Whether the environment of this process already has a value for each of the settings.</summary>
+    public static bool IsConfigured => Settings.All(s => Environment.GetEnvironmentVariable(s.Variable) is not null);
+
+    /// <summary>Runs this program in a child process, and returns the exit code. Environment variables that the user
+    /// has set keep their values.</summary>
+    public static int Run(IEnumerable<string> arguments)
+    {
+        var start = new ProcessStartInfo(ClusterProcess.OwnProgram, arguments);
+        foreach (var (variable, value) in Settings) start.Environment.TryAdd(variable, $"{value:x}");
+        using var child = Process.Start(start)!;
+        child.WaitForExit();
+        return child.ExitCode;
+    }
+}
