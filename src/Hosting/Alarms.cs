@@ -61,15 +61,7 @@ public sealed class Alarms<TName>(IClock clock, Action<TName> ring) : IDisposabl
 
     private async Task WaitAsync(long ms, CancellationTokenSource wait)
     {
-        try
-        {
-            await clock.Delay(ms, wait.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            return;
-        }
-
+        if (!await clock.TryDelay(ms, wait.Token).ConfigureAwait(false)) return;
         foreach (var name in TakeDue(wait)) ring(name);
     }
 

@@ -16,14 +16,6 @@ public sealed class Deadline : IDisposable
 
     private async Task WaitAsync(IClock clock, long ms, Action missed)
     {
-        try
-        {
-            await clock.Delay(ms, _met.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            return;
-        }
-        missed();
+        if (await clock.TryDelay(ms, _met.Token).ConfigureAwait(false)) missed();
     }
 }
