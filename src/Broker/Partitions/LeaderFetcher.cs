@@ -32,7 +32,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // A new fetch request waits this long for the response to the current request. Then the fetcher closes the
     // connection and sends the new request.
     private const int PatienceMs = 20;
-    private const int ShortWaitMs = 2, LongestFlushMs = 50;
+    // During a flush, a fetch request waits for a small part of the time that the flush has taken so far. After
+    // LongestFlushMs, requests wait as usual, because reconnecting adds only about a tenth to such a slow flush.
+    private const int ShortWaitMs = 2, FlushToWaitRatio = 16, LongestFlushMs = 250;
 
     private readonly object _gate = new();
     private readonly Dictionary<PartitionId, FetchOrder> _fetches = [];
@@ -218,7 +220,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)
             if (_asked.ContainsKey(id) || host.Clock.NowMs - sinceMs > LongestFlushMs) _flushingSinceMs.Remove(id);
-        return _flushingSinceMs.Count > 0 ? ShortWaitMs : int.MaxValue;
+        if (_flushingSinceMs.Count == 0) return int.MaxValue;
+        var flushingMs = (int)(host.Clock.NowMs - _flushingSinceMs.Values.Max());
+        return Math.Max(ShortWaitMs, flushingMs / FlushToWaitRatio);
     }
 
     /// <summary>Waits for the leader's response. If another request must be sent meanwhile, this method waits only a
