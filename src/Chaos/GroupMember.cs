@@ -7,7 +7,7 @@ namespace Reference.Chaos;
 /// again.</summary>
 public sealed class GroupMember(string name, string assignor, ClusterAccess access, Pace pace, int seed, Judge judge)
 {
-    private const int CommitMs = 250, PauseMs = 500, LeastStayMs = 5000, MostStayMs = 30_000;
+    private const int CommitMs = 250, PauseMs = 500, LeastStayMs = 5000;
 
     private readonly Random _random = new(seed);
 
@@ -24,7 +24,7 @@ public sealed class GroupMember(string name, string assignor, ClusterAccess acce
                 new([Workload.Keyed, Workload.Plain, Workload.Compacted], [assignor]), reading, _ => { });
             try
             {
-                var leaves = access.Clock.NowMs + _random.Next(LeastStayMs, MostStayMs);
+                var leaves = access.Clock.NowMs + _random.Next(LeastStayMs, pace.MostStayMs);
                 while (!stop.IsCancellationRequested && access.Clock.NowMs < leaves)
                 {
                     foreach (var record in await reader.PollAsync())

@@ -5,9 +5,11 @@ namespace Reference.Chaos;
 /// <param name="ZnodeMs">How long a ZooKeeper client pauses between two operations.</param>
 /// <param name="PollMs">How long a consumer pauses between two polls.</param>
 /// <param name="TopicMs">How long the client that creates topics pauses between two topics.</param>
-/// <param name="RetryMs">How long a producer pauses before it repeats a failed request.</param>
-public sealed record Pace(int RecordsPerSecond, int ZnodeMs = 5, int PollMs = 0, int TopicMs = 1000, int RetryMs = 20)
+public sealed record Pace(int RecordsPerSecond, int ZnodeMs = 5, int PollMs = 0, int TopicMs = 1000)
 {
+    /// <summary>The longest time for which a consumer stays in its group before it leaves and joins again.</summary>
+    public int MostStayMs { get; init; } = 30_000;
+
     /// <summary>A function that adjusts how long a test client pauses between requests. The function takes the usual
     /// pause and returns the actual pause, both in milliseconds.</summary>
     public Func<long, long> Stretch { get; init; } = ms => ms;

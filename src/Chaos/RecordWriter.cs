@@ -24,7 +24,7 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
         using var producer = new Producer(cluster, new()
         {
             Acks = acks, Idempotent = profile.IsIdempotent && acks == -1, LingerMs = 5, BatchBytes = 8 * 1024,
-            BufferBytes = 4 * 1024 * 1024, RetryBackoffMs = pace.RetryMs,
+                BufferBytes = 4 * 1024 * 1024,
             Compression = Codecs[profile.Id % Codecs.Length], DeliveryTimeoutMs = PatienceMs,
         });
         var perSecond = pace.RecordsPerSecond / judge.Producers.Length;

@@ -1,4 +1,5 @@
 using Reference.Clients.Kafka;
+using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -27,7 +28,7 @@ public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeJudge ju
                 made.Enqueue(name);
             }
             if (made.Count > Kept) await Delete(made.Dequeue());
-            await cluster.Clock.Delay(pace.TopicMs, CancellationToken.None);
+            await cluster.Clock.TryDelay(pace.TopicMs, stop);
         }
     }
 

@@ -11,6 +11,8 @@ namespace Reference.Deterministic;
 public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int Faults, int FewestFaults, long Requests,
     long FewestRequests, long Acknowledged, string Digest)
 {
+    private const int HeadLength = 64;
+
     private static readonly JsonSerializerOptions Format =
         new(JsonSerializerDefaults.Web) { WriteIndented = true, RespectRequiredConstructorParameters = true };
 
@@ -27,6 +29,14 @@ public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int 
             minutes.Sum(m => m.Faults), minutes.Min(m => m.Faults), minutes.Sum(m => m.Requests),
             minutes.Min(m => m.Requests), minutes.Sum(m => m.Acknowledged),
             $"{runs.Aggregate(0ul, (digest, run) => digest ^ run.Digest):x16}");
+    }
+
+    /// <summary>Returns whether a file begins like a saved report.</summary>
+    public static bool IsIn(string path)
+    {
+        using var file = File.OpenText(path);
+        var head = new char[HeadLength];
+        return new string(head, 0, file.ReadBlock(head)).Split('"') is [['{', ..], "seed", _, "bug", ..];
     }
 
     /// <summary>Reads a report that contains a failed run.</summary>

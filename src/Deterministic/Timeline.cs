@@ -12,11 +12,14 @@ public static class Timeline
     public static IEnumerable<string> Of(Outcome failed, bool withLogs) =>
     [
         "  seconds  S1 S2 S3 B1 B2 B3 C   (S: ensemble server, B: broker, C: clients)",
-        .. failed.Events.Where(e => withLogs || (e.AtMs > 0 && e.Source is LogLine.OfFault or LogLine.OfRepair))
-            .Select(Row),
+        .. (withLogs ? failed.Events : FaultsAndRepairs(failed)).Select(Row),
         "",
         .. failed.Findings.Select(finding => $"BROKEN  {finding}"),
     ];
+
+    /// <summary>Returns the events of a failed run, without the servers' log lines and their first start.</summary>
+    public static IEnumerable<LogLine> FaultsAndRepairs(Outcome failed) =>
+        failed.Events.Where(e => e is { AtMs: > 0, Source: LogLine.OfFault or LogLine.OfRepair });
 
     private static string Row(LogLine line)
     {

@@ -7,7 +7,7 @@ namespace Reference.Deterministic.Machines;
 /// slow for the whole run.</summary>
 internal sealed class Clock(Scheduler scheduler) : IClock
 {
-    private const int MostHeadStartUs = 600_000_000;
+    private const int MostHeadStartUs = 600_000_000, ShortestRetryMs = 6;
 
     private readonly int _speedPercent = scheduler.Random.Next(97, 104);
     private readonly int _headStartUs = scheduler.Random.Next(MostHeadStartUs);
@@ -19,10 +19,21 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     public long WallMs => _wallAtStartMs + NowMs;
 
+    /// <summary>Makes short timers less precise, so that retry loops take fewer simulation steps. A timer between 6 ms
+    /// and this interval ends at a multiple of the interval. With 0, all timers are precise.</summary>
+    public int CoarseMs { get; set; }
+
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't
     /// change.</summary>
     public void Jump(long ms) => _wallAtStartMs += ms;
 
     public Task Delay(long ms, CancellationToken cancellation) => ms <= 0 && !cancellation.IsCancellationRequested
-        ? Task.CompletedTask : Process.Running.Sleep(ms * 1000 * 100 / _speedPercent + 1, cancellation);
+        ? Task.CompletedTask : Process.Running.Sleep(Rounded(ms) * 1000 * 100 / _speedPercent + 1, cancellation);
+
+    private long Rounded(long ms)
+    {
+        if (ms < ShortestRetryMs || ms >= CoarseMs) return ms;
+        var intervals = (NowMs + ms + CoarseMs - 1) / CoarseMs;
+        return intervals * CoarseMs - NowMs;
+    }
 }

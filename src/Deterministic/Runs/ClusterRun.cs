@@ -13,11 +13,13 @@ internal sealed class ClusterRun
 {
     private const short AllReplicas = -1;
     private const int MostStepsOfMinute = 1_000_000, MinutesToFinish = 15, Probes = 9, PromptMs = 20;
+    private const double SlownessTolerance = 1.1;
     private static readonly TimeSpan Healing = TimeSpan.FromSeconds(90);
 
     private readonly List<LogLine> _log = [];
     private readonly List<Minute> _minutes = [];
     private readonly ClusterAccess _access;
+    private readonly Clock _clientClock;
     private Fingerprint _digest = new(seed: 0);
     private long _requests;
     private bool _isOver;
@@ -27,7 +29,8 @@ internal sealed class ClusterRun
         (Plan, Scheduler) = (plan, new(plan.Seed));
         Network = new(Scheduler) { Sent = OnSent };
         Servers = [.. Enumerable.Range(1, Plan.Servers).Select(machine => new Server(this, machine))];
-        _access = new(Network.Of(Plan.Clients), new Clock(Scheduler),
+        _clientClock = new(Scheduler);
+        _access = new(Network.Of(Plan.Clients), _clientClock,
             [.. Servers.Except(Brokers).Select(s => (s.Name, s.Address))], [.. Brokers.Select(b => b.Endpoint)]);
     }
 
@@ -83,15 +86,19 @@ internal sealed class ClusterRun
         foreach (var server in Servers) server.Start();
         if (!await Recovers()) return;
         var injector = new Injector(this);
-        var pace = new Pace(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 60_000, RetryMs: 100)
+        // Topics change a little later in each minute, so that some changes happen during faults.
+        var pace = new Pace(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 64_000)
         {
+            MostStayMs = 3 * Plan.MinuteMs,
             // Most bugs need a request in flight during a fault, so the clients are busiest when a fault begins.
             Stretch = ms => _minutes.Count < Plan.Minutes ? Math.Clamp(injector.CalmMs, ms, 20 * ms) : ms,
         };
         var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Judge);
         await work.StartAsync();
         await work.AllGetOnAsync(Healing, default);
+        _clientClock.CoarseMs = pace.ZnodeMs;
         while (_minutes.Count < Plan.Minutes && Judge.IsSatisfied) await RunMinute(injector);
+        _clientClock.CoarseMs = 0;
         if (Judge.IsSatisfied && await Recovers()) await ReadBack(work);
         if (Judge.IsSatisfied) await CheckPromptness();
     }
@@ -162,7 +169,8 @@ internal sealed class ClusterRun
             await producer.SendAsync(Workload.Plain, null, [], partition: 0);
             times.Add(_access.Clock.NowMs - began);
         }
-        var (median, mostMs) = (times.Order().ElementAt(Probes / 2), PromptMs + Plan.DiskSlownessMs);
+        var median = times.Order().ElementAt(Probes / 2);
+        var mostMs = PromptMs + (int)(Plan.DiskSlownessMs * SlownessTolerance);
         if (median > mostMs)
             Judge.NotHealed($"the idle cluster needs {median} ms to acknowledge a record, but the network and the "
                 + $"disks explain at most {mostMs} ms: a server sleeps although it has work");

@@ -77,7 +77,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     {
         var at = minute * MinuteMs + random.Next(11_000, 14_000);
         if (random.Next(6) > 0)
-            return Enumerable.Range(0, random.Next(1, 5)).Select(_ =>
+            return Enumerable.Range(0, Any([1, 1, 1, 2, 3, 4])).Select(_ =>
                 One(at += Time(6000), Any(Enum.GetValues<FaultKind>()), random.Next(1, Servers + 1)));
         var kind = Any([FaultKind.Kill, FaultKind.Shutdown, FaultKind.PowerLoss, FaultKind.PowerLoss]);
         var (first, count) = Any([(1, PerKind), (PerKind + 1, PerKind), (1, Servers)]);

@@ -130,8 +130,8 @@ internal sealed class Server
             ZooKeeperConnectionTimeoutMs = 10 * Plan.MinuteMs, CheckInvariants = true, MinInsyncReplicas = 2,
             LogFlushIntervalMessages = _run.Plan.BrokersFlush ? 1 : long.MaxValue, LogSegmentBytes = 8 * 1024,
             OffsetsTopicNumPartitions = 1, OffsetsTopicSegmentBytes = 8 * 1024,
-            LeaderImbalanceCheckIntervalSeconds = 45, ReplicaFetchWaitMaxMs = 4000,
-            HighWatermarkCheckpointIntervalMs = 15_000,
+            LeaderImbalanceCheckIntervalSeconds = 45, ReplicaFetchWaitMaxMs = 8000,
+            HighWatermarkCheckpointIntervalMs = 25_000,
         };
         using var watch = new BrokerWatch(settings);
         await using var broker =

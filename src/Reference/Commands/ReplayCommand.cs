@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using Reference.Checking.Tools;
 
 namespace Reference.Commands;
@@ -30,6 +31,8 @@ public static class ReplayCommand
     {
         try
         {
+            if (RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && Deterministic.Report.IsIn(file))
+                return SimulationReplay.Run(file, parsed.GetValue(runs.Step), parsed.GetValue(runs.Mermaid));
             if (!Directory.Exists(file) && CounterexampleFile.IsOne(file)) return runs.Repeat(file, parsed);
             return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;
         }

@@ -32,15 +32,11 @@ public static class SimulateCommand
                 + string.Join(' ', PlantedBug.All.Select(b => $"{b.Name}: {b.Description}")),
         };
         bug.AcceptOnlyFromAmong([.. PlantedBug.All.Select(b => b.Name)]);
-        var replay = new Option<string?>("--replay")
-        {
-            Description = "Repeat the failed run that this file contains, and show the log lines of all servers.",
-        };
         var command = new Command("simulate", "Run real servers and clients in one process, with a simulated network, "
             + "disks and clocks, and with random faults. Example: simulate --seed 1 --minutes 100. Exit code 0: the "
-            + "cluster kept all its promises. 1: the cluster broke a promise.") { seed, minutes, json, bug, replay };
-        command.SetAction(parsed => parsed.GetValue(replay) is { } file ? Replay(file)
-            : !SimulationRuntime.IsConfigured ? SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value))
+            + "cluster kept all its promises. 1: the cluster broke a promise.") { seed, minutes, json, bug };
+        command.SetAction(parsed => !SimulationRuntime.IsConfigured
+            ? SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value))
             : Search(parsed.GetValue(seed) ?? Random.Shared.Next(100_000), parsed.GetValue(minutes),
                 parsed.GetValue(bug), parsed.GetValue(json)));
         return command;
@@ -73,16 +69,7 @@ public static class SimulateCommand
         report = report with { Failure = shrunk.Plan, Findings = shrunk.Findings };
         var file = Path.Combine(Folder, $"simulate-{report.Seed}.json");
         report.Save(file);
-        Screen.Line($"To repeat this run and see the servers' logs: simulate --replay {file}");
+        Screen.Line($"To repeat this run and see the servers' logs: replay {file}");
         return report;
-    }
-
-    private static int Replay(string file)
-    {
-        var report = Report.LoadFailed(file);
-        var outcome = new Simulator(PlantedBug.Named(report.Bug)).Run(report.Failure!);
-        if (!outcome.HasFailed) Screen.Line("this run no longer fails", "bold green");
-        else foreach (var line in Timeline.Of(outcome, withLogs: true)) Console.WriteLine(line);
-        return outcome.HasFailed ? 1 : 0;
     }
 }

@@ -16,8 +16,10 @@ internal static class SimulationRuntime
         ("DOTNET_TC_CallCountingDelayMs", 0),
         // Methods that are rarely called aren't worth optimizing.
         ("DOTNET_TC_CallCountThreshold", 500),
-        // Each garbage collection stops all simulated clusters, so collections should be rare.
-        ("DOTNET_GCgen0size", 128 * MiB),
+        // Each garbage collection stops all simulated clusters, so collections should be rare and use all processors.
+        ("DOTNET_gcServer", 1),
+        ("DOTNET_GCDynamicAdaptationMode", 0),
+        ("DOTNET_GCgen0size", Math.Max(512 / Environment.ProcessorCount, 32) * MiB),
         // A restarted server reads its log into a large array, which would otherwise cause a full garbage collection.
         ("DOTNET_GCLOHThreshold", 2 * MiB),
     ];

@@ -27,6 +27,28 @@ public class SimulatorTests
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.PowerLoss, 1)])).Findings);
 
     [Fact]
+    public void A_follower_acknowledges_promptly_after_a_slow_flush() =>
+        Assert.Empty(Correct.Run(new(1, 0, BrokersFlush: true, []) { DiskSlownessMs = 60 }).Findings);
+
+    [Fact]
+    public void A_broker_recovers_from_a_flipped_bit() =>
+        Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.RottenDisk, 4)])).Findings);
+
+    [Fact]
+    public void A_saved_report_is_recognized_and_contains_the_failed_plan()
+    {
+        var file = Path.GetTempFileName();
+        var plan = Plan.Draw(seed: 1, minutes: 1).Single() with { DiskSlownessMs = 60 };
+        Assert.False(Report.IsIn(file));
+
+        (Report.Of(int.MaxValue, bug: null, []) with { Failure = plan }).Save(file);
+
+        Assert.True(Report.IsIn(file));
+        Assert.Equivalent(plan, Report.LoadFailed(file).Failure);
+        File.Delete(file);
+    }
+
+    [Fact]
     public void An_acknowledgement_before_the_flush_is_found()
     {
         var failed = Enumerable.Range(1, 20).Select(seed => Wrong.Run(new(seed, 1, BrokersFlush: false,
