@@ -32,7 +32,7 @@ public sealed class MetadataCore<TState> : ISessionListener
         // delay messages from ZooKeeper.
         _loop = new($"the {name}", int.MaxValue, run => run(), () => { }, borrows: false);
         _store = new((mark, input) => Do(() => OnResult(mark, input)), key => Post(new Changed(key)), clock, log);
-        _alarms = new(clock, alarm => Post(new AlarmRang(alarm)));
+        _alarms = new(clock, alarm => Do(() => Ring(alarm)));
     }
 
     /// <summary>Lets a class check that its methods are called on the state machine's event loop.</summary>
@@ -101,6 +101,27 @@ public sealed class MetadataCore<TState> : ISessionListener
     private void OnResult(int mark, Input result)
     {
         if (mark == _mark) Take(result);
+    }
+
+    private void Ring(Alarm alarm)
+    {
+        if (alarm is RegistrationDue) _ = RingAfterSyncAsync(_client!, _mark, alarm);
+        else Take(new AlarmRang(alarm));
+    }
+
+    /// <summary>Delays an alarm until the ensemble's leader has responded to a <c>sync</c> request. Only a working
+    /// leader ends sessions, so without a leader, a dead broker's registration outlasts every timeout.</summary>
+    private async Task RingAfterSyncAsync(ZooKeeperClient client, int mark, Alarm alarm)
+    {
+        try
+        {
+            await client.SyncAsync().ConfigureAwait(false);
+            Do(() => OnResult(mark, new AlarmRang(alarm)));
+        }
+        catch (ZooKeeperException)
+        {
+            // The connection is lost. After reconnecting, the state machine sets its alarm again (CTRL-REG-4).
+        }
     }
 
     private void Run(Effect effect)

@@ -34,6 +34,13 @@ public class SimulatorTests
     public void A_broker_recovers_from_a_flipped_bit() =>
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.RottenDisk, 4)])).Findings);
 
+    [Fact, Trait("Rule", "CTRL-REG-4")]
+    public void A_broker_with_a_new_disk_waits_for_its_id_while_the_ensemble_has_no_leader()
+    {
+        Fault newDisk = new(0, 100, FaultKind.EmptyDisk, 5), silentLeader = new(4500, 15_000, FaultKind.Isolation, 3);
+        Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [newDisk, silentLeader])).Findings);
+    }
+
     [Fact]
     public void A_saved_report_is_recognized_and_contains_the_failed_plan()
     {
