@@ -12,7 +12,7 @@ internal static class SimulationRuntime
     [
         // Profiling all methods of the servers costs more time than it saves in a short simulation.
         ("DOTNET_TieredPGO", 0),
-        // By default, .NET postpones optimizing while new methods are still being called, and faults keep calling some.
+        // By default, .NET postpones optimizing whenever a method runs for the first time, which faults often cause.
         ("DOTNET_TC_CallCountingDelayMs", 0),
         // Methods that are rarely called aren't worth optimizing.
         ("DOTNET_TC_CallCountThreshold", 500),
