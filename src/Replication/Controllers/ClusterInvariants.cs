@@ -40,6 +40,23 @@ public static class ClusterInvariants
         "a broker obeys a controller epoch only if the ensemble gave that epoch to a controller", at =>
             at.Obeyed <= at.Granted);
 
+    [Rule("CTRL-INV-15")]
+    public static readonly Invariant<(PartitionState Before, BrokerId Leader)> NewLeadersWereInSync = new("CTRL-INV-15",
+        "without unclean elections, a new leader comes from the stored ISR, ELR or list of last known replicas",
+        at => at.Leader == BrokerId.None
+            || at.Before.Isr.Union(at.Before.Elr).Union(at.Before.LastKnown).Contains(at.Leader));
+
+    [Rule("CTRL-INV-16")]
+    public static readonly Invariant<(PartitionState Sent, PartitionState? Stored)> CommandsFollowTheStore =
+        new("CTRL-INV-16",
+        "a command from the latest controller contains the stored partition state, or an older state",
+        at => at.Stored is { } stored && (at.Sent == stored || CanPrecede(at.Sent, stored)));
+
+    private static bool CanPrecede(PartitionState older, PartitionState newer) =>
+        older.Version < newer.Version
+        && (older.LeaderEpoch < newer.LeaderEpoch
+            || (older.LeaderEpoch == newer.LeaderEpoch && older.Leader == newer.Leader));
+
     private static IEnumerable<(BrokerId Id, BrokerEpoch Epoch)> BrokersOf(MetadataStore store) =>
         store.Entries.Where(e => e.Key.Kind == MetadataKind.Broker)
             .Select(e => (new BrokerId(e.Key.Number), new BrokerEpoch(e.Value.Czxid)));

@@ -43,7 +43,8 @@ internal sealed partial class ControllerModel
             && _brokers.All(broker => broker.AwaitsRetry || !broker.LacksNewsOf(wish.Topic));
     }
 
-    /// <summary>Sets the result for the selected topics of a request, unless these topics have a result.</summary>
+    /// <summary>Records an error code for some topics in a client's request. A topic that already has an error code
+    /// keeps it.</summary>
     private void Decide(CallId call, Func<Wish, bool> isMeant, ErrorCode result)
     {
         foreach (var wish in _calls.GetValueOrDefault(call, []).Where(wish => wish.Result is null && isMeant(wish)))

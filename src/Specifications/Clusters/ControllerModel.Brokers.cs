@@ -14,8 +14,8 @@ internal sealed partial class ControllerModel
     private ImmutableArray<KnownBroker> _brokers = [];
     private BrokerSet _unreachable = [];
 
-    /// <summary>For each broker, the broker epoch of the last registration that the controller tried to
-    /// overwrite.</summary>
+    /// <summary>For each broker, the broker epoch in which the controller last tried to clear the broker's report of
+    /// lost records.</summary>
     private ImmutableDictionary<BrokerId, BrokerEpoch> _overwritten = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
 
     private KnownBroker? Find(BrokerId id)
@@ -66,7 +66,8 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>A newly registered broker must learn everything, except a leadership that is about to end.</summary>
+    /// <summary>Requires the controller to send all metadata and commands to a newly registered broker. The broker must
+    /// not be told to lead in a leader epoch that is about to end.</summary>
     private void Welcome(RegisteredBroker broker)
     {
         _duties.Add(Connections, new Reach(broker));

@@ -10,10 +10,12 @@ internal sealed partial class ControllerModel
 
     private ImmutableArray<Request> _unanswered = [];
 
-    /// <summary>The writes that the present step must make for clients, or to remove topics.</summary>
+    /// <summary>The writes that the controller must send after the current input to create, extend or delete
+    /// topics.</summary>
     private ImmutableArray<Request> _topicWrites = [];
 
-    /// <summary>A request to the ensemble. <c>Effect</c> is null if the sender has resigned since.</summary>
+    /// <summary>A request from the controller to the ensemble. <c>Effect</c> is null if the controller resigned after
+    /// it sent the request.</summary>
     private sealed record Request(Effect? Effect, CallId? Client = null, string? RemovedTopic = null);
 
     private bool IsReading => _unanswered.Select(r => r.Effect).Concat(_duties.Effects).Any(e => e is Read or List);

@@ -52,8 +52,8 @@ internal sealed partial class ControllerModel
             : election.Next(p.State, p.Reasons, p.Preferred);
     }
 
-    /// <summary>The first ISR of a partition can consist of stopping brokers (CTRL-LEAD-2). The controller can choose
-    /// when it shrinks such an ISR.</summary>
+    /// <summary>Returns whether the controller has put off shrinking a new partition's ISR. This delay is allowed only
+    /// if all brokers in the ISR are about to stop (CTRL-LEAD-2).</summary>
     private bool IsPostponed(KnownPartition p) =>
         p.State is { Version: 0, Isr.Count: > 1 } first && first.Isr.IsSubsetOf(_stopping)
         && !_actual.OfType<Write>().Any(write => write.Operations.Any(o => o.Key == Znodes.State(p.Id)));

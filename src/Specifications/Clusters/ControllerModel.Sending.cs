@@ -3,7 +3,7 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies the controller's requests to brokers. The controller owes a broker each piece of information
+/// <summary>Specifies the controller's requests to brokers. The controller must keep sending each piece of information
 /// until the broker acknowledges it, or until newer information replaces it.</summary>
 internal sealed partial class ControllerModel
 {

@@ -25,8 +25,9 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>The response to a stopping broker must wait for all decisions about its partitions. The controller can
-    /// choose whether it also waits for reads of partitions that are new or are being deleted.</summary>
+    /// <summary>Requires a response to a stopping broker once the new states of the broker's partitions are stored. The
+    /// controller is allowed to respond later if it is still reading a partition that is new or is being
+    /// deleted.</summary>
     private void RequireShutdownAnswers()
     {
         foreach (var request in _shutdowns)

@@ -55,7 +55,8 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
         }
     }
 
-    /// <summary>Examines all topics, partitions, brokers and waiting clients, whatever the last input was.</summary>
+    /// <summary>Lists the effects that the controller must return now for its unfinished work, such as elections,
+    /// deletions and responses.</summary>
     private void RequireOpenWork()
     {
         if (Phase == ControllerPhase.Loading && !IsReading) Activate();

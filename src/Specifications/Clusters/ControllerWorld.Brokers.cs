@@ -8,7 +8,8 @@ public sealed partial class ControllerWorld
 {
     private ImmutableArray<SimulatedBroker> _brokers = [.. RandomTopics.Brokers.Select(_ => new SimulatedBroker())];
 
-    /// <summary>For each broker, the contents of its last registration that has ended.</summary>
+    /// <summary>For each broker, the contents of its previous registration, or null if no registration has ended
+    /// yet.</summary>
     private ImmutableArray<BrokerRegistration?> _ended = [.. new BrokerRegistration?[RandomTopics.Brokers.Length]];
 
     private int _lastCorrelation;
@@ -46,7 +47,8 @@ public sealed partial class ControllerWorld
     private void Register(BrokerId id)
     {
         Unregister(id);
-        var registration = _ended[id.Value] ?? new([], Directory: $"folder-{id}");
+        var registration = _ended[id.Value]
+            ?? new([new("PLAINTEXT", "PLAINTEXT", $"host{id}", 9092)], Directory: $"folder-{id}");
         if (_brokers[id.Value].NeedsRestart || !Dice.OneIn(4))
         {
             var lost = registration.Lost.Partitions.Union(Dice.OneIn(_lossRarity) ? Random.Partitions() : []);
@@ -54,7 +56,7 @@ public sealed partial class ControllerWorld
             registration = registration with { TailKept = tailKept, Lost = new([.. lost.Order()]) };
             _brokers = _brokers.SetItem(id.Value, new());
         }
-        Put(Znodes.Broker(id), registration);
+        Put(Znodes.Broker(id), registration, $"broker {id}");
     }
 
     private void SomeBrokersRespond()
@@ -104,7 +106,7 @@ public sealed partial class ControllerWorld
         {
             BrokerSet isr = [state!.Leader, .. replicas.Where(replica => CanServe(replica) && !Dice.OneIn(4))];
             var elr = Dice.OneIn(2) ? state.Isr.Union(state.Elr).Except(isr) : [];
-            Put(Znodes.State(id), new PartitionEntry(state with { Isr = isr, Elr = elr }));
+            Put(Znodes.State(id), new PartitionEntry(state with { Isr = isr, Elr = elr }), "the partition's leader");
         }
         if (changed.IsEmpty) return;
         Put(Znodes.IsrChange($"isr_change_{_ensemble.Store.Zxid}"), new PartitionList([.. changed.Select(p => p.Id)]));

@@ -28,7 +28,8 @@ public sealed partial class ControllerWorld
         if (Dice.OneIn(4)) AskWhetherAllTopicsCanGrow();
     }
 
-    /// <summary>Asks for so many partitions that the request often reaches the limit for one request.</summary>
+    /// <summary>Asks the controller whether all topics could grow to the maximum size. Together, the new partitions
+    /// often exceed the number that one request can create.</summary>
     private void AskWhetherAllTopicsCanGrow()
     {
         var limit = _controller.Settings.MaxPartitions;
@@ -51,7 +52,8 @@ public sealed partial class ControllerWorld
         });
     }
 
-    /// <summary>Sends requests even if the broker isn't the controller, and a late response from a broker.</summary>
+    /// <summary>Sends client requests to a broker that may not be the controller. Then delivers a broker's response for
+    /// which no controller is waiting.</summary>
     private void SendUnexpectedInput()
     {
         AskAboutTopics();

@@ -12,7 +12,8 @@ public sealed partial class ControllerWorld
 
     private SimulatedEnsemble _ensemble = new();
 
-    /// <summary>The existing topics that the controller has created, as opposed to tools.</summary>
+    /// <summary>The existing topics that the controller has created. Topics that tools have created aren't
+    /// listed.</summary>
     private ImmutableArray<string> _created = [];
 
     private int StoredEpoch => (_ensemble[Znodes.ControllerEpoch]?.Value as ControllerTerm)?.Epoch ?? 0;
@@ -20,9 +21,9 @@ public sealed partial class ControllerWorld
     private bool IsReadingStates =>
         _ensemble.Requests.Any(request => request is Read { Keys: [{ Kind: MetadataKind.Partition }, ..] });
 
-    private void Put(MetadataKey key, MetadataValue value)
+    private void Put(MetadataKey key, MetadataValue value, string writer = "another program")
     {
-        Say(() => $"another program writes {key}: {value}");
+        Say(() => $"{writer} writes {key}: {value}");
         _ensemble = _ensemble.Put(key, value);
     }
 
@@ -71,7 +72,7 @@ public sealed partial class ControllerWorld
 
     private void Connect()
     {
-        if (StoredEpoch == int.MaxValue) Put(Znodes.ControllerEpoch, new ControllerTerm(1)); // the operator's repair
+        if (StoredEpoch == int.MaxValue) Put(Znodes.ControllerEpoch, new ControllerTerm(1), "an operator");
         _ensemble = _ensemble.Connect();
         Give(new Connected(_ensemble.Session));
     }
@@ -96,8 +97,8 @@ public sealed partial class ControllerWorld
         if (Dice.OneIn(2) || StoredEpoch == int.MaxValue) return;
 
         var winner = AnyBroker();
-        Put(Znodes.Controller, new ControllerSeat(winner));
-        Put(Znodes.ControllerEpoch, new ControllerTerm(StoredEpoch + 1));
+        Put(Znodes.Controller, new ControllerSeat(winner), $"broker {winner}");
+        Put(Znodes.ControllerEpoch, new ControllerTerm(StoredEpoch + 1), $"broker {winner}");
         foreach (var id in Dice.SomeOf(Registered))
             Receive(id, new UpdateMetadata(winner, StoredEpoch, EpochOf(id), [], []));
     }

@@ -20,7 +20,7 @@ public sealed partial class ControllerWorld
     private void Give(Input input)
     {
         if (Broken is not null) return;
-        Say(() => $"input: {input}");
+        Say(() => $"the controller learns: {input}");
         var step = _controller.Take(_state, input);
         (_model, var broken) = _model.After(input, step);
         Report(broken);
@@ -40,7 +40,7 @@ public sealed partial class ControllerWorld
 
     private void CarryOut(Effect effect)
     {
-        Say(() => $"effect: {effect}");
+        Say(() => $"the controller acts: {effect}");
         NoteGoals(effect);
         switch (effect)
         {

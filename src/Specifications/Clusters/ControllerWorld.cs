@@ -8,7 +8,7 @@ namespace Reference.Specifications.Clusters;
 /// is compared with <see cref="ControllerModel"/>.</summary>
 public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<ControllerWorld>, IWorld<ControllerWorld>
 {
-    /// <summary>One in this many values in a client's request is unusual or invalid.</summary>
+    /// <summary>How rare unusual or invalid values are in a client's request. The value 10 means one in ten.</summary>
     private const int Oddity = 10;
 
     private static readonly BrokerId Me = new(1);
@@ -41,10 +41,12 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
     private Controller _controller = null!;
     private ControllerModel _model = null!;
 
-    /// <summary>Whether this run deletes topics. In other runs, partitions go through more elections.</summary>
+    /// <summary>Whether clients and tools delete topics in this run. Without deletions, partitions live longer and go
+    /// through more elections.</summary>
     private bool _deletesTopics;
 
-    /// <summary>In this run, a broker loses records in about one of this many restarts.</summary>
+    /// <summary>How rarely a restarting broker loses records in this run. The value 16 means about one restart in
+    /// 16.</summary>
     private int _lossRarity;
 
     /// <inheritdoc/>
@@ -56,7 +58,7 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
     protected override void Start()
     {
         var settings = RandomSettings.Of(Me, Dice);
-        Say(() => $"{settings}");
+        Say(() => $"broker {Me} runs the controller's code with {settings}");
         (_controller, _model) = (rules.New<Controller>(settings), new(settings));
         (_deletesTopics, _lossRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 16));
         foreach (var id in RandomTopics.Brokers) Register(id);

@@ -4,7 +4,8 @@ using Reference.Replication.Controllers;
 namespace Reference.Specifications.Clusters;
 
 /// <summary>Collects the effects that a specification requires after one input, and compares them with the actual
-/// effects. The comparison ignores the order of effects, the grouping of reads, and texts for people.</summary>
+/// effects. The comparison ignores the order of effects, how reads are batched, and the wording of error
+/// messages.</summary>
 internal sealed class Duties
 {
     private static readonly Requirement NothingElse = new("CTRL", "a broker does only what a rule requires");
@@ -22,10 +23,10 @@ internal sealed class Duties
         foreach (var (requirement, effect) in _required)
         {
             var at = unmatched.FindIndex(actual => AreSame(effect, actual));
-            if (at < 0) return requirement.Check(false, () => $"this effect is missing: {effect}");
+            if (at < 0) return requirement.Check(false, () => $"the broker omitted this action: {effect}");
             unmatched.RemoveAt(at);
         }
-        return NothingElse.Check(unmatched.Count == 0, () => $"no rule requires this effect: {unmatched[0]}");
+        return NothingElse.Check(unmatched.Count == 0, () => $"no rule requires this action: {unmatched[0]}");
     }
 
     /// <summary>Compares two effects by their hashes, because C# records don't compare the items of arrays.</summary>

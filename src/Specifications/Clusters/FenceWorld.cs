@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Sends a broker current, late, repeated and forged requests from controllers. The specification derives
-/// each verdict from the list of all requests that the broker has obeyed.</summary>
+/// <summary>Sends controller requests to one broker. A request can be current, late, repeated or forged. The list of
+/// requests that the broker has obeyed so far determines whether it must obey the next one.</summary>
 public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<FenceWorld>
 {
     private const string Replaces = "metadata replaces the cache", Deposed = "an old controller's metadata is refused";
@@ -60,9 +60,11 @@ public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<Fen
         var request = Dice.AnyOf<ControllerRequest>(new UpdateMetadata(from, epoch, to, [], []),
             new LeaderAndIsr(from, epoch, to, [], []), new StopReplica(from, epoch, to, []));
         var correlation = (int)Dice.Near(_obeyed.IsEmpty ? 0 : _obeyed[^1].Correlation);
-        Say(() => $"broker epoch {own}, latest controller epoch {_elected}: request {correlation} is {request}");
+        Say(() => $"the broker has broker epoch {own}, and the latest controller has controller epoch {_elected}");
+        Say(() => $"a request with the correlation id {correlation} arrives: {request}");
 
         var (error, seen) = _fence.Judge(_seen, request, correlation, own, _elected);
+        Say(() => error == ErrorCode.None ? "the broker obeys" : $"the broker refuses with {error}");
         Report(Obedience.Same(Verdict(request, correlation, own), error));
         Reach(Deposed, request is UpdateMetadata && _obeyed.Any(o => o.Request.ControllerEpoch > epoch));
         if (error == ErrorCode.None && request is UpdateMetadata update) CheckReplacement(update);

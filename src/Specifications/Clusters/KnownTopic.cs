@@ -19,12 +19,14 @@ internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> R
     /// <summary>Whether the controller must read the partition's state before it decides anything.</summary>
     public bool NeedsRead { get; init; } = true;
 
-    /// <summary>The zxid of the last change of the partition's state that the controller has read.</summary>
+    /// <summary>The zxid of the transaction that had last changed the partition's state when the controller read this
+    /// state.</summary>
     public long ChangedIn { get; init; }
 
     public ElectionReasons Reasons { get; init; } = ElectionReasons.None;
 
-    /// <summary>The decision that the controller is writing to the ensemble, or null.</summary>
+    /// <summary>The partition state that the controller is writing to the ensemble, and the reasons for it. Null if no
+    /// write is in flight.</summary>
     public (PartitionState State, ElectionReasons Reasons)? Writing { get; init; }
 
     /// <summary>The replicas that must delete their logs, and haven't confirmed the deletion yet.</summary>

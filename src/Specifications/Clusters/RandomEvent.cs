@@ -7,7 +7,8 @@ namespace Reference.Specifications.Clusters;
 /// <param name="CanHappen">Returns whether the event is possible now. Null means that it is always possible.</param>
 internal sealed record RandomEvent<TWorld>(string Name, Action<TWorld> Happen, Func<TWorld, bool>? CanHappen = null);
 
-/// <summary>Derives the moves of a simulation from a table of events. The kind 0 is the start of a run.</summary>
+/// <summary>Turns a table of events into the moves of a simulation. The events are numbered from 1, because the number
+/// 0 stands for the start of a run.</summary>
 internal static class RandomEvents
 {
     public static IReadOnlyList<string> Kinds<T>(this ImmutableArray<RandomEvent<T>> events) =>

@@ -3,8 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Makes up topics and requests about topics. One in <c>oddity</c> of the values in a request is unusual or
-/// invalid.</summary>
+/// <summary>Makes up topics and requests about topics. Each value in a request is unusual or invalid with the
+/// probability 1 / <c>oddity</c>.</summary>
 internal sealed class RandomTopics(Dice dice, int oddity)
 {
     /// <summary>The ids of all simulated brokers.</summary>
@@ -30,7 +30,7 @@ internal sealed class RandomTopics(Dice dice, int oddity)
         _ => "a_b",
     };
 
-    /// <summary>Returns the names for one request, which rarely contains a name twice.</summary>
+    /// <summary>Returns the topic names for one request. Occasionally, a name occurs twice.</summary>
     public ImmutableArray<string> NamesInRequest(int count) =>
         [.. Names.OrderBy(_ => dice.Below(100)).Take(count).Select(name => IsOdd() ? OddName() : name)];
 

@@ -80,14 +80,14 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
 
     private void Give(Input input)
     {
-        Say(() => $"input: {input}");
+        Say(() => $"the broker learns: {input}");
         var step = _registrar.Take(_state, input);
         (_model, var broken) = _model.After(input, step);
         Report(broken);
         _state = step.State;
         foreach (var effect in step.Effects)
         {
-            Say(() => $"effect: {effect}");
+            Say(() => $"the broker acts: {effect}");
             if (effect is Watch or Read or Write) _ensemble = _ensemble.Ask(effect);
             if (effect is JoinCluster join) _clusterOnDisk = join.Id;
             if (effect is SetAlarm) _isTimerSet = true;
@@ -130,7 +130,8 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
     private void ChangeRegistration()
     {
         if (_ensemble[Own]?.Value is BrokerRegistration old) Change(Own, Dice.OneIn(2) ? old.WithoutLoss() : null);
-        else if (Dice.OneIn(4)) Change(Own, new BrokerRegistration([], Directory: Dice.AnyOf("", "other")));
+        else if (Dice.OneIn(4))
+            Change(Own, new BrokerRegistration(_settings.Endpoints, Directory: Dice.AnyOf("", "other")));
     }
 
     private void ChangeClusterId() => Change(Znodes.Cluster, Dice.OneIn(3) ? new ClusterName("other") : null);

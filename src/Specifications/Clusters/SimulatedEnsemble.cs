@@ -23,7 +23,7 @@ internal sealed record SimulatedEnsemble
 
     private ImmutableArray<MetadataKey> Watches { get; init; } = [];
 
-    /// <summary>The results so far of a request that reads several znodes.</summary>
+    /// <summary>The znodes that the ensemble has already read for the client's oldest request.</summary>
     private ImmutableArray<MetadataEntry> PartlyRead { get; init; } = [];
 
     public MetadataNode? this[MetadataKey key] => Store.Read(key).Node;

@@ -61,7 +61,8 @@ public sealed partial class TopicRequestWorld
         _overrides = outcome.Settings;
     }
 
-    /// <summary>An arbitrary rule that stands for the rules about a broker's settings.</summary>
+    /// <summary>Returns whether a broker's setting can have the given value. The simulation uses an arbitrary rule
+    /// here, because it only needs some values to be refused.</summary>
     private static bool BrokerAllows(string name, string? value) => name.Length > value?.Length;
 
     private string AnySetting() => Dice.OneIn(10) ? "misspelt.setting" : Dice.AnyIn(TopicSettingRules.Names);

@@ -11,10 +11,12 @@ public sealed partial class TopicRequestWorld
     private static readonly Requirement Sorting = new("CTRL-STORE",
         "znodes are sorted by their kind, then by their topic, and then by their number");
 
-    /// <summary>Checking a huge topic is slow, so only some runs do it, and only once.</summary>
+    /// <summary>Whether this run can still try to create a huge topic. The attempt is slow, so a run makes it at most
+    /// once.</summary>
     private bool _canTryHugeTopic;
 
-    /// <summary>Builds a list of replicas whose JSON text is within one byte of the size limit.</summary>
+    /// <summary>Tries to create a topic whose list of replicas, written as JSON, is within one byte of the size limit
+    /// for a znode.</summary>
     private void CreateHugeTopic()
     {
         _canTryHugeTopic = false;

@@ -3,7 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Names Kafka's znodes without calling the controller's code, which may be wrong.</summary>
+/// <summary>Creates the keys of Kafka's znodes. The models don't use the controller's helper methods for this, so that
+/// a bug in those methods is noticed.</summary>
 internal static class Znodes
 {
     public const int AnyVersion = -1;

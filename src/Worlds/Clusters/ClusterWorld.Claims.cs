@@ -19,6 +19,8 @@ public sealed partial record ClusterWorld
             broken ??= Judge(claim, after, rule => ExplainStore(rule, before, after));
         foreach (var claim in MetadataStore.StepInvariants)
             broken ??= Judge(claim, (before, after), rule => ExplainStore(rule, before, after));
+        if (StateOf(before) is { } was && StateOf(after) is { } now)
+            broken ??= Judge(ClusterInvariants.NewLeadersWereInSync, (was, now.Leader), _ => UnfitLeader(was, now));
         var reached = Term(after) > Term(before) && Term(before) > 0 ? _reached | Goal(0) : _reached;
         if (StateOf(after)?.Leader == BrokerId.None) reached |= Goal(5);
         return this with { _broken = broken, _reached = reached };
@@ -36,6 +38,17 @@ public sealed partial record ClusterWorld
             foreach (var claim in ControllerState.StepInvariants)
                 broken ??= Judge(claim, (before, after), rule => ExplainControl(rule, i + 1, after));
         return this with { _broken = broken };
+    }
+
+    /// <summary>Compares a controller's command to lead or follow with the partition state in the ensemble.</summary>
+    /// <remarks>A replaced controller isn't checked, because its successor may have deleted the topic.</remarks>
+    private ClusterWorld JudgeCommand(Send send)
+    {
+        if (send.Request is not LeaderAndIsr { Partitions: [var order] } request) return this;
+        if (_broken is not null || request.ControllerEpoch != Term(Stored)) return this;
+        var broken = Judge(ClusterInvariants.CommandsFollowTheStore, (order.State, StateOf(Stored)),
+            _ => UnstoredCommand(send, order.State));
+        return broken is null ? this : this with { _broken = broken };
     }
 
     /// <summary>Checks that a broker deleted its log only after the deletion of the topic was requested.</summary>

@@ -209,7 +209,7 @@ public sealed partial record ClusterWorld
     {
         Watch or Read or List or Write => With(i, Broker(i) with { Requests = Broker(i).Requests.Add(effect) }),
         Send send =>
-            this
+            JudgeCommand(send)
                 with { _requests = Sorted(
                     _requests.Add(
                         new(i, send.To.Value - 1, send.Request,

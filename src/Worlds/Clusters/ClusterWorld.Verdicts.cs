@@ -61,6 +61,16 @@ public sealed partial record ClusterWorld
         new($"Broker {state.Leader} is chosen as the leader of epoch {state.LeaderEpoch}.", Node: node),
         new($"Yet the ISR consists of {state.Isr.Nouns()}.", "Any other broker may lack committed records.", node));
 
+    private Verdict UnfitLeader(PartitionState was, PartitionState now) => new("The new leader wasn't in sync.",
+        new($"The ensemble had stored “{PartitionWords.Label(was)}”.", Node: Cast.Ensemble),
+        new($"Yet broker {now.Leader} becomes the leader.", "This broker may lack committed records.", Cast.Ensemble));
+
+    private Verdict UnstoredCommand(Send send, PartitionState sent) => new("A command contradicts the ensemble.",
+        new(StateOf(Stored) is { } state ? $"The ensemble stores “{PartitionWords.Label(state)}”."
+            : "The ensemble stores no state for the partition.", Node: Cast.Ensemble),
+        new($"Yet the controller sends “{PartitionWords.Label(sent)}” to broker {send.To}.",
+            "The next controller won't know about this command.", send.Request.Controller.Value));
+
     private Verdict LogDeleted(int i) => new("A log is deleted by mistake.",
         new("The topic exists.", "The ensemble has no request to delete it.", Cast.Ensemble),
         new($"Yet broker {i + 1} has deleted its log.", "It obeyed a request that it should have refused.", i + 1));

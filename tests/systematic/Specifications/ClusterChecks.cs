@@ -1,0 +1,51 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Specifications.Clusters;
+using Reference.Worlds.Clusters;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Systematic.Specifications;
+
+public class ClusterChecksTests
+{
+    [Theory]
+    [InlineData("spec-controller", "E1"), InlineData("spec-controller", "E2"), InlineData("spec-controller", "E4")]
+    [InlineData("spec-registrar", "E13"), InlineData("spec-registrar", "E16")]
+    [InlineData("spec-fence", "E3"), InlineData("spec-fence", "E14"), InlineData("spec-fence", "E15")]
+    public void The_comparison_with_a_model_finds_a_known_bug(string simulation, string bug)
+    {
+        var rules = ZooBugs.Find(bug)!.AddTo(Rules.True);
+        var stage = ClusterChecks.All.Single(world => world.Name == simulation).Unguarded(new(rules, []));
+
+        var found = stage.Simulate(seed: 1, runs: 300).Found;
+
+        Assert.NotNull(found);
+        Assert.Null(found.Exception);
+    }
+
+    [Theory, InlineData(typeof(ElectsAnyLiveReplica), "CTRL-INV-15"), InlineData(typeof(KeepsOldIsr), "CTRL-INV-16")]
+    public void The_comparison_with_the_stored_partition_state_finds_a_wrong_controller(Type wrong, string invariant)
+    {
+        var setup = ClusterWorlds.Cluster(Rules.True.With(wrong), brokers: 2, minInSync: 1, records: 0);
+        var stage = new Stage<ClusterWorld>(() => ClusterWorld.Start(setup)) { World = "cluster", Nodes = 2 };
+
+        var found = stage.Simulate(seed: 1, runs: 1000, budget: null, stepsPerRun: 250).Found;
+
+        Assert.Equal(invariant, found?.Broken.Invariant);
+    }
+
+    private sealed class ElectsAnyLiveReplica(ControllerSettings settings)
+        : Controller(settings with { UncleanLeaderElection = true });
+
+    /// <summary>This controller sends a smaller ISR to the brokers, but leaves the old members in the stored
+    /// ISR.</summary>
+    private sealed class KeepsOldIsr(ControllerSettings settings) : Controller(settings)
+    {
+        protected override MetadataOperation WriteOf(ControllerState s, Change change)
+        {
+            var oldIsr = s.Partitions[change.Partition].State?.Isr ?? BrokerSet.Empty;
+            return base.WriteOf(s, change with { State = change.State with { Isr = change.State.Isr.Union(oldIsr) } });
+        }
+    }
+}
