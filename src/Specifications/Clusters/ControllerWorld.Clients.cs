@@ -52,6 +52,16 @@ public sealed partial class ControllerWorld
         });
     }
 
+    /// <summary>Gives the controller several inputs while it waits for the ensemble. The controller's next decision
+    /// about a partition must take all these inputs into account.</summary>
+    private void OvertakeEnsemble()
+    {
+        for (var rounds = Dice.AnyOf(0, 0, 3); rounds > 0; rounds--)
+            foreach (var send in _sent) Respond(send, canFail: false);
+        if (Dice.OneIn(2)) Give(new ElectPreferred([]));
+        foreach (var id in Random.Replicas(Dice.Below(3))) Give(new ConnectionRefused(id, EpochOf(id)));
+    }
+
     /// <summary>Sends client requests to a broker that may not be the controller. Then delivers a broker's response for
     /// which no controller is waiting.</summary>
     private void SendUnexpectedInput()

@@ -21,6 +21,9 @@ public sealed partial class ControllerWorld
     private bool IsReadingStates =>
         _ensemble.Requests.Any(request => request is Read { Keys: [{ Kind: MetadataKind.Partition }, ..] });
 
+    private bool IsWritingStates =>
+        _ensemble.Requests.Any(request => request is Write { Operations: [.., { Key.Kind: MetadataKind.Partition }] });
+
     private void Put(MetadataKey key, MetadataValue value, string writer = "another program")
     {
         Say(() => $"{writer} writes {key}: {value}");
@@ -56,7 +59,7 @@ public sealed partial class ControllerWorld
     {
         _ensemble = _ensemble.Deliver(out var reply);
         if (reply is Listed { Folder.Kind: MetadataKind.Brokers } listed && Dice.OneIn(Oddity))
-            reply = listed with { Names = listed.Names.Add(Dice.AnyOf("backup", "-1")) };
+            reply = listed with { Names = listed.Names.Add(Dice.AnyOf("backup", "-1", " 7")) };
         Give(reply);
     }
 

@@ -8,6 +8,9 @@ public sealed partial class ControllerWorld
 {
     private const int MostPartitionsFromTools = 3;
 
+    /// <summary>How rarely a tool creates a partition without replicas. The value 20 means one in twenty.</summary>
+    private const int EmptyPartitionRarity = 20;
+
     /// <summary>The topics whose znodes an operator has deleted. Tools don't create these topics again, and brokers
     /// are allowed to keep them in their metadata.</summary>
     private ImmutableArray<string> _removedByHand = [];
@@ -66,7 +69,7 @@ public sealed partial class ControllerWorld
         var old = AssignmentOf(name)?.Partitions ?? [];
         if (_removedByHand.Contains(name) || old.Length >= MostPartitionsFromTools) return;
 
-        var replicas = Random.Replicas(Dice.AnyOf(1, 2, 3, 3, 4));
+        var replicas = Dice.OneIn(EmptyPartitionRarity) ? [] : Random.Replicas(Dice.AnyOf(1, 2, 3, 3, 4));
         if (old.IsEmpty) _created = _created.Remove(name);
         Put(Znodes.Topic(name), new TopicAssignment(old.Add(replicas)));
         if (!Dice.OneIn(3)) Put(Znodes.State(new(name, old.Length)), new PartitionEntry(Random.State(replicas)));

@@ -31,6 +31,7 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
         new("a write meets a conflict", w => w.Interfere(), w => w._ensemble.Requests.Any(r => r is Write)),
         new("a client changes topics", w => w.AskAboutTopics(), w => w._model.IsActive),
         new("leaders must move", w => w.AskToMoveLeaders(), w => w._model.IsActive),
+        new("inputs overtake the ensemble", w => w.OvertakeEnsemble(), w => w.IsReadingStates || w.IsWritingStates),
         new("!an unexpected input arrives", w => w.SendUnexpectedInput()),
         new("!the connection breaks", w => w.BreakConnection(), w => w._ensemble.IsConnected),
         new("!the controller is replaced", w => w.ChangeController(), w => w._model.IsController),

@@ -63,7 +63,7 @@ public sealed partial class TopicRequestWorld
 
     /// <summary>Returns whether a broker's setting can have the given value. The simulation uses an arbitrary rule
     /// here, because it only needs some values to be refused.</summary>
-    private static bool BrokerAllows(string name, string? value) => name.Length > value?.Length;
+    private static bool BrokerAllows(string name, string? value) => value is null || name.Length > value.Length;
 
     private string AnySetting() => Dice.OneIn(10) ? "misspelt.setting" : Dice.AnyIn(TopicSettingRules.Names);
 
