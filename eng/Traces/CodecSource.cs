@@ -8,7 +8,8 @@ namespace Reference.Traces;
 /// <param name="codec">The class that gets the methods. No method is generated if the class already has it.</param>
 internal sealed class CodecSource(INamedTypeSymbol codec)
 {
-    // Tuples that differ only in the names of their elements must share their methods.
+    // This format omits the names of tuple elements, so tuples with the same element types share one generated reader
+    // and writer.
     private static readonly SymbolDisplayFormat Format = SymbolDisplayFormat.FullyQualifiedFormat
         .AddMiscellaneousOptions(SymbolDisplayMiscellaneousOptions.ExpandValueTuple);
 
@@ -150,8 +151,8 @@ internal sealed class CodecSource(INamedTypeSymbol codec)
             && SymbolEqualityComparer.Default.Equals(p.Type, parameter.Type));
     }
 
-    /// <summary>Returns the statements for one property. If the property can hold a subclass of its record type, the
-    /// name of the actual type is written, too.</summary>
+    /// <summary>Generates the C# statements that write and read one property. If the property's type is a record with
+    /// subclasses, the generated code also writes the name of the value's actual type.</summary>
     private (string Write, string Read) OfProperty(IPropertySymbol property)
     {
         var (name, type) = (property.Name, NameOf(property.Type));

@@ -22,7 +22,8 @@ public enum Broken
     /// <summary>A znode or a committed offset has returned to an older value.</summary>
     WentBack,
 
-    /// <summary>No order of the operations on a shared znode explains the responses that the clients got.</summary>
+    /// <summary>The clients of a shared znode got responses that no sequential order of their operations could
+    /// produce.</summary>
     NotLinearizable,
 
     /// <summary>A process ended although nobody killed it.</summary>

@@ -12,7 +12,8 @@ internal sealed class Register(ZooKeeperClient client, RegisterJudge judge)
 
     public static Blob DataOf(int value) => Blob.Of(Encoding.ASCII.GetBytes($"{value}"));
 
-    /// <summary>Reads the znode, which must be at least as new as in every earlier response to any client.</summary>
+    /// <summary>Reads the shared znode, and checks that its version is at least the highest version that any client has
+    /// seen.</summary>
     public Task ReadAsync() => ReadAtLeast(judge.Newest);
 
     /// <summary>Writes the znode, whatever version the znode has.</summary>
@@ -31,7 +32,7 @@ internal sealed class Register(ZooKeeperClient client, RegisterJudge judge)
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion && expected != RegisterJudge.AnyVersion)
         {
-            // The refusal is correct only if another write has replaced the expected version.
+            // The server has refused the write, so a read must now show a newer version than the write expected.
             judge.Refuse(value);
             await ReadAtLeast(expected + 1);
         }

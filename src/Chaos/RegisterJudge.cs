@@ -9,7 +9,7 @@ public sealed class RegisterJudge(Findings findings)
     /// <summary>The value of the znode before the first write.</summary>
     public const int FirstValue = 0;
 
-    /// <summary>The expected version of a write that has no condition.</summary>
+    /// <summary>A client passes this value as the expected version to write the znode unconditionally.</summary>
     public const int AnyVersion = -1;
 
     private readonly object _gate = new();
@@ -31,7 +31,8 @@ public sealed class RegisterJudge(Findings findings)
         }
     }
 
-    /// <summary>Checks a response which says that a version of the znode contains a certain value.</summary>
+    /// <summary>Checks that the znode version and the value in a response are consistent with all earlier
+    /// operations.</summary>
     public void Observe(int version, int value)
     {
         lock (_gate)

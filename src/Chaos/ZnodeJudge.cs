@@ -12,7 +12,7 @@ public sealed class ZnodeJudge(Findings findings)
     private readonly Dictionary<(long Session, string Path), int> _read = [];
     private long _acknowledged;
 
-    /// <summary>Checks the only znode that several clients write.</summary>
+    /// <summary>The linearizability checker for the one znode that all clients write.</summary>
     public RegisterJudge Shared { get; } = new(findings);
 
     /// <summary>The number of writes, creations and deletions that were acknowledged.</summary>

@@ -128,8 +128,8 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
         }
     }
 
-    /// <summary>Runs an operation on the shared znode. All clients start such operations at multiples of the same
-    /// interval, so that the operations often overlap.</summary>
+    /// <summary>Runs an operation on the znode that all clients share. The clients start these operations at the same
+    /// regular times, so that the operations often overlap.</summary>
     private async Task Compete(Func<Register, Task> operation)
     {
         await access.Clock.Delay(pace.ZnodeMs - access.Clock.NowMs % pace.ZnodeMs, CancellationToken.None);

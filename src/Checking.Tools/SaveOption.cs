@@ -8,8 +8,8 @@ internal sealed class SaveOption : Option<string?>
     public SaveOption() : base("--save") =>
         Description = "If a run breaks an invariant, write the run to this file. The command replay reads the file.";
 
-    /// <summary>Saves a failed run if the user has asked for it. A livelock isn't saved, because repeating its steps
-    /// doesn't show whether a protocol still has the livelock.</summary>
+    /// <summary>Saves a failed run if the user has passed <c>--save</c>. A livelock isn't saved, because a replay can't
+    /// tell whether the livelock has been fixed.</summary>
     public void Save(ParseResult parsed, Stage stage, Finding run, string engine)
     {
         if (parsed.GetValue(this) is not { } file) return;

@@ -20,15 +20,15 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
     /// <summary>Prints the run that breaks an invariant.</summary>
     public void Tell(Violation violation, TextWriter to) => Story.Tell(Make(true), violation.In(Name), to);
 
-    /// <summary>Creates the catalog entry for a simulation that the explorer can run. The function <c>make</c> creates
-    /// the simulation, and receives true if the simulation must describe its events in words.</summary>
+    /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. The function <c>make</c> creates the
+    /// simulation; its argument says whether the simulation must describe its events in words.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
         where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
         tells => new Stage<TWorld>(() => make(tells)) { World = name, Nodes = 1 });
 
-    /// <summary>Creates the catalog entry for a simulation that the explorer can run. In every state, the explorer also
-    /// calls <c>judge</c>, which returns a broken invariant or null.</summary>
+    /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. In every state, the search also calls
+    /// <c>judge</c>, which returns a broken invariant or null.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<TWorld> make,
         Func<TWorld, Broken?>? judge = null) where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),

@@ -150,8 +150,9 @@ public static class Invariants
         [EphemeralsKeepASession, ChangesKeepTheTree, VersionsCountChanges, SequenceNumbersCountCreations,
             AppliedTransactionsStay, ProposalsUpdateTheProposedState];
 
-    /// <summary>Returns whether an empty transaction of ZAB has taken a zxid that the leader had predicted for one of
-    /// its proposals. The proposed state then has wrong zxids, but no check of a write reads them.</summary>
+    /// <summary>Returns whether the leader has predicted wrong zxids for its pending proposals. This happens when ZAB
+    /// inserts an empty transaction. The wrong zxids are harmless, because the leader doesn't use them to validate
+    /// writes.</summary>
     private static bool HasMispredictedZxids(ServerState s) =>
         s.Leadership is { Outstanding: [var oldest, ..] } && oldest.Applied.State.LastZxid <= s.Committed.LastZxid;
 

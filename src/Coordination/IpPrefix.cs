@@ -65,7 +65,7 @@ public static class IpPrefix
 
     /// <summary>Returns the bytes of a part of an IPv6 address, such as <c>fe80:1:2</c>. Returns null if the text isn't
     /// valid.</summary>
-    /// <remarks>A group may also be an IPv4 address.</remarks>
+    /// <remarks>A part between the colons of an IPv6 address may also be a dotted IPv4 address.</remarks>
     private static byte[]? Groups(string text)
     {
         if (text.Length == 0) return [];

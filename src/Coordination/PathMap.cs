@@ -22,7 +22,8 @@ internal interface IPathHash
     static abstract int Of(string path);
 }
 
-/// <summary>The string hash of .NET. It differs in each process, so clients can't choose paths that collide.</summary>
+/// <summary>Hashes paths with .NET's string hash. This hash differs in each process, so clients can't choose paths that
+/// collide.</summary>
 internal readonly struct RandomizedHash : IPathHash
 {
     public static int Of(string path) => path.GetHashCode();

@@ -4,7 +4,8 @@ namespace Reference.Coordination;
 
 public sealed partial record Specification
 {
-    /// <summary>The result of a write: the new model, the response, and the changes that watches can report.</summary>
+    /// <summary>The result of a write: the model's new state, the response, and the changes that can trigger
+    /// watches.</summary>
     public sealed record Written(Specification After, Result Result,
         params ImmutableArray<(WatchEventType Type, string Path)> Changes);
 

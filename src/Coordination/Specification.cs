@@ -22,8 +22,8 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
         /// <summary>Returns whether an ACL gives this client a permission.</summary>
         public virtual bool May(Permissions permission, AclList acl) => true;
 
-        /// <summary>Returns the ACL that is stored when this client sends the given ACL, or null if the given ACL is
-        /// invalid.</summary>
+        /// <summary>Converts an ACL from this client's request into the ACL that the server stores. Returns null if the
+        /// ACL is invalid.</summary>
         public virtual AclList? Stored(AclList acl) => acl;
     }
 

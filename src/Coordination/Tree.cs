@@ -146,7 +146,8 @@ public sealed partial class Tree : IFingerprinted
     /// <summary>Counts all znodes below a znode.</summary>
     public int CountBelow(string path) => path == "/" ? Count - 1 : From(path).Count() - 1;
 
-    /// <summary>Returns a znode that exists before the first transaction, so its zxids and times are 0.</summary>
+    /// <summary>Creates one of ZooKeeper's built-in znodes. Its zxids and timestamps are 0, because it exists before
+    /// the first transaction.</summary>
     private static KeyValuePair<string, Node> BuiltIn(string path, AclList acl) =>
         new(path, new(Blob.Of([]), acl, 0, 0, 0, 0, 0, 0, 0, 0, 0));
 

@@ -31,7 +31,7 @@ public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int 
             $"{runs.Aggregate(0ul, (digest, run) => digest ^ run.Digest):x16}");
     }
 
-    /// <summary>Returns whether a file begins like a saved report.</summary>
+    /// <summary>Returns whether a file contains a saved simulation report, judging by the start of the file.</summary>
     public static bool IsIn(string path)
     {
         using var file = File.OpenText(path);

@@ -17,7 +17,8 @@ public static class Timeline
         .. failed.Findings.Select(finding => $"BROKEN  {finding}"),
     ];
 
-    /// <summary>Returns the events of a failed run, without the servers' log lines and their first start.</summary>
+    /// <summary>Returns the faults and repairs of a failed run. The result omits the servers' log lines, and the
+    /// initial start of each server.</summary>
     public static IEnumerable<LogLine> FaultsAndRepairs(Outcome failed) =>
         failed.Events.Where(e => e is { AtMs: > 0, Source: LogLine.OfFault or LogLine.OfRepair });
 

@@ -195,7 +195,8 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 
         public void Preallocate(long length)
         {
-            // A server reads its whole log when it restarts. A megabyte of zeros would double the time of a run.
+            // Preallocate only a little space, because a restarting server reads its whole log file. A megabyte of
+            // preallocated zeros would make a simulation take twice as long.
             length = Math.Min(length, 32 * 1024);
             if (Length < length) SetLength(length);
             Flush();

@@ -13,7 +13,8 @@ public sealed class Dice(ulong seed)
     /// <summary>Returns true with a probability of 1 in <c>times</c>.</summary>
     public bool OneIn(int times) => Below(times) == 0;
 
-    /// <summary>Returns the given number or one of its two neighbors, to test both sides of a limit.</summary>
+    /// <summary>Returns <c>limit</c> − 1, <c>limit</c> or <c>limit</c> + 1 at random, to test both sides of a
+    /// limit.</summary>
     public long Near(long limit) => limit + Below(3) - 1;
 
     public T AnyOf<T>(params ReadOnlySpan<T> values) => values[Below(values.Length)];

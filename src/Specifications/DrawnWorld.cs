@@ -2,7 +2,7 @@ using Reference.Checking;
 
 namespace Reference.Specifications;
 
-/// <summary>The base class of simulations that make up random inputs for a protocol, and compare each result with a
+/// <summary>The base class of simulations that generate random inputs for a protocol, and compare each result with a
 /// specification.</summary>
 /// <remarks>Each event changes a shallow copy of the simulation, so a subclass may store only immutable values in its
 /// fields. Each event has its own random seed, so a failed run can be repeated with some events removed.</remarks>
@@ -24,10 +24,12 @@ public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<
 
     public IReadOnlyList<string> Trail => [.. _lines.Reverse().Select(line => line())];
 
-    /// <summary>Makes the random choices of the current event. <see cref="Offer"/> must not use it.</summary>
+    /// <summary>The random number generator for the current event. <see cref="Offer"/> must not use this
+    /// generator.</summary>
     protected Dice Dice { get; private set; } = new(0);
 
-    /// <summary>Returns a hash of all events so far. Two different runs therefore never count as one state.</summary>
+    /// <summary>Returns a hash of all events in this run so far, so that states from different runs never count as
+    /// equal.</summary>
     public ulong Fingerprint(ulong seed) => new Draws(_run.Value ^ seed).Next();
 
     public void Moves(List<Move> moves)
@@ -56,12 +58,12 @@ public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<
         return next;
     }
 
-    /// <summary>Chooses the settings of a run, and creates its servers. This is the first event of every run, and
-    /// <c>Kinds[0]</c> is its name.</summary>
+    /// <summary>Chooses the settings of a run, and creates its servers. Every run begins with this event, which is
+    /// named by the first entry of <c>Kinds</c>.</summary>
     protected abstract void Start();
 
-    /// <summary>Adds the events that can happen now. <c>Detail</c> must be 0, because the base class stores each
-    /// event's random seed there.</summary>
+    /// <summary>Adds the events that can happen now to the list. Each event's <c>Detail</c> must be 0, because the base
+    /// class stores a random seed there.</summary>
     protected abstract void Offer(List<Move> moves);
 
     /// <summary>Carries out an event by changing the fields of this object.</summary>
@@ -71,7 +73,8 @@ public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<
     /// arrow.</summary>
     protected void Say(Func<string> line) => _lines = _lines.Push(line);
 
-    /// <summary>Records that this run has reached one of the situations in <c>Goals</c>.</summary>
+    /// <summary>Records that this run has reached a coverage goal, which is a situation that the random runs must
+    /// test.</summary>
     protected void Reach(string goal, bool isReached = true)
     {
         if (isReached) Reached |= 1ul << GoalNumbers[goal];

@@ -8,7 +8,8 @@ namespace Reference.Specifications;
 /// <param name="Words">The requirement as a sentence, which a failed run prints.</param>
 public sealed record Requirement(string Rule, string Words)
 {
-    /// <summary>Returns null if the requirement holds, and otherwise a failure with the given facts.</summary>
+    /// <summary>Returns null if the requirement holds. Otherwise, returns a failure whose details come from
+    /// <c>facts</c>.</summary>
     public Broken? Check(bool holds, Func<string> facts) => holds ? null : new(Rule, Words, facts());
 
     /// <summary>Returns null if the protocol's value equals the specified value, and otherwise a failure.</summary>

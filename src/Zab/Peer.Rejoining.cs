@@ -10,8 +10,8 @@ public partial class Peer
     [Rule("ZAB-VOTE-1")]
     protected virtual bool HasVote(NodeState s) => s.HasVote;
 
-    /// <summary>Returns whether this server is still writing to disk that it may vote. The server joins no leader until
-    /// this write has finished, because the leader wouldn't count the server in its quorum.</summary>
+    /// <summary>Returns whether this server has gained the right to vote, but hasn't finished recording this on disk.
+    /// Until then, the server joins no leader, because the leader wouldn't count the server in its quorum.</summary>
     [Rule("ZAB-VOTE-1")]
     private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
 

@@ -2,7 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace Reference.Mutation.Reporting;
 
-/// <summary>Reads the lists of mutants that can't change what a protocol does.</summary>
+/// <summary>Reads the files that list equivalent mutants. An equivalent mutant is a code change that has no effect on a
+/// protocol's behavior.</summary>
 internal static partial class Equivalents
 {
     public const string Folder = "eng/Mutation/Equivalent";

@@ -12,8 +12,8 @@ internal sealed record Baseline(Check Check, Outcome Outcome)
 /// places to be mutated were executed.</summary>
 internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
 {
-    /// <summary>Runs all tests once. The simulations that have a specification share the given CPU time, and the other
-    /// simulations share the same amount again.</summary>
+    /// <summary>Runs the simulations and unit tests on the unchanged code. The simulations with a specification get
+    /// <c>seconds</c> of CPU time in total, and so do the simulations without one.</summary>
     /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
     /// differently when it is repeated.</exception>
     public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,

@@ -109,8 +109,8 @@ public sealed class MetadataCore<TState> : ISessionListener
         else Take(new AlarmRang(alarm));
     }
 
-    /// <summary>Delays an alarm until the ensemble's leader has responded to a <c>sync</c> request. Only a working
-    /// leader ends sessions, so without a leader, a dead broker's registration outlasts every timeout.</summary>
+    /// <summary>Reports an expired timer only after ZooKeeper's leader has responded to a <c>sync</c> request. While
+    /// ZooKeeper has no leader, sessions don't expire, so a dead broker would still look alive.</summary>
     private async Task RingAfterSyncAsync(ZooKeeperClient client, int mark, Alarm alarm)
     {
         try

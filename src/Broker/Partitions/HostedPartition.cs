@@ -310,8 +310,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         OnAppended(records);
     }
 
-    /// <summary>After a restart, the log's epoch file can list leader epochs that have no records. These entries must
-    /// go before the follower fetches, because records of an earlier epoch may arrive at their offsets.</summary>
+    /// <summary>Starts fetching from the leader, after removing trailing, empty epochs from the leader-epoch file.
+    /// A restart can leave such epochs behind, and the file would then give fetched records the wrong epoch.</summary>
     [Rule("REPL-EPOCH-1")]
     private void RunFetch(Fetch e)
     {

@@ -32,8 +32,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // A new fetch request waits this long for the response to the current request. Then the fetcher closes the
     // connection and sends the new request.
     private const int PatienceMs = 20;
-    // During a flush, a fetch request waits for a small part of the time that the flush has taken so far. After
-    // LongestFlushMs, requests wait as usual, because reconnecting adds only about a tenth to such a slow flush.
+    // While the follower flushes, its fetch requests ask the leader to wait only a fraction of the flush's duration so
+    // far. Once a flush has taken LongestFlushMs, the requests use the normal wait. The follower may then have to
+    // reconnect to acknowledge the flush, but this adds only about a tenth to the delay.
     private const int ShortWaitMs = 2, FlushToWaitRatio = 16, LongestFlushMs = 250;
 
     private readonly object _gate = new();

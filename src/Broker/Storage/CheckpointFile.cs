@@ -4,8 +4,9 @@ using Reference.Replication;
 namespace Reference.Broker.Storage;
 
 /// <summary>A checkpoint file with one offset for each partition.</summary>
-/// <remarks>A stored offset that is too low is safe, so the broker usually writes the file in the background. An offset
-/// after the end of a log would wrongly cover future records, so <see cref="Lower"/> waits for the disk.</remarks>
+/// <remarks>The broker usually writes a checkpoint file in the background, because a stored offset that is too low does
+/// no harm. A stored offset beyond the end of a log would wrongly apply to future records. So <see cref="Lower"/> waits
+/// until the file is on disk.</remarks>
 internal sealed class CheckpointFile
 {
     private const string BackgroundSuffix = ".next";
@@ -17,12 +18,12 @@ internal sealed class CheckpointFile
     /// <summary>For each partition, the highest offset that the file could contain after a power failure.</summary>
     private Dictionary<PartitionId, long> _highest;
 
-    /// <summary>The offsets of the latest write, which may still be running.</summary>
+    /// <summary>The offsets that were most recently written to the file, or are being written now.</summary>
     private KeyValuePair<PartitionId, long>[] _latest;
 
     private int _timesLowered;
 
-    /// <exception cref="CorruptFileException">The file has another format.</exception>
+    /// <exception cref="CorruptFileException">The file isn't a valid checkpoint file.</exception>
     public CheckpointFile(IDisk disk, string path)
     {
         (_disk, _path, _highest) = (disk, path, OffsetCheckpoint.Read(disk, path));

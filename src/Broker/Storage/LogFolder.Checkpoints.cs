@@ -37,11 +37,11 @@ public sealed partial class LogFolder
         return _writing = _logStartFile.WriteAsync(_writing, [.. starts.Where(entry => entry.Value > 0)]);
     }
 
-    /// <summary>Waits until all checkpoints that have begun are written.</summary>
+    /// <summary>Waits until all writes of checkpoint files that are in progress have finished.</summary>
     public Task WrittenAsync() => _writing;
 
-    /// <summary>Lowers a log's checkpoints on disk before a truncation removes records that the checkpoints mark as
-    /// committed. A truncation after a clean election removes no committed records, so it doesn't wait here.</summary>
+    /// <summary>Lowers a log's checkpointed offsets on disk if a truncation is about to remove committed records. After
+    /// a clean election, a truncation removes no committed records, so this method doesn't wait for the disk.</summary>
     [Rule("REPL-TRUNC-3")]
     public void PrepareTruncation(PartitionId partition, long end)
     {

@@ -19,8 +19,8 @@ internal sealed class ControlledRun<TWorld>(TWorld start, ICoyoteRuntime runtime
 
     public TWorld World { get; private set; } = start;
 
-    /// <summary>Carries out a random event at the node <c>owner</c>, if this node has one. If <c>owner</c> is null, the
-    /// event may happen at any node. Returns false if no event is possible at any node.</summary>
+    /// <summary>Carries out a random event at the node <c>owner</c>, if an event is possible there. If <c>owner</c> is
+    /// null, the event may happen at any node. Returns false if no event is possible at any node.</summary>
     public bool Step(int? owner)
     {
         _possible.Clear();

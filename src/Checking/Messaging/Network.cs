@@ -13,8 +13,8 @@ internal sealed class Network<TState, TMessage>
     private readonly List<Envelope> _inFlight;
     private readonly Envelope? _delivered;
 
-    /// <summary>For each sender and receiver, the number of messages sent so far. An event identifies its message by
-    /// this count, so that another process can repeat a saved run.</summary>
+    /// <summary>The number of messages that each node has sent to each other node. These counts give each message a
+    /// sequence number that stays the same when a saved run is replayed.</summary>
     [NotInFingerprint("it only gives names to events")]
     private readonly int[,] _sent;
 

@@ -36,8 +36,8 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
         return explored;
     }
 
-    /// <summary>Returns a simulation of this protocol, which the commands in <c>Checking.Tools</c> can run by the given
-    /// name.</summary>
+    /// <summary>Returns a simulation of this protocol for the commands <c>explore</c>, <c>walk</c> and <c>replay</c>.
+    /// Users select the simulation by the given name.</summary>
     public ExploredWorld ToWorld(string name) => new(name, $"{GetType().Name} with {nodes} nodes", Search,
         _ => new Stage<Network<TState, TMessage>>(() => new(this)) { World = name, Nodes = nodes });
 

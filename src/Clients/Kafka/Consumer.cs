@@ -151,7 +151,8 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         }
     }
 
-    /// <summary>Returns false if the caller has moved or unassigned a partition while a fetch was in flight.</summary>
+    /// <summary>Returns whether a fetch asked for the consumer's current offset in a partition. The application may
+    /// have changed this offset, or unassigned the partition, while the fetch was in flight.</summary>
     private bool IsCurrent(Fetching fetch, (string, int) partition) =>
         _positions.TryGetValue(partition, out var now) && fetch.Offsets.TryGetValue(partition, out var asked)
         && asked == now;

@@ -437,8 +437,9 @@ public sealed class GroupReader : IAsyncDisposable
         }
     }
 
-    /// <summary>A member may commit offsets for its own partitions, and for partitions that it is giving up. A
-    /// cooperative member removes partitions from <c>Owned</c> before it commits their last offsets.</summary>
+    /// <summary>Returns whether this member may commit an offset for a partition. The member must own the partition, or
+    /// be giving it up. In a cooperative rebalance, a partition leaves <c>Owned</c> before its last offset is
+    /// committed.</summary>
     private static bool MayCommit(ConsumerState state, TopicPartition partition) =>
         state.Owned.Contains(partition) || state.Phase == ConsumerPhase.Releasing;
 

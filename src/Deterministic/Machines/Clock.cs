@@ -19,8 +19,8 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     public long WallMs => _wallAtStartMs + NowMs;
 
-    /// <summary>Makes short timers less precise, so that retry loops take fewer simulation steps. A timer between 6 ms
-    /// and this interval ends at a multiple of the interval. With 0, all timers are precise.</summary>
+    /// <summary>The interval to which short timers are rounded, so that retry loops take fewer simulation steps. The
+    /// rounding applies to delays between 6 ms and this interval. The value 0 turns the rounding off.</summary>
     public int CoarseMs { get; set; }
 
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't

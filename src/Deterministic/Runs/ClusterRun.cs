@@ -86,7 +86,7 @@ internal sealed class ClusterRun
         foreach (var server in Servers) server.Start();
         if (!await Recovers()) return;
         var injector = new Injector(this);
-        // Topics change a little later in each minute, so that some changes happen during faults.
+        // The time at which topics change shifts from minute to minute, so that some changes coincide with faults.
         var pace = new Pace(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 64_000)
         {
             MostStayMs = 3 * Plan.MinuteMs,

@@ -74,9 +74,9 @@ internal sealed class Injector(ClusterRun run)
         server.Start();
     }
 
-    /// <summary>Flips a bit on a server's disk while the server is down. A broker notices such damage only when it
-    /// reads the damaged batch. If the broker hasn't noticed it near the end of the minute, its disk is replaced, so
-    /// that later faults may destroy other copies of the data.</summary>
+    /// <summary>Kills a server and flips a bit on its disk. A broker notices the damage only when it reads the damaged
+    /// batch. If a broker's disk is still damaged near the end of the simulated minute, the broker gets an empty disk.
+    /// Otherwise, later faults could destroy the only intact copies of the data.</summary>
     private async Task Rot(Server server, Fault fault)
     {
         var replacement = Sleep(Math.Max(0, RottenUntilMs - fault.AtMs % Plan.MinuteMs));
@@ -135,8 +135,8 @@ internal sealed class Injector(ClusterRun run)
     private static (int, int)[] LinksOf(int machine) => [.. Enumerable.Range(1, Plan.Clients).Except([machine])
         .SelectMany(other => new[] { (machine, other), (other, machine) })];
 
-    /// <summary>Switches a fault on for a while. If faults of one kind overlap on a machine, only the end of the last
-    /// one switches the fault off.</summary>
+    /// <summary>Switches a fault on for a while. If several faults of the same kind overlap on a machine, the machine
+    /// recovers only when the last of them ends.</summary>
     private Task Hold(Server server, Fault fault, string what, Action<bool> set) => Switch(server, fault, what, on =>
     {
         var key = (fault.Machine, fault.Kind);

@@ -2,10 +2,11 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Peers;
 
-/// <summary>Notices during an election that the link to this server's candidate is dead, although the link is still
-/// open. TCP can't detect a frozen process, because the process's operating system still responds.</summary>
-/// <remarks>A live candidate is never silent for long: it repeats its own vote, or responds to this server's vote. The
-/// class counts alarms instead of reading a clock, so a pause of this server doesn't count as silence.</remarks>
+/// <summary>Detects that the candidate for which this server votes has stopped responding, although the connection is
+/// still open. TCP can't detect a frozen process, because the process's operating system still responds.</summary>
+/// <remarks>A live candidate is never silent for long: it repeats its own vote, or responds to this server's vote. This
+/// class measures silence by counting timer events instead of reading a clock. So if this server itself is paused, it
+/// doesn't blame the candidate.</remarks>
 internal sealed class CandidateWatch(AlarmTimes times)
 {
     private readonly long _mostRepetitions = times.Of(Alarm.LeaderSilent) / times.Of(Alarm.ElectionResend);

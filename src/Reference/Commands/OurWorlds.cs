@@ -21,7 +21,8 @@ internal static class OurWorlds
         return [.. worlds.Select(world => world.Make(Rules.True, [], null))];
     }
 
-    /// <summary>Returns the simulation in which a saved run happened, with the same rules as in this run.</summary>
+    /// <summary>Recreates the simulation in which a saved run happened, including any deliberate bug that the run
+    /// used.</summary>
     public static Stage StageOf(Counterexample run)
     {
         if (run.Mutant is not null) return run.Stage();

@@ -12,7 +12,8 @@ internal static class SimulationRuntime
     [
         // Profiling all methods of the servers costs more time than it saves in a short simulation.
         ("DOTNET_TieredPGO", 0),
-        // By default, .NET postpones optimizing whenever a method runs for the first time, which faults often cause.
+        // By default, .NET postpones optimization whenever a method runs for the first time. Simulated faults often
+        // make new methods run.
         ("DOTNET_TC_CallCountingDelayMs", 0),
         // Methods that are rarely called aren't worth optimizing.
         ("DOTNET_TC_CallCountThreshold", 500),
@@ -24,7 +25,8 @@ internal static class SimulationRuntime
         ("DOTNET_GCLOHThreshold", 2 * MiB),
     ];
 
-    /// <summary>Whether the environment of this process already has a value for each of the settings.</summary>
+    /// <summary>Whether all environment variables that tune .NET for simulations are already set in this
+    /// process.</summary>
     public static bool IsConfigured => Settings.All(s => Environment.GetEnvironmentVariable(s.Variable) is not null);
 
     /// <summary>Runs this program in a child process, and returns the exit code. Environment variables that the user

@@ -3,8 +3,8 @@ using Reference.Wire.Traces;
 
 namespace Reference.Commands;
 
-/// <summary>Replays the traces of real processes. Reports each difference, the number of events, and the speed of the
-/// replay. An event is one input to one state machine.</summary>
+/// <summary>Replays the traces of real processes, and reports where a result differs from the recorded one. Also prints
+/// the number of replayed inputs and the speed of the replay.</summary>
 public sealed class TraceCheck
 {
     private const int BufferBytes = 64 * 1024;

@@ -100,8 +100,8 @@ public partial class Controller
                 [new SetEntry(MetadataKey.Broker(b.Id), b.Registration with { TailKept = true, Lost = LostLogs.None },
                     b.Version)])));
 
-    /// <summary>Returns whether the ensemble has stored all decisions about a broker's partitions. The caller must run
-    /// <see cref="ElectDue"/> first, which starts the necessary writes.</summary>
+    /// <summary>Returns whether all of the controller's changes to a broker's partitions are stored in ZooKeeper. The
+    /// caller must first call <see cref="ElectDue"/>, which starts writing these changes.</summary>
     private static bool IsSettled(ControllerState s, BrokerId id) =>
         !s.Writes.Any(w => w is SettleTail m && m.Broker == id)
             && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.Known && !v.Busy));

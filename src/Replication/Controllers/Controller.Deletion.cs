@@ -97,8 +97,8 @@ public partial class Controller
     private static Step OnRemoved(ControllerState s, string name) =>
         DropTopic(s with { Deletions = s.Deletions.Remove(name) }, name);
 
-    /// <summary>A topic's znode no longer exists, so the controller forgets the topic. The controller still remembers a
-    /// request to delete the topic, because it must remove this request from the ensemble.</summary>
+    /// <summary>Forgets a topic whose znode no longer exists. The controller still remembers any request to delete the
+    /// topic, because it has yet to remove that request from ZooKeeper.</summary>
     private static Step DropTopic(ControllerState s, string name)
     {
         if (!s.Topics.TryGetValue(name, out var topic)) return Done(s);

@@ -16,7 +16,7 @@ public partial class Controller
         return step.Then(s => AddTopics(s, there));
     }
 
-    /// <summary>The controller has learned that these topics exist. It reads those that it didn't know yet.</summary>
+    /// <summary>Records that the given topics exist, and reads each newly discovered topic from ZooKeeper.</summary>
     private Step AddTopics(ControllerState s, IEnumerable<string> names)
     {
         var added = names.Where(t => !s.Topics.ContainsKey(t)).ToImmutableArray();

@@ -81,8 +81,8 @@ public partial class Coordinator
             : PutInPlace(s, group, former, i, i.NowMs)
                 .Then(after => PrepareRebalance(after, after.Groups[group.Name], i.NowMs));
 
-    /// <summary>Returns the log record of a group in which a restarted static member has its new id. Only a group's
-    /// last record counts, so the record also contains the new ids that are still being written.</summary>
+    /// <summary>Returns the log record that stores a group with the new id of a restarted static member. Each record
+    /// replaces the group's earlier records, so it also includes the new ids of other restarting members.</summary>
     private static GenerationRecord WithNewIds(CoordinatorState s, Group group, JoinRequested i)
     {
         var earlier = s.Appends.Values.OfType<StoreReplacement>().Where(p => p.Group == i.Group).Select(p => p.Join);

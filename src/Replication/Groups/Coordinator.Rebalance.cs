@@ -93,8 +93,8 @@ public partial class Coordinator
         return SaveEmpty(s, empty);
     }
 
-    /// <summary>Repeats the failed write of an empty group. While the group is being deleted, the write is postponed,
-    /// because it would bring the group back.</summary>
+    /// <summary>Tries again to write to the log that a group is empty. While the group is being deleted, the write is
+    /// postponed, because it would bring the group back.</summary>
     private Step SaveEmptyAgain(CoordinatorState s, Group empty, long nowMs) => empty.Deleting
         ? new(s, [new SetRebalanceAlarm(empty.Name, nowMs + settings.StoreRetryMs)]) : SaveEmpty(s, empty);
 

@@ -122,9 +122,10 @@ public partial class Replica
     private Step BeginAtBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
         BeginAnew(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
 
-    /// <summary>The leader has no batch that continues the follower's log. If the follower's log is empty or too old,
+    /// <summary>Handles a fetch offset that is out of the leader's range. If the follower's log is empty or too old,
     /// the follower starts a new log where the leader's log starts.</summary>
-    /// <remarks>Otherwise, the follower compares the two logs again.</remarks>
+    /// <remarks>If the follower's log is neither empty nor too old, the follower compares it with the leader's log
+    /// again.</remarks>
     [Rule("REPL-TRUNC-4")]
     protected virtual Step OnOutOfRange(ReplicaState s, long leaderStart) =>
         leaderStart > s.Log.End || s.Log.IsEmpty ? BeginAnew(s, leaderStart).Then(FetchNext) : PartFromLeader(s);

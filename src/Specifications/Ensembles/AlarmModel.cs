@@ -2,7 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Specifies how long each alarm waits, given the three timing settings of <c>zoo.cfg</c>.</summary>
+/// <summary>Specifies the duration of each ZAB timer, based on <c>tickTime</c>, <c>initLimit</c> and
+/// <c>syncLimit</c>.</summary>
 internal sealed record AlarmModel(long TickMs, long InitLimit, long SyncLimit)
 {
     public const int LongestElectionWaitMs = 200;

@@ -7,7 +7,7 @@ namespace Reference.Specifications.Ensembles;
 /// alarms.</summary>
 internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Model)
 {
-    /// <summary>The alarms that the server has set, and that haven't rung yet.</summary>
+    /// <summary>The timers that the server has set, and that haven't fired yet.</summary>
     public ImmutableArray<(Alarm Alarm, long DueMs)> Alarms { get; private init; } = [];
 
     /// <summary>The zxid of the snapshot that is being written to disk, or null.</summary>
@@ -15,8 +15,8 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
 
     public Taken LastStep { get; private init; }
 
-    /// <summary>An input that reports the end of the running snapshot. If no snapshot is running, the input asks for
-    /// one.</summary>
+    /// <summary>The server's next input about snapshots: <c>SnapshotTaken</c> if a snapshot is being written, and
+    /// otherwise <c>SnapshotWanted</c>.</summary>
     public Input NextSnapshotInput => Snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
     /// <summary>Creates a server from the data on a disk. The server's first input must be <see

@@ -2,7 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks the order of zxids and server ids, the equality of values, and the meaning of settings.</summary>
+/// <summary>Checks how ZAB orders zxids and server ids, compares its data types for equality, and interprets its
+/// settings.</summary>
 internal sealed partial class DataWorld
 {
     private static readonly Requirement
@@ -46,8 +47,8 @@ internal sealed partial class DataWorld
         byte Bit() => (byte)Dice.Below(2);
     }
 
-    /// <summary>Returns one value of each type that has a handwritten <c>Equals</c> method. Each value depends on all
-    /// of the given numbers.</summary>
+    /// <summary>Builds a sample value of each type that has a handwritten <c>Equals</c> method. Changing any byte in
+    /// <c>parts</c> changes every sample.</summary>
     private static object[] ValuesOf(ImmutableArray<byte> parts) =>
     [
         new Payload(parts.ToArray()),

@@ -2,8 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that the ensemble recovers during a period without faults. While the ensemble recovers, no alarm
-/// rings early.</summary>
+/// <summary>Checks that the ensemble recovers during a period without faults. During this period, no timer fires
+/// early.</summary>
 internal sealed partial class EnsembleWorld
 {
     private const string Recovered = "the ensemble recovers";

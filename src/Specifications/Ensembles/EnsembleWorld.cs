@@ -65,7 +65,7 @@ internal sealed partial class EnsembleWorld(Rules rules)
 
     private CheckedServer Server(int id) => _servers[id - 1];
 
-    /// <summary>Returns the events that a healthy network and healthy disks would carry out now.</summary>
+    /// <summary>Returns the message deliveries, disk writes and reconnections that are waiting to happen.</summary>
     private IEnumerable<Move> PendingWork()
     {
         foreach (var (from, to) in _network.BusyLinks) yield return MoveOf(Kind.Deliver, to, from);

@@ -14,8 +14,8 @@ internal sealed class Network(ImmutableArray<(int From, int To, Input Input)> in
     public Network AfterStepOf(CheckedServer server) =>
         server.LastStep.Step.Effects.Aggregate(this, (network, effect) => network.Run(server.Model, effect));
 
-    /// <summary>The server <c>from</c> closes its link to the server <c>to</c>, which first receives the messages in
-    /// flight.</summary>
+    /// <summary>Closes the link from one server to another. The server <c>to</c> still receives the messages in flight
+    /// before it learns that the link is closed.</summary>
     public Network Close(int from, int to) => new(inFlight.Add((from, to, new Disconnected(new(from)))));
 
     /// <summary>Drops everything that is in flight between two servers.</summary>

@@ -2,7 +2,7 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Makes up transactions, logs and disks.</summary>
+/// <summary>Generates random transactions, logs and disk contents.</summary>
 internal static class RandomData
 {
     private const int Epochs = 4, MostTransactionsInEpoch = 3;
@@ -26,13 +26,16 @@ internal static class RandomData
         return new(accepted, dice.Below(accepted + 1), MayVote: !dice.OneIn(3), dice.Log(accepted));
     }
 
-    /// <summary>Returns the zxid at which the log starts, or the zxid of one of its transactions.</summary>
+    /// <summary>Picks a random zxid from a log: either the zxid at which the log starts, or the zxid of one of its
+    /// transactions.</summary>
     public static Zxid PointOf(this Dice dice, LogModel log) => new(dice.AnyIn(log.Points));
 
-    /// <summary>Returns the given zxid or one of its neighbors in the same epoch.</summary>
+    /// <summary>Returns a random zxid that has the same epoch as the given zxid, and differs from it by at most
+    /// 1.</summary>
     public static Zxid ZxidNear(this Dice dice, long zxid) =>
         new(zxid == 0 ? 0 : Zxids.Of(Zxids.EpochOf(zxid), Math.Max(1, dice.Near(Zxids.CounterOf(zxid)))));
 
-    /// <summary>Returns the given number or one of its neighbors, but no number below <c>least</c>.</summary>
+    /// <summary>Returns a random number that differs from <c>number</c> by at most 1. A result below <c>least</c> is
+    /// raised to <c>least</c>.</summary>
     public static int NumberNear(this Dice dice, int number, int least = 0) => (int)Math.Max(least, dice.Near(number));
 }

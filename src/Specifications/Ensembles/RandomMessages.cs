@@ -2,7 +2,7 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Makes up messages for one server. The epochs, rounds and zxids in the messages are close to the server's
+/// <summary>Generates messages for one server. The epochs, rounds and zxids in the messages are close to the server's
 /// own, so that off-by-one errors show up.</summary>
 internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender)
 {
@@ -15,8 +15,8 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
     /// <summary>Returns a message of any kind, whatever the receiver's role is.</summary>
     public Message Any() => dice.AnyOf<Func<Message>>(Ballot, FromLeader, FromFollower, Heartbeat)();
 
-    /// <summary>Looks for a message to which the receiver must react in the given way. If a few attempts find no such
-    /// message, the result is a heartbeat.</summary>
+    /// <summary>Returns a random message that should cause the given reaction in its receiver. Returns a heartbeat if a
+    /// few attempts produce no such message.</summary>
     public Message Causing(Reaction reaction) => Enumerable.Range(0, Attempts).Select(_ => ForRole())
         .FirstOrDefault(message => receiver.ReactionTo(sender, message) == reaction) ?? Heartbeat();
 
@@ -37,7 +37,7 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
 
     private Message Heartbeat() => dice.OneIn(2) ? new Ping() : new Pong();
 
-    /// <summary>Returns a notification that supports the candidate for which the receiver votes.</summary>
+    /// <summary>Returns an election notification that votes for the same candidate as the receiving server.</summary>
     private Notification Agreement() => Ballot(receiver.Vote, receiver.Round,
         receiver.Vote.Candidate.Value == sender ? Standing.Leading : Standing.Looking);
 

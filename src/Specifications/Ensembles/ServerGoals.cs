@@ -2,11 +2,11 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Lists the situations that random runs of ZAB servers must reach. Each situation is recognized from one step
-/// of a server.</summary>
+/// <summary>Lists the coverage goals for ZAB: situations that the random runs must reach. Each goal is a condition on a
+/// single step of a server.</summary>
 internal static class ServerGoals
 {
-    /// <summary>The situations that occur often when real servers talk to each other.</summary>
+    /// <summary>The coverage goals that are often reached in a simulated ensemble of real servers.</summary>
     public static ImmutableArray<Reachable<Taken>> Common { get; } =
     [
         new("a candidate waits for more votes", step => step.Step.State.Settling),
@@ -22,7 +22,7 @@ internal static class ServerGoals
         new("a snapshot frees memory", step => step is { Input: SnapshotTaken, Step.Ignored: null }),
     ];
 
-    /// <summary>The situations that a server must reach when the simulation makes up its inputs.</summary>
+    /// <summary>The coverage goals for the simulation that gives random inputs to a single server.</summary>
     public static ImmutableArray<Reachable<Taken>> All { get; } =
     [
         .. Common,

@@ -31,7 +31,8 @@ internal sealed partial class ServerModel
 
     private bool HasEnoughVotes => Disk.MayVote && Candidate == self && IsQuorum([self, .. Electors]);
 
-    /// <summary>Whether every server has said that it never accepted an epoch (ZAB-VOTE-2).</summary>
+    /// <summary>Whether every server has reported that it has never accepted an epoch, which means that the ensemble is
+    /// new (ZAB-VOTE-2).</summary>
     private bool IsEnsembleNew =>
         Memory.AcceptedEpoch == 0 && Others.SequenceEqual(SendersOf(ballot => !ballot.HasAcceptedEpoch));
 
@@ -117,8 +118,8 @@ internal sealed partial class ServerModel
         if (HasEnoughVotes) BeginTerm(self);
     }
 
-    /// <summary>Discards the received votes after an election. Only a leader that hasn't chosen its epoch yet keeps the
-    /// votes of its supporters (ZAB-ELECT-9).</summary>
+    /// <summary>Discards the received votes after an election. As an exception, a new leader keeps its supporters'
+    /// votes until it has chosen its epoch (ZAB-ELECT-9).</summary>
     private void ForgetVotes() => Ballots = Leads && Term.Epoch == 0
         ? Ballots.RemoveRange(SendersOf(ballot => !ElectsThisServer(ballot)))
         : Ballots.Clear();

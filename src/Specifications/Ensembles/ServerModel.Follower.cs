@@ -63,8 +63,8 @@ internal sealed partial class ServerModel
         Applied = snapshot.Zxid.Value;
     }
 
-    /// <summary>Answers NEWEPOCH when the epoch is on disk. The follower promises to join the epoch only if it may vote
-    /// and hadn't accepted this epoch before (ZAB-DISC-5).</summary>
+    /// <summary>Responds to NEWEPOCH once the new epoch is on disk. The response counts toward the leader's quorum only
+    /// if the follower may vote and hadn't accepted this epoch before (ZAB-DISC-5).</summary>
     private void AnswerNewEpoch()
     {
         if (Term.Epoch > Memory.AcceptedEpoch) Store(new AcceptEpoch(Term.Epoch));

@@ -5,7 +5,8 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Specifies which messages a leader accepts from its followers, and when the leader steps down.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>Returns the last zxid that a follower has acknowledged while it had the right to vote, or 0.</summary>
+    /// <summary>Returns the last zxid that a follower has acknowledged. Returns 0 if the follower has acknowledged
+    /// nothing, or may not vote.</summary>
     public static long Acknowledged(Transcript dialog) =>
         MayVote(dialog) ? dialog.Latest<Ack>()?.Zxid.Value ?? dialog.Latest<AckNewLeader>()?.LastZxid.Value ?? 0 : 0;
 
@@ -51,8 +52,8 @@ internal sealed partial class ServerModel
         if (message is AckEpoch && IsEpochRefused()) EndTerm();
     }
 
-    /// <summary>Returns whether a quorum has answered NEWEPOCH, but too few followers can still promise to join the
-    /// epoch (ZAB-DISC-9).</summary>
+    /// <summary>Returns whether the leader's new epoch has failed: a quorum has responded to NEWEPOCH, but the epoch
+    /// can no longer win enough support (ZAB-DISC-9).</summary>
     private bool IsEpochRefused()
     {
         var voters = Followers(MayVote).ToLookup(follower => DialogWith(follower).Has<AckEpoch>());
@@ -66,7 +67,7 @@ internal sealed partial class ServerModel
         Require(new SetAlarm(Alarm.Heartbeat));
     }
 
-    /// <summary>A leader steps down unless it has heard from a quorum since the alarm <c>QuorumCheck</c> last rang
+    /// <summary>Makes the leader step down unless it has heard from a quorum since its previous quorum check
     /// (ZAB-BEAT-3).</summary>
     private void CheckQuorum()
     {

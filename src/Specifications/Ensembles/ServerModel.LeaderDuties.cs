@@ -5,8 +5,8 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Specifies how a leader chooses its epoch, synchronizes its followers and commits transactions.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>Takes each step of discovery, synchronization and broadcast for which the leader no longer has to
-    /// wait.</summary>
+    /// <summary>Performs all actions that the leader can take now in discovery, synchronization and
+    /// broadcast.</summary>
     private void DoLeaderDuties()
     {
         if (Term.Epoch == 0 && IsQuorum([self, .. Followers(MayVote)])) ChooseEpoch();
@@ -21,8 +21,8 @@ internal sealed partial class ServerModel
         if (IsQuorum(synchronized)) DoBroadcastDuties();
     }
 
-    /// <summary>A quorum has the leader's history on disk, so the leader commits transactions and lets its followers
-    /// serve clients (ZAB-SYNC-11, ZAB-SYNC-12, ZAB-BCAST-5).</summary>
+    /// <summary>Commits transactions and lets the followers serve clients, once a quorum has the leader's history on
+    /// disk (ZAB-SYNC-11, ZAB-SYNC-12, ZAB-BCAST-5).</summary>
     private void DoBroadcastDuties()
     {
         if (!Term.ServesClients) ApplyUpTo(Log.Last);

@@ -17,8 +17,8 @@ internal sealed partial class ServerModel
         return Reaction.Ignore;
     }
 
-    /// <summary>Returns the messages that this server has exchanged with its leader or with one of its followers. For
-    /// any other server, the result is empty.</summary>
+    /// <summary>Returns the messages that this server has exchanged with the server <c>peer</c>. The result is empty
+    /// unless <c>peer</c> is this server's leader or one of its followers.</summary>
     public Transcript DialogWith(int peer) => Term.Dialogs.GetValueOrDefault(peer, Transcript.Empty);
 
     private static Reaction AcceptUnless(bool endsTerm) => endsTerm ? Reaction.EndTerm : Reaction.Accept;
@@ -61,7 +61,8 @@ internal sealed partial class ServerModel
             Term = Term with { Dialogs = Term.Dialogs.SetItem(peer, DialogWith(peer).Add(message)) };
     }
 
-    /// <summary>Opens a link to another server. An older link to the same server counts as broken.</summary>
+    /// <summary>Opens a link to another server. If a link to that server is already open, the model first handles the
+    /// old link as broken.</summary>
     private void Open(int peer)
     {
         Take(new Disconnected(new(peer)));

@@ -7,7 +7,8 @@ namespace Reference.Specifications.Ensembles;
 /// <see cref="After"/> returns a changed copy, so callers can treat a model as immutable.</remarks>
 internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskModel disk)
 {
-    /// <summary>Replaces the explanation in an effect, because the wording of log messages isn't specified.</summary>
+    /// <summary>A placeholder for the text of a log message, because the specification doesn't prescribe the
+    /// wording.</summary>
     public const string AnyReason = "(any reason)";
 
     public int Self => self;

@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Simulates one real ZAB server, and makes up the messages of all other servers. Each step of the real server
-/// is compared with <see cref="ServerModel"/>.</summary>
+/// <summary>Simulates one real ZAB server, and generates the messages of all other servers. Each step of the real
+/// server is compared with <see cref="ServerModel"/>.</summary>
 internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld<ServerWorld>, INarrator<ServerWorld>
 {
     private CheckedServer _server = null!;
@@ -66,8 +66,8 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
         if ((Kind)move.Kind is Kind.ValidMessage or Kind.Disk) TryFatalMessage();
     }
 
-    /// <summary>Gives a copy of the server a message that must make it stop leading or following. If the copy reacts
-    /// correctly, the run continues without this message, so that the server can reach the next phase.</summary>
+    /// <summary>Tests on a copy of the server that a fatal message makes the server stop leading or following. If the
+    /// copy reacts correctly, the run continues with the original server, which can then reach later phases.</summary>
     private void TryFatalMessage()
     {
         if (Broken is not null || Model.Links.IsEmpty || Model.Phase is Phase.Election or Phase.Broadcast) return;

@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Records what has happened since a server began to lead, or to follow its present leader.</summary>
 internal sealed record Term
 {
-    /// <summary>The value for a server that neither leads nor follows.</summary>
+    /// <summary>The empty term of a server that is neither a leader nor a follower.</summary>
     public static Term None { get; } = new();
 
     public int? Leader { get; init; }

@@ -3,7 +3,7 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that a follower's messages can't mislead its leader about the follower's right to vote.</summary>
+/// <summary>Checks that a follower's messages tell its leader correctly whether the follower may vote.</summary>
 internal static class VotingRights
 {
     private static readonly Requirement

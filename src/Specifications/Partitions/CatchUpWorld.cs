@@ -8,8 +8,8 @@ namespace Reference.Specifications.Partitions;
 /// and replicas with outdated logs become leaders.</summary>
 internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, IWorld<CatchUpWorld>
 {
-    /// <summary>To catch up, a follower may send one request for each leader epoch in its log, plus this number of
-    /// requests.</summary>
+    /// <summary>The number of extra requests that a follower may use to catch up, beyond one request for each leader
+    /// epoch in its log.</summary>
     private const int SpareRequests = 5;
 
     private const string InsideBatch = "the leader's log starts inside a batch that the follower needs",
@@ -24,7 +24,7 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
     private ReplicaHost _follower = null!;
     private LeaderModel _leader = new(new(0, [], new(0)), []);
 
-    /// <summary>The logs that the leaders have had so far. The next leader can have any of these logs.</summary>
+    /// <summary>The logs of earlier leaders. The simulation may give any of these logs to the next leader.</summary>
     private ImmutableList<LeaderModel> _earlier = [];
 
     /// <summary>The batches that the follower has appended and hasn't truncated.</summary>

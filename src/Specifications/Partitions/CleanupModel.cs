@@ -2,7 +2,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Specifies which segments of a log retention deletes, and which segments compaction rewrites.</summary>
+/// <summary>Specifies which log segments are deleted by retention, and which are rewritten by compaction.</summary>
 /// <param name="segments">All segments of the log, oldest first.</param>
 /// <param name="committed">The records below this offset are committed and on disk.</param>
 /// <param name="nowMs">The current time.</param>

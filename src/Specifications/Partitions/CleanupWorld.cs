@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Makes up small logs and settings, and checks retention, compaction and the low and high watermarks. Each
-/// event uses a new log.</summary>
+/// <summary>Checks retention, compaction and the low and high watermarks on small random logs with random settings.
+/// Each step of the simulation generates a new log.</summary>
 internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWorld>
 {
     /// <summary>The upper bound of most random sizes, times and settings. With small numbers, a size or an age often

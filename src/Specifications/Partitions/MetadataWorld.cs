@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Checks the types for sets of brokers, ids and leader-epoch histories against plain collections and numbers.
-/// The model of a replica uses some of these types, so it can't notice their bugs.</summary>
+/// <summary>Compares the data types for broker sets, ids and leader-epoch histories with plain collections and numbers.
+/// These types need their own check, because the real replica and its model share some of them.</summary>
 internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<MetadataWorld>
 {
     private const int Brokers = 5;
@@ -86,7 +86,8 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
     private ImmutableArray<EpochStart> AnyEpochFile() =>
         [.. Column().Zip(Column(), (epoch, offset) => new EpochStart(new(epoch), offset))];
 
-    /// <summary>Returns the numbers for one column of an epoch file. The numbers usually increase.</summary>
+    /// <summary>Returns random numbers to use as the epochs or the start offsets in a leader-epoch file. The numbers
+    /// usually increase.</summary>
     private IEnumerable<int> Column() => Dice.OneIn(4) ? AnyNumbers() : Dice.SomeOf(Enumerable.Range(0, Brokers));
 
     private void ReadEpochs(ImmutableArray<EpochStart> file)

@@ -2,7 +2,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Names the situations that the runs of one replica must reach.</summary>
+/// <summary>Lists the coverage goals: situations that the random runs of a single replica must reach.</summary>
 internal sealed partial class OneReplicaWorld
 {
     private static readonly ImmutableArray<Reachable<ReplicaEffect>> EffectGoals =

@@ -79,7 +79,8 @@ internal sealed partial class OneReplicaWorld(Replica replica) : DrawnWorld<OneR
         _ => StrayMessage(),
     };
 
-    /// <summary>Returns a message that may be meant for a role that the replica doesn't have.</summary>
+    /// <summary>Returns a random message regardless of the replica's role. For example, a follower may get a message
+    /// that is meant for a leader.</summary>
     private ReplicaInput StrayMessage() => Dice.AnyOf(InputFor(Event.Produce), Inputs.Fetch(),
         Inputs.StoreResponse(null), LeadersResponse(toFetch: false), LeadersResponse(toFetch: _host.HasFetched));
 

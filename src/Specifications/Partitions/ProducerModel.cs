@@ -18,8 +18,8 @@ internal sealed class ProducerModel(ImmutableArray<ProducerBatch> log, long prod
     public int NextSequence =>
         Batches is [.., var last] ? (int)(((long)last.FirstSequence + last.Records) % SequenceNumbers) : 0;
 
-    /// <summary>If the batch repeats one of the producer's latest batches, returns the offset of the first copy.
-    /// Otherwise, returns null.</summary>
+    /// <summary>If the batch is a duplicate of one of the producer's latest batches, returns the offset of the original
+    /// batch. Otherwise, returns null.</summary>
     public long? OffsetOfCopy(ProducerBatch batch) => Batches.TakeLast(MaxInFlight)
         .Where(copy => copy with { BaseOffset = batch.BaseOffset } == batch).Min(copy => (long?)copy.BaseOffset);
 

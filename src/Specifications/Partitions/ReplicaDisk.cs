@@ -51,8 +51,8 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
         _ => this,
     };
 
-    /// <summary>Removes the records from the given offset on. As in a power failure, the files with the leader epochs
-    /// and the high watermark don't change.</summary>
+    /// <summary>Simulates a power failure that loses all records from the given offset on. The stored leader epochs and
+    /// the stored high watermark don't change.</summary>
     public ReplicaDisk LoseFrom(long offset) => this with
     {
         End = offset,

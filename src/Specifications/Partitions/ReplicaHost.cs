@@ -20,7 +20,8 @@ internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
     /// <summary>The offset up to which the running flush writes the log, or null if no flush is running.</summary>
     public long? FlushingTo { get; init; }
 
-    /// <summary>Returns the broker after it has carried out one effect of the given input.</summary>
+    /// <summary>Carries out one effect that the replica has returned for <c>input</c>, and returns the simulated
+    /// broker's new state.</summary>
     public ReplicaHost Run(ReplicaEffect effect, ReplicaInput input) => effect switch
     {
         SetAlarm e => this with { Timers = Timers.Remove(e.Alarm).Add(e.Alarm) },

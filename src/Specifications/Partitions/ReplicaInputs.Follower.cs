@@ -3,7 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Makes up the responses that a leader sends to a follower.</summary>
+/// <summary>Generates the responses that a leader sends to a follower.</summary>
 internal sealed partial class ReplicaInputs
 {
     public LeaderUnreachable NoResponse() => new(Epoch());

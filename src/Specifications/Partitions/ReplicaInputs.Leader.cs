@@ -2,7 +2,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Makes up the requests that producers and followers send to a leader.</summary>
+/// <summary>Generates the requests that producers and followers send to a leader.</summary>
 internal sealed partial class ReplicaInputs
 {
     public ProduceReceived Produce(long token, ReplicaDisk disk)
@@ -31,7 +31,8 @@ internal sealed partial class ReplicaInputs
         return Usually(fetch, fetch with { Registered = new(dice.Near(known.Value)) });
     }
 
-    /// <summary>Returns a producer's next batch, a repeated batch, or a batch with wrong numbers.</summary>
+    /// <summary>Returns a batch from an idempotent producer. The batch is the next in sequence, a duplicate, or wrongly
+    /// numbered.</summary>
     private ProducerBatch NumberedBatch(ReplicaDisk disk, long producerId)
     {
         var producer = new ProducerModel(disk.Numbered, producerId);

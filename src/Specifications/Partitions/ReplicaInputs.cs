@@ -3,7 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Makes up random inputs for a replica. Most inputs fit the replica's state, and the others are stale or
+/// <summary>Generates random inputs for a replica. Most inputs fit the replica's state, and the others are stale or
 /// slightly wrong.</summary>
 internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long nowMs)
 {

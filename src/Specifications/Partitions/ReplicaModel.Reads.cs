@@ -27,7 +27,8 @@ internal sealed partial record ReplicaModel
         var error => new(error, Absent.EpochEnd),
     };
 
-    /// <summary>Returns the error for a request that names the given leader epoch, or None.</summary>
+    /// <summary>Checks a request's leader epoch, and whether the replica may serve the request. Returns the error, or
+    /// <c>None</c> if the request is accepted.</summary>
     private ReplicaError Admit(LeaderEpoch epoch, bool mayServe)
     {
         var namesEpoch = epoch != LeaderEpoch.None;

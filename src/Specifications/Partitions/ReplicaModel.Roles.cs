@@ -11,7 +11,8 @@ internal sealed partial record ReplicaModel
     /// <summary>The latest leader epoch that the replica knows from the controller or from its disk.</summary>
     public LeaderEpoch Epoch { get; private set; }
 
-    /// <summary>The latest partition state that the replica knows, or null before the first command.</summary>
+    /// <summary>The latest partition state that the replica knows, or null before the controller's first
+    /// command.</summary>
     public PartitionState? Partition { get; private set; }
 
     public BrokerSet Replicas { get; private set; } = [];

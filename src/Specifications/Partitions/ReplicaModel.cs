@@ -43,8 +43,8 @@ internal sealed partial record ReplicaModel
 
     public ReplicaSettings Settings { get; private set; }
 
-    /// <summary>The effects that the latest input must cause, in any order. The list omits effects for which
-    /// <c>IsJudgedByResult</c> returns true.</summary>
+    /// <summary>The effects that the real replica must return for the latest input, in any order. The list omits
+    /// effects that the model doesn't predict, such as truncations (see <c>IsJudgedByResult</c>).</summary>
     public ImmutableArray<ReplicaEffect> Expected { get; private set; } = [];
 
     /// <summary>Whether the replica can't go on until its log is flushed to disk.</summary>
@@ -58,7 +58,8 @@ internal sealed partial record ReplicaModel
     public static bool IsJudgedByResult(ReplicaEffect effect) =>
         effect is WriteEpoch or AppendFetched or Truncate or TruncateFully or MoveLogStart or Flush or StopFetching;
 
-    /// <summary>Returns the model after an input. The model reads the disk only to find idempotent producers.</summary>
+    /// <summary>Returns a copy of this model that has handled an input. The model uses <c>disk</c> only to look up the
+    /// batches of idempotent producers.</summary>
     public ReplicaModel After(ReplicaInput input, ReplicaDisk disk)
     {
         var next = this with { Expected = [], RefusesBatch = false };

@@ -16,8 +16,9 @@ internal static class EffectComparison
 
     private enum Receiver { Client, Server, Timer, Zab }
 
-    /// <summary>Creates a proposal that says only whether a write succeeds or why it fails. A <c>Barrier</c> stands for
-    /// every successful write, because the resulting znodes are compared separately.</summary>
+    /// <summary>Creates a simplified proposal that shows only whether a write succeeds, or why it fails. Every
+    /// successful write is replaced by the placeholder <c>Barrier</c>, because its changes to znodes are compared
+    /// separately.</summary>
     public static Propose Proposal(Header header, Fail? refusal) =>
         new(new(header, (Operation?)refusal ?? new Barrier()));
 

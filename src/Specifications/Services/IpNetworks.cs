@@ -3,8 +3,8 @@ using System.Net;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Specifies the IP addresses and networks in ACLs (COORD-ACL-5). This class writes addresses and networks as
-/// strings of zeros and ones. An address belongs to a network if it begins with the network's string.</summary>
+/// <summary>Specifies the IP addresses and networks in ACLs (COORD-ACL-5). This class represents both as strings of
+/// bits. An address belongs to a network if the network's bits are a prefix of the address's bits.</summary>
 internal static class IpNetworks
 {
     public static bool IsValid(string network) => NetworkBits(network) is not null;

@@ -63,8 +63,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         Mode: dice.OneIn(4) ? CreateMode.Container : Any<CreateMode>(),
         WantsStat: dice.OneIn(2));
 
-    /// <summary>Creates a write that often fails several checks. The error in the response shows which check the leader
-    /// makes first.</summary>
+    /// <summary>Creates a write request that is often invalid in several ways at once. The error in the response shows
+    /// which condition the leader checks first.</summary>
     private WriteRequest WriteWithSeveralMistakes()
     {
         var path = dice.AnyOf(Path(), dice.OddPath(), Misspelled(ChildPath()));
@@ -108,8 +108,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     private Request DataOrChildren() => dice.OneIn(2) ? new GetDataRequest(Path(), !dice.OneIn(3))
         : new GetChildrenRequest(Path(), !dice.OneIn(3), dice.OneIn(2));
 
-    /// <summary>Creates the request with which a reconnected client restores its watches. The last zxid that the client
-    /// has seen is close to the zxid of a znode's last change.</summary>
+    /// <summary>Creates the request with which a reconnected client restores its watches. To test boundary cases, the
+    /// zxid in the request differs by at most 1 from the zxid of a znode's last change.</summary>
     private SetWatchesRequest SetWatches()
     {
         var (path, znode) = dice.AnyIn(data.Znodes);
@@ -127,7 +127,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         _ => CreatedPath(),
     };
 
-    /// <summary>Returns the given path in capital letters, without its first slash, or with a final slash.</summary>
+    /// <summary>Misspells a path in one of three ways: converts it to capital letters, removes its first slash, or
+    /// appends a slash.</summary>
     private string Misspelled(string path) => dice.AnyOf(path.ToUpperInvariant(), path.TrimStart('/'), path + "/");
 
     /// <summary>Returns a prefix for <c>getEphemerals</c>. The prefix often matches or nearly matches one of the

@@ -4,15 +4,15 @@ namespace Reference.Specifications.Services;
 
 /// <summary>Specifies what one server must send to clients and to other servers, and which timers it must
 /// set.</summary>
-/// <remarks>The models of all servers share one log, which contains the znodes after each transaction. Each model knows
-/// how much of this log its server has applied.</remarks>
+/// <remarks>The models of all servers share one log. Each log entry holds the state of all znodes after one
+/// transaction. Each model knows how much of this log its server has applied.</remarks>
 internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableArray<LogEntry> log, int position)
 {
     /// <summary>The sessions whose activity this server hasn't reported to the leader yet.</summary>
     private ImmutableArray<SessionId> _active = [];
 
-    /// <summary>The log that the models of all servers share, as this model last saw it. The log includes proposals
-    /// that aren't committed.</summary>
+    /// <summary>This model's latest copy of the transaction log that all simulated servers share. The log includes
+    /// proposals that aren't committed.</summary>
     public ImmutableArray<LogEntry> Log { get; private set; } = log;
 
     /// <summary>The index of the last log entry that this server has applied.</summary>
@@ -33,8 +33,8 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     /// <summary>The effects that the real server must have produced for its last input.</summary>
     public ImmutableArray<Effect> Effects { get; private set; } = [];
 
-    /// <summary>Returns a copy of this model that has handled an input. The model takes only two choices from the real
-    /// server: the id of a new session, and the order in which sessions expire.</summary>
+    /// <summary>Returns a copy of this model that has handled an input. The model doesn't predict the id of a new
+    /// session or the order in which sessions expire, so it copies both from the real server.</summary>
     public ServerModel After(Input input, ImmutableArray<LogEntry> sharedLog, Step<ServerState, Effect> real)
     {
         var next = (ServerModel)MemberwiseClone();

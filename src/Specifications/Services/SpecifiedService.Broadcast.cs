@@ -14,7 +14,7 @@ internal sealed partial class SpecifiedService
 
     private ImmutableArray<LogEntry> _log = [];
 
-    /// <summary>The real transaction for each entry of the model's log.</summary>
+    /// <summary>The transactions that the real servers apply, one for each entry in the model's log.</summary>
     private ImmutableArray<Transaction> _transactions = [Empty];
 
     /// <summary>The index of the last committed entry of the log.</summary>
@@ -46,8 +46,8 @@ internal sealed partial class SpecifiedService
         if (Dice.OneIn(8)) Misuse(_servers[node]);
     }
 
-    /// <summary>Begins a new epoch. A random number of the previous leader's oldest uncommitted proposals are
-    /// committed, and the rest are dropped.</summary>
+    /// <summary>Begins a new epoch. The previous leader's uncommitted proposals are committed up to a random point, and
+    /// the later ones are dropped.</summary>
     private void BeginEpoch()
     {
         _epoch += 1 + Dice.Below(2);

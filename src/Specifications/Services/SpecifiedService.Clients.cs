@@ -29,8 +29,8 @@ internal sealed partial class SpecifiedService
         if (Dice.OneIn(3)) Settle();
     }
 
-    /// <summary>A client asks for a new session. Sometimes the simulation repeats the random numbers from which a
-    /// server computes session ids, so that two sessions would have the same id.</summary>
+    /// <summary>Makes a client ask for a new session. Sometimes the simulation gives the server the same random numbers
+    /// as before, to provoke a collision of session ids.</summary>
     private void OpenSession(int node, ConnectRequested request)
     {
         var random = new Draws((ulong)Dice.Below(int.MaxValue));
@@ -45,8 +45,8 @@ internal sealed partial class SpecifiedService
         (_lastDraws, _lastNewSession) = (draws, id);
     }
 
-    /// <summary>A client asks to continue an earlier session, which may have ended. Sometimes the simulation forges a
-    /// confirmation of the session, which arrives before the leader's response.</summary>
+    /// <summary>Makes a client ask to resume an earlier session, which may have ended. Sometimes the server gets a
+    /// forged confirmation of the session before the leader's real response.</summary>
     private void ContinueSession(int node, ConnectRequested request, AnswerConnect old)
     {
         var isWrong = Dice.OneIn(4);
@@ -67,8 +67,8 @@ internal sealed partial class SpecifiedService
             Give(node, new Requested(client.Id, ++_requests, draw(new(Dice, _log[^1].Data, client)), Now));
     }
 
-    /// <summary>Chooses a client of a server. Sometimes the client's session isn't confirmed yet, or its connection is
-    /// already closed.</summary>
+    /// <summary>Picks a random client of a server. The result may be a client whose session isn't confirmed yet, or
+    /// whose connection is already closed.</summary>
     private ClientModel AnyClient(int node)
     {
         var clients = _servers[node].Model.Clients;

@@ -148,6 +148,6 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
 
     private void Store(int node, SimulatedServer server) => _servers = _servers.SetItem(node, server);
 
-    /// <summary>Adds an item to a list that keeps only its few newest items.</summary>
+    /// <summary>Adds an item to a short list, and drops the oldest item if the list is full.</summary>
     private static ImmutableArray<T> WithNewest<T>(ImmutableArray<T> items, T item) => [.. items.TakeLast(4), item];
 }

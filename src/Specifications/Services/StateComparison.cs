@@ -45,8 +45,8 @@ internal static class StateComparison
             ?? (actual.Leadership is { } leadership ? CompareLeader(specified, leadership) : null);
     }
 
-    /// <summary>Checks the fields of a server's state that only invariants read. If these fields were wrong, the
-    /// invariants could miss a bug.</summary>
+    /// <summary>Checks the fields that a server keeps only so that invariants can be evaluated. If these fields were
+    /// wrong, the invariants could miss a bug.</summary>
     public static Broken? CheckFactsForInvariants(Input input, ServerState before, ServerState after) => input switch
     {
         ConnectRequested i when after.Connections.ContainsKey(i.Connection)

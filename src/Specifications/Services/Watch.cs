@@ -9,7 +9,7 @@ internal sealed record Watch(WatchKind Kind, string Path)
 {
     public bool FiresOnce => Kind is WatchKind.Data or WatchKind.Child;
 
-    /// <summary>Returns whether a znode is the given root of a subtree, or lies anywhere below this root.</summary>
+    /// <summary>Returns whether <c>path</c> is the znode <c>root</c> or one of its descendants.</summary>
     public static bool IsInSubtree(string path, string root) =>
         path == root || path != "/" && IsInSubtree(Specification.ParentOf(path), root);
 

@@ -12,7 +12,7 @@ internal static class Wording
     public static Broken For(this Broken broken, string subject) =>
         broken with { Facts = $"for {subject}, {broken.Facts}" };
 
-    /// <summary>Describes an input with words that can follow the name of a server.</summary>
+    /// <summary>Describes an input as the rest of a sentence that begins with the server's name.</summary>
     public static string Of(Input input) => Printable(input switch
     {
         Activated i => $"enters epoch {i.Epoch}, whose leader is server {i.Leader}, at {i.At.NowMs} ms",
@@ -28,7 +28,7 @@ internal static class Wording
         _ => $"gets {input}",
     });
 
-    /// <summary>Describes an effect with words that can follow the name of a server.</summary>
+    /// <summary>Describes an effect as the rest of a sentence that begins with the server's name.</summary>
     public static string Of(Effect effect) => Printable(effect switch
     {
         Propose e => $"proposes {Of(e.Transaction.Operation)} for {Cause(e.Transaction.Header)}",

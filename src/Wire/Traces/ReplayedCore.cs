@@ -1,6 +1,6 @@
 namespace Reference.Wire.Traces;
 
-/// <summary>A state machine in a replay, which gets the recorded inputs of a trace.</summary>
+/// <summary>A state machine that replays the inputs recorded in a trace.</summary>
 internal interface IReplayedCore
 {
     string Kind { get; }
@@ -10,7 +10,8 @@ internal interface IReplayedCore
     long Steps { get; }
 
     /// <summary>Repeats a recorded step, and compares the result with the recorded hashes.</summary>
-    /// <exception cref="InvalidDataException">The result differs, or violates an invariant.</exception>
+    /// <exception cref="InvalidDataException">The step's result differs from the trace, or violates an
+    /// invariant.</exception>
     void Repeat(object input, StepHashes recorded, IReadOnlyList<string> effectNames);
 
     /// <summary>Checks the invariants of the state in which the trace ends.</summary>

@@ -16,7 +16,7 @@ internal sealed class StepHasher<TState, TInput, TEffect>(TracedCore<TState, TIn
 
     private long _sketchesLeft;
 
-    /// <summary>Whether the state of the latest step was hashed completely.</summary>
+    /// <summary>Whether the latest step's hash covers the whole state, and not just a part of it.</summary>
     public bool HashedWholeState { get; private set; }
 
     public StepHashes Next(in Step<TState, TEffect> step) => new((uint)HashOf(step.Effects), (uint)HashOf(step.State));

@@ -36,7 +36,8 @@ public sealed partial class TraceCodec
     /// <exception cref="InvalidDataException">This build doesn't know the type of the value.</exception>
     public partial object ReadAny(ref MessagePackReader r);
 
-    /// <summary>Returns the bytes of a single value, so that a value without a fingerprint can be hashed.</summary>
+    /// <summary>Serializes a single value. The bytes are used to hash values whose types have no fingerprint
+    /// function.</summary>
     internal static ReadOnlySpan<byte> Encode(object value)
     {
         var bytes = new ArrayBufferWriter<byte>();

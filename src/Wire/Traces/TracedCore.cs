@@ -20,8 +20,8 @@ public sealed record TracedCore<TState, TInput, TEffect>(
     /// limit.</summary>
     public Func<TState, ulong> Sketch { get; init; } = state => Fingerprint.Of(state);
 
-    /// <summary>Returns how many items of a state, such as transactions or znodes, <see cref="Sketch"/> doesn't
-    /// visit.</summary>
+    /// <summary>Estimates the size of a state by counting the items, such as transactions or znodes, that the quick
+    /// hash <see cref="Sketch"/> leaves out.</summary>
     public Func<TState, int> CountItems { get; init; } = _ => 0;
 
     /// <inheritdoc/>

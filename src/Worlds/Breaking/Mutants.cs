@@ -16,9 +16,9 @@ public static class Mutants
         ?? throw new InvalidDataException(
             $"there is no world {of.World}{(of.Mutant is null ? "" : $" with the mutant {of.Mutant}")}");
 
-    /// <summary>Returns the simulation with the given name. The parameter <c>mutant</c> names a known bug or a wrong
-    /// rule, or is null if all rules are correct. For a known bug, <c>invariant</c> selects the usual search or the
-    /// search without narrow invariants.</summary>
+    /// <summary>Returns the simulation with the given name. The parameter <c>mutant</c> names a bug to insert, or is
+    /// null for the correct code. A known bug can have different simulations for <c>zoo</c> and <c>zoo --by-harm</c>,
+    /// and <c>invariant</c> chooses between them.</summary>
     /// <remarks>Returns null if a name is unknown.</remarks>
     public static Stage? Stage(string world, string? mutant, string? invariant = null)
     {

@@ -5,7 +5,7 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>A search for an election among three servers that never ends.</summary>
+/// <summary>Checks whether a leader election among three servers can go on forever.</summary>
 /// <param name="Name">The name of the simulation in commands and files.</param>
 /// <param name="Faults">Describes the faults of the simulation in words.</param>
 /// <param name="Crashes">The maximum number of crashes in one run.</param>

@@ -11,16 +11,17 @@ public sealed partial record ClusterWorld
     /// each broker.</summary>
     private const int RecoveryRounds = 40;
 
-    /// <summary>For how many time steps the requests of one broker to ZooKeeper are delayed.</summary>
+    /// <summary>The number of time steps for which the simulation holds back one broker's requests to
+    /// ZooKeeper.</summary>
     private const int DelayRounds = 20;
 
-    /// <summary>For each broker, the state of the partition as far as the broker knows it.</summary>
+    /// <summary>Each broker's view of the partition's state.</summary>
     private IEnumerable<PartitionState?> KnownStates =>
         Enumerable.Range(0, _brokers.Length).Select(i => _data.Broker(i).State.Partition);
 
     /// <summary>Returns a simulation that also checks that the cluster recovers after faults. All stopped brokers
-    /// restart, and all brokers must then agree on the partition's leader. In each tested scenario, the requests of
-    /// a different broker reach ZooKeeper late.</summary>
+    /// restart, and all brokers must then agree on the partition's leader. Each check picks one broker, and
+    /// delays that broker's requests to ZooKeeper.</summary>
     public Recovering<ClusterWorld> WithRecovery() => new(this, Recover, variants: _brokers.Length);
 
     private static void Recover(RecoveryRun<ClusterWorld> run)

@@ -28,8 +28,8 @@ public static class EnsembleWorlds
             ?? (settings => new Peer(settings))) { Grain = Grain.Oracle, Rounds = rounds, Judged = judged.IsDefault ? []
             : judged };
 
-    /// <summary>Returns the settings of an ensemble with elections. By default, no server gives up because of a
-    /// timeout.</summary>
+    /// <summary>Returns the settings for simulating an ensemble that elects its leaders. By default, the servers never
+    /// time out.</summary>
     public static ZabSetup Full(Func<PeerSettings, Peer>? rules = null, int servers = 3, int rounds = 2, int epochs = 2,
         int crashes = 1, int breaks = 0, int proposals = 1, int timeOuts = 0,
         ImmutableArray<string> judged = default) =>

@@ -8,11 +8,12 @@ namespace Reference.Worlds.Ensembles;
 /// or a returning server could end a stall, and so hide a bug.</remarks>
 public static class PendingWrites
 {
-    /// <summary>How many time steps the leader may take. In one time step, each connection delivers one
-    /// message.</summary>
+    /// <summary>The maximum number of time steps that the leader may take to commit its pending writes. In one time
+    /// step, each connection delivers one message.</summary>
     private const int Rounds = 20;
 
-    /// <summary>Creates an ensemble of three servers, in which the simulation appoints a leader once.</summary>
+    /// <summary>Creates a simulated ensemble of three servers. The servers hold no election: the simulation appoints
+    /// the run's only leader.</summary>
     public static Recovering<ZabWorld> Start(Func<PeerSettings, Peer> rules, ImmutableArray<string> judged)
     {
         var setup = EnsembleWorlds.Oracle(rules, rounds: 1, proposals: 3, judged: judged);
@@ -21,7 +22,7 @@ public static class PendingWrites
 
     private static void Finish(RecoveryRun<ZabWorld> run)
     {
-        // Let time pass first, so that followers that are still catching up complete the leader's quorum.
+        // Let time pass first, because the leader may have a quorum only after more followers have caught up.
         run.Repeat(Rounds, () => Round(run));
         var committed = Liveness.ProposalsAreCommitted.Of<ZabWorld>(w => [.. w.Servers.Select(s => s.State)]);
         run.Await(committed, Rounds, () => Round(run), Describe);

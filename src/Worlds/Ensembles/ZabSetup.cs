@@ -12,8 +12,8 @@ public enum Grain
     /// <remarks>This is for random runs.</remarks>
     Whole,
 
-    /// <summary>The simulation runs complete servers with elections, but is simple enough for the explorer. Servers
-    /// never repeat their votes, and <see cref="ZabSetup.TimeOuts"/> limits how often a server gives up.</summary>
+    /// <summary>The simulation runs complete servers with elections, but stays small enough for a search of its states.
+    /// Servers never resend their votes, and <see cref="ZabSetup.TimeOuts"/> limits the number of timeouts.</summary>
     /// <remarks>A crashed server restarts at once.</remarks>
     Full,
 
@@ -84,8 +84,8 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// has an effect only in simulations without elections.</summary>
     public bool AnyLeader { get; init; }
 
-    /// <summary>Whether the first leader that the simulation appoints is always server 1. If all servers begin alike,
-    /// the omitted runs differ from the remaining runs only in the servers' ids.</summary>
+    /// <summary>Whether the simulation always appoints server 1 as the first leader. If all servers start in the same
+    /// state, another first leader would give the same runs with the server ids swapped.</summary>
     public bool FirstLeaderIsFixed { get; init; }
 
     /// <summary>Returns whether the invariant with the given number is checked.</summary>

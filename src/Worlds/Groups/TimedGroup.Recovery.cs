@@ -13,8 +13,8 @@ public sealed partial record TimedGroup
     private const int RecoveryRounds =
         (2 * TimedGroupSetup.MaxPollMs + TimedGroupSetup.SessionMs) / TimedGroupSetup.TickMs;
 
-    /// <summary>For how many clock ticks a member's heartbeats are lost. A whole rebalance fits into this
-    /// time.</summary>
+    /// <summary>The number of clock ticks during which the network drops a member's heartbeats. This outage is long
+    /// enough for a whole rebalance.</summary>
     private const int OutageRounds = TimedGroupSetup.MaxPollMs / TimedGroupSetup.TickMs + 1;
 
     /// <summary>The index of the member whose heartbeats are being lost, or null.</summary>

@@ -5,12 +5,13 @@ using static Reference.Worlds.Zoo.ZooBug;
 
 namespace Reference.Worlds.Zoo;
 
-/// <summary>Lists the invariants that were made for a single known bug, and finds these bugs without them.</summary>
-/// <remarks>An invariant is narrow if at most one known bug needs it, and if it only repeats the rule that this bug
-/// violates. An invariant about the data or the responses that clients get isn't narrow. See spec/zoo.md.</remarks>
+/// <summary>Lists the narrow invariants, each of which was written to detect just one known bug. Also provides searches
+/// that find the same bugs with general checks only.</summary>
+/// <remarks>A narrow invariant only restates the rule that one known bug violates, and isn't needed to find any other
+/// known bug. An invariant about the data or the responses that clients get isn't narrow. See spec/zoo.md.</remarks>
 public static class NarrowInvariants
 {
-    /// <summary>The ids of all narrow invariants.</summary>
+    /// <summary>The ids of the invariants that were written to detect just one known bug.</summary>
     public static ImmutableArray<string> All { get; } =
     [
         "ZAB-INV-2", "ZAB-INV-8", "ZAB-INV-16", "ZAB-INV-17", "ZAB-INV-18", "ZAB-INV-19", "ZAB-INV-20",
@@ -20,11 +21,12 @@ public static class NarrowInvariants
         "GROUP-INV-8", "GROUP-INV-9", "GROUP-INV-10",
     ];
 
-    /// <summary>Returns whether the usual search for a bug checks a narrow invariant.</summary>
+    /// <summary>Returns whether the default search for a bug uses an invariant that was written for just one known
+    /// bug.</summary>
     public static bool UsesNarrowInvariant(this ZooBug bug) => bug.Invariants.Any(All.Contains);
 
-    /// <summary>Returns the same bug with a search that checks no narrow invariant. The search must find the harm that
-    /// the bug does, such as lost data or a cluster that never recovers.</summary>
+    /// <summary>Returns a copy of a known bug's entry that uses no invariant written for just one bug. The search must
+    /// then detect the harm that the bug does, such as lost data or a cluster that never recovers.</summary>
     public static ZooBug ByHarm(this ZooBug bug) => bug.Id switch
     {
         "A6" => bug.In(FiveServers, BySimulation, "ZAB-LIVE-1"),

@@ -115,8 +115,8 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
         ? ResultOf(ExploreHome(variant, seed, BoundsOf(effort)), seed)
         : ResultOf(Home.Unguarded(variant).Simulate(seed, effort.Runs));
 
-    /// <summary>Explores this bug's simulation. If the servers begin alike and hold no elections, their ids don't
-    /// matter, so the explorer tries only one server as the first leader.</summary>
+    /// <summary>Explores the simulation in which this bug shows up. If the servers start in the same state and hold no
+    /// elections, they are interchangeable, so only one of them is tried as the first leader.</summary>
     private Exploration ExploreHome(Variant variant, ulong seed, Bounds bounds) =>
         Home.Packed?.Invoke(variant) is { Grain: Grain.Oracle, Disks: [], Late: [] } setup
             ? Explorer.Run(new ZabModel(setup with { FirstLeaderIsFixed = true }, seed), bounds)

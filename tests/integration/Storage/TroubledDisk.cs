@@ -21,7 +21,7 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
     /// file.</summary>
     public Func<string, bool> HasNoRoom { get; init; } = _ => false;
 
-    /// <summary>No background flush finishes before this task has completed.</summary>
+    /// <summary>A task that holds back all background flushes until it completes.</summary>
     public Task BackgroundFlushesWaitFor { get; init; } = Task.CompletedTask;
 
     public string Root => disk.Root;

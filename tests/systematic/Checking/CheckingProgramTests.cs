@@ -4,7 +4,8 @@ using Reference.Checking.Tools.Coyote;
 
 namespace Reference.Systematic.Checking;
 
-/// <summary>Tests the commands and the Coyote set-up for other people's protocols, using examples/Paxos.</summary>
+/// <summary>Uses the Paxos example to test that our checking commands and Microsoft Coyote work with a user's own
+/// protocol.</summary>
 public sealed class CheckingProgramTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

@@ -6,7 +6,8 @@ namespace Reference.Systematic.Specifications;
 
 public class EnsembleChecksTests
 {
-    /// <summary>The ids of some known bugs, which together cover all phases of ZAB and lost disks.</summary>
+    /// <summary>The ids of a sample of known bugs. The sample covers every phase of ZAB, and the loss of a
+    /// disk.</summary>
     public static TheoryData<string> Bugs => ["A1", "A4", "A8", "A12", "A13", "B1", "B9", "B11", "C2", "C4", "G1"];
 
     [Theory, MemberData(nameof(Bugs))]

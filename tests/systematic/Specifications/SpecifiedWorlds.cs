@@ -16,7 +16,8 @@ public class SpecifiedWorldTests
         Assert.Empty(result.Reached.Where(goal => goal.Value == 0).Select(goal => goal.Key));
     }
 
-    /// <summary>Shrinking continues many runs from one state, so an event must never change an earlier state.</summary>
+    /// <summary>An event must never modify the state from which it starts, because the tool that shortens failed runs
+    /// reuses earlier states.</summary>
     [Theory, MemberData(nameof(Names))]
     public void An_event_has_the_same_result_when_it_is_repeated_after_the_run(string name) =>
         Assert.Empty(Simulation(name).Accept(new Repeater()));

@@ -52,7 +52,8 @@ public class PeerRejoiningTests
         ensemble.Start(1, 2, 3);
         while (!ensemble[2].HasVote) Assert.True(ensemble.Once());
 
-        // Server 2 elects server 3, but dies before it accepts the epoch. Server 1 is still writing GAINVOTE.
+        // Server 2 votes for server 3, but dies before it accepts the new epoch. Server 1 is still recording on disk
+        // that it may vote.
         ensemble.Hold(2);
         ensemble.Run().Kill(2);
         ensemble.Hold(1, held: false);

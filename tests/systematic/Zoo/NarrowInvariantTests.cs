@@ -5,8 +5,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Zoo;
 
-/// <summary>Tests that simulations find every known bug without the invariants that were made for a single
-/// bug.</summary>
+/// <summary>Tests that the simulations still find every known bug when all bug-specific invariants are switched
+/// off.</summary>
 public class NarrowInvariantTests
 {
     private const ulong Seed = 1;

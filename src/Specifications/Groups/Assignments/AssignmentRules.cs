@@ -59,16 +59,16 @@ internal static class AssignmentRules
         string Facts() => $"{task}, assignment {Print.List(shares.Select(s => $"{s.Key}: {Print.List(s.Value)}"))}";
     }
 
-    /// <summary>Returns the owner of each partition under the assignor <c>range</c>. The subscribers of a topic take
-    /// turns, and their ids are then sorted, so that each subscriber gets consecutive partitions.</summary>
+    /// <summary>Returns the owner that the assignor <c>range</c> must choose for each partition. Each topic is divided
+    /// evenly into consecutive ranges, which go to the subscribers in the order of their ids.</summary>
     private static IEnumerable<string> OwnersByRange(AssignmentTask task) =>
         from topic in task.Wanted.GroupBy(partition => partition.Topic)
         let readers = task.Readers(topic.Key)
         from owner in topic.Select(p => readers[p.Partition % readers.Count]).Order(StringComparer.Ordinal)
         select owner;
 
-    /// <summary>Returns the owners that the assignor <c>roundrobin</c> chooses. Each partition goes to the next
-    /// subscriber after the previous partition's owner.</summary>
+    /// <summary>Returns the owner that the assignor <c>roundrobin</c> must choose for each partition. The members take
+    /// turns, and a member is skipped if it doesn't subscribe to the partition's topic.</summary>
     private static IEnumerable<string> OwnersInTurn(AssignmentTask task)
     {
         var previous = "";
@@ -79,8 +79,8 @@ internal static class AssignmentRules
         }
     }
 
-    /// <summary>Returns whether the members keep as many of their partitions as an even division allows. Always
-    /// returns true if the members read different topics.</summary>
+    /// <summary>Returns whether the members keep as many of their previous partitions as a balanced assignment allows.
+    /// Always returns true if the members subscribe to different topics.</summary>
     private static bool KeepsMost(AssignmentTask task, Dictionary<TopicPartition, string> owners)
     {
         var wanted = task.Wanted.ToList();

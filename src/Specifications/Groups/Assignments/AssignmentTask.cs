@@ -21,7 +21,7 @@ internal sealed record AssignmentTask(
         from number in Enumerable.Range(0, topic.Value)
         select new TopicPartition(topic.Key, number);
 
-    /// <summary>Makes up topics and subscriptions. Members may claim partitions that don't exist, or that another
+    /// <summary>Generates topics and subscriptions. Members may claim partitions that don't exist, or that another
     /// member claims too.</summary>
     public static AssignmentTask Draw(Dice dice, ImmutableArray<string> ids)
     {

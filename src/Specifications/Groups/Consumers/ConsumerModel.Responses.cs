@@ -31,7 +31,8 @@ internal sealed partial class ConsumerModel
         else Stop(GroupError.InconsistentProtocol);
     }
 
-    /// <summary>The application learns how a new assignment differs from the old one (GROUP-MEMBER-7).</summary>
+    /// <summary>Takes on a new assignment, and tells the application which partitions the member has gained or lost
+    /// (GROUP-MEMBER-7).</summary>
     private void Own(ImmutableSortedSet<TopicPartition> partitions)
     {
         (_awaited, _isAssigned, _knowsOfRebalance) = (null, true, false);
@@ -60,8 +61,8 @@ internal sealed partial class ConsumerModel
         if (IsJoining) _awaited = null;
     }
 
-    /// <summary>The member has lost its coordinator, and must look for the new one (GROUP-MEMBER-8). A joining member
-    /// starts this search when its application polls next, and other members start immediately.</summary>
+    /// <summary>Handles the loss of the member's coordinator (GROUP-MEMBER-8). The member looks for the new coordinator
+    /// immediately, or at the application's next poll if the member was joining its group.</summary>
     private void LoseCoordinator()
     {
         if (IsJoining) _awaited = null;

@@ -18,7 +18,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
     /// null if no such step is in progress.</summary>
     private ConsumerEffect? _awaited;
 
-    /// <summary>Whether the member has received an assignment, and has neither lost it nor joined again.</summary>
+    /// <summary>Whether the member has a current assignment. The value becomes false when the member loses its
+    /// assignment or rejoins the group.</summary>
     private bool _isAssigned;
 
     private bool _knowsCoordinator, _knowsOfRebalance, _awaitsHeartbeat;
@@ -32,8 +33,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>The effects that the real member must return for the latest input. The text of a <c>Say</c> effect is
-    /// only a phrase that the real message must contain.</summary>
+    /// <summary>The effects that the real member must return for the latest input. For a log message (<c>Say</c>), the
+    /// real text only has to contain the expected text.</summary>
     public IReadOnlyList<ConsumerEffect> Effects => _effects;
 
     public ImmutableArray<long> Deadlines => [PollDueMs, _heartbeatDueMs, _sessionEndMs];
@@ -73,8 +74,9 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
         }
     }
 
-    /// <summary>A member starts to join its group only when its application polls (GROUP-MEMBER-1). An eager member
-    /// first gives up its partitions (GROUP-MEMBER-7).</summary>
+    /// <summary>Handles a poll by the application, which is the only time when a member starts to join its group
+    /// (GROUP-MEMBER-1). With eager rebalancing, the member gives up its partitions before it joins
+    /// (GROUP-MEMBER-7).</summary>
     private void Poll()
     {
         _polledMs = _nowMs;
@@ -114,7 +116,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
         }
     }
 
-    /// <summary>Only a dynamic member with an id sends LeaveGroup (GROUP-MEMBER-9).</summary>
+    /// <summary>Leaves the group. The member sends LeaveGroup only if it has a member id and isn't a static member
+    /// (GROUP-MEMBER-9).</summary>
     private void Leave()
     {
         if (settings.Instance is not null || Id == "") return;
@@ -122,8 +125,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
         Id = "";
     }
 
-    /// <summary>The member no longer belongs to a generation. The member loses its partitions, and reports the
-    /// reason.</summary>
+    /// <summary>Takes the member out of its group's current generation. The member loses its partitions, and reports
+    /// the reason.</summary>
     private void DropOut(ConsumerEffect report)
     {
         if (!Owned.IsEmpty) _effects.Add(new Lose(Owned));

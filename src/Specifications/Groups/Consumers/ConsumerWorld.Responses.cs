@@ -20,8 +20,8 @@ internal sealed partial class ConsumerWorld
     private static readonly Requirement OnlyLeaderAssigns = new("GROUP-MEMBER-6",
         "only the group leader sends an assignment");
 
-    /// <summary>Gives the member a normal result for one of its requests. The result often says that the group is
-    /// rebalancing.</summary>
+    /// <summary>Responds to a member's request as a healthy coordinator would: with success, <c>MemberIdRequired</c> or
+    /// <c>RebalanceInProgress</c>.</summary>
     private void Respond(ConsumerEffect effect)
     {
         var error = effect switch

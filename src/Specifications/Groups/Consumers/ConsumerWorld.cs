@@ -36,10 +36,12 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
     private ConsumerModel _model = null!;
     private long _nowMs;
 
-    /// <summary>The member's effects whose results haven't arrived yet.</summary>
+    /// <summary>The requests and other actions that the member has started, and whose results haven't arrived
+    /// yet.</summary>
     private ImmutableArray<ConsumerEffect> _open = [];
 
-    /// <summary>The member's requests on broken connections. Their responses can still arrive much later.</summary>
+    /// <summary>The requests that the member sent before their connection broke. Their responses can still arrive much
+    /// later.</summary>
     private ImmutableArray<ConsumerEffect> _late = [];
 
     private enum Event { Start, Poll, Tick, Respond, Restart, Refuse, RespondLate, Pause, Disconnect, Close, Recover }

@@ -10,7 +10,8 @@ internal sealed partial class CoordinatorWorld
     private ImmutableArray<GroupTimer> _timers = [];
     private ImmutableArray<long> _unanswered = [];
 
-    /// <summary>Whether the log may contain a change that the coordinator regards as failed.</summary>
+    /// <summary>Whether the log may contain a change although the coordinator was told that writing this change
+    /// failed.</summary>
     private bool _isLogInDoubt;
 
     /// <summary>Starts the broker's process. Only the log survives a restart.</summary>
@@ -98,14 +99,15 @@ internal sealed partial class CoordinatorWorld
         var isWritten = Dice.OneIn(4);
         var append = isWritten ? _appends[0] : Dice.AnyIn(_appends);
         if (isWritten) _log = _log.AddRange(append.Records);
-        // A later append may contain the failed change too, because a group's record lists all members.
+        // The change from a failed append can still reach the log with a later append, because each record of a group
+        // lists all members.
         _isLogInDoubt |= isWritten || append != _appends[^1];
         _appends = _appends.Remove(append);
         Give(new AppendFailed(append.Number, Dice.AnyOf(GroupError.NotAvailable, GroupError.NotCoordinator), _nowMs));
     }
 
-    /// <summary>Simulates the end of a coordinator's term, when only some of the unfinished appends reach the log. The
-    /// coordinator may still receive the results of all these appends later.</summary>
+    /// <summary>Simulates that the broker stops being the coordinator, so only some of its unfinished appends reach the
+    /// log. The broker may still receive a result for each unfinished append later.</summary>
     private void CutOffAppends()
     {
         _log = _log.AddRange(_appends.Take(Dice.Below(_appends.Length + 1)).SelectMany(append => append.Records));

@@ -5,7 +5,8 @@ namespace Reference.Specifications.Groups.Coordinators;
 
 internal sealed partial class CoordinatorWorld
 {
-    /// <summary>A coordinator without clients must finish all its work within this number of inputs.</summary>
+    /// <summary>The maximum number of inputs that a coordinator may need to finish its work after all clients have
+    /// stopped.</summary>
     private const int MostInputsWithoutClients = 2_000;
 
     private static readonly Requirement EffectsAreSpecified = new("GROUP",
@@ -55,8 +56,8 @@ internal sealed partial class CoordinatorWorld
                 () => $"{Print.Timer(timer.Group, timer.Member)} is set, but the group doesn't exist"));
     }
 
-    /// <summary>Compares the coordinator's groups with the specified groups. Skips each group that the latest input has
-    /// left unchanged on both sides.</summary>
+    /// <summary>Compares the groups of the real coordinator with the groups of its model. Skips a group if the latest
+    /// input has changed it in neither the coordinator nor the model.</summary>
     private void CheckGroups(CoordinatorState before, CoordinatorModel modelBefore)
     {
         Report(GroupsExist.Same(_model.Phase, _state.Phase));

@@ -17,7 +17,7 @@ internal sealed partial class CoordinatorWorld(Rules rules) : DrawnWorld<Coordin
     private int _groupSize, _staticPercent;
     private long _nowMs, _token;
 
-    /// <summary>The number of events that must happen before the log finishes another write.</summary>
+    /// <summary>For how many more simulation events the coordinator's log is stalled, and finishes no write.</summary>
     private int _stalledEvents;
 
     private enum Event

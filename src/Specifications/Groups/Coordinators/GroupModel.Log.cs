@@ -22,7 +22,8 @@ internal sealed partial class GroupModel
         Reach(CoordinatorGoals.Restored, _members.Count > 0);
     }
 
-    /// <summary>When a coordinator's term ends, all waiting requests get an error (GROUP-LOAD-4).</summary>
+    /// <summary>Responds to all waiting requests with an error when the broker stops being the group's coordinator
+    /// (GROUP-LOAD-4).</summary>
     public void EndTerm()
     {
         foreach (var member in _members) Reject(member, GroupError.NotCoordinator);
@@ -30,14 +31,15 @@ internal sealed partial class GroupModel
             _expect.Respond(request, GroupError.NotCoordinator);
     }
 
-    /// <summary>Returns the inputs of type <c>T</c> that have started an append to the log, if this append is still
-    /// unfinished.</summary>
+    /// <summary>Returns the inputs of type <c>T</c> whose changes are still being written to the coordinator's
+    /// log.</summary>
     private IEnumerable<T> Writing<T>() => _writes.Select(write => write.Cause).OfType<T>();
 
     private void Store(GroupInput? cause, IEnumerable<GroupRecord> records, string? formerId = null) =>
         _writes = _writes.Add(new(_expect.Append(records), cause, formerId));
 
-    /// <summary>Returns a record of the group as it would be after a change. The group itself doesn't change.</summary>
+    /// <summary>Returns the log record that would describe the group after the given change. The group itself doesn't
+    /// change.</summary>
     private GenerationRecord RecordAfter(Action<GroupModel> change)
     {
         var future = Copy(new(NowMs, 0));
@@ -45,8 +47,8 @@ internal sealed partial class GroupModel
         return new(name, future.Snapshot());
     }
 
-    /// <summary>Writes the new id of a restarted static member to the log. Only a group's last record counts, so the
-    /// record also contains the new ids of other members that are restarting.</summary>
+    /// <summary>Writes the new id of a restarted static member to the log. Each record replaces the group's earlier
+    /// records, so it also includes the new ids of other restarting members.</summary>
     private void StoreNewId(MemberModel member, JoinRequested join)
     {
         List<JoinRequested> restarts = [.. Writing<JoinRequested>(), join];
@@ -72,7 +74,8 @@ internal sealed partial class GroupModel
         return finished;
     }
 
-    /// <summary>A change takes effect when its records are committed (GROUP-APPEND-1).</summary>
+    /// <summary>Applies a change to the group after the change has been committed to the coordinator's log
+    /// (GROUP-APPEND-1).</summary>
     private void Committed(Write write)
     {
         ApplyOffsets(write.Append.Records);
@@ -101,7 +104,8 @@ internal sealed partial class GroupModel
         }
     }
 
-    /// <summary>A change whose records can't be written has no effect (GROUP-APPEND-2).</summary>
+    /// <summary>Handles a failed write to the coordinator's log. The change in this write isn't applied to the group
+    /// (GROUP-APPEND-2).</summary>
     private void Failed(Write write, GroupError error)
     {
         switch (write.Cause)

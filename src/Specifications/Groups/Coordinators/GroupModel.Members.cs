@@ -14,7 +14,8 @@ internal sealed partial class GroupModel
         else Add(new(join.Member == "" ? join.NewMember : join.Member, join.Instance), join);
     }
 
-    /// <summary>A new member gets an id, with which it must join within its session timeout (GROUP-JOIN-3).</summary>
+    /// <summary>Gives a new member an id. The member must send JoinGroup again with this id before its session timeout
+    /// ends (GROUP-JOIN-3).</summary>
     private void Invite(JoinRequested join)
     {
         Invited = Invited.Add(join.NewMember, NowMs + join.SessionTimeoutMs);
@@ -87,7 +88,7 @@ internal sealed partial class GroupModel
         _expect.Respond(heartbeat, IsPreparing ? GroupError.RebalanceInProgress : GroupError.None);
     }
 
-    /// <summary>The members in a LeaveGroup request leave one after the other (GROUP-LEAVE-2).</summary>
+    /// <summary>Removes the members that a LeaveGroup request lists, one after the other (GROUP-LEAVE-2).</summary>
     private void Leave(LeaveRequested leave)
     {
         List<GroupError> results = [];
@@ -102,8 +103,8 @@ internal sealed partial class GroupModel
         _expect.Respond(leave, new LeaveAnswer(GroupError.None, [.. results]));
     }
 
-    /// <summary>A member whose session timeout is over is removed, unless it waits for a response (GROUP-BEAT-2,
-    /// GROUP-JOIN-6).</summary>
+    /// <summary>Removes a member whose session has timed out, unless the member is waiting for the coordinator's
+    /// response (GROUP-BEAT-2, GROUP-JOIN-6).</summary>
     private void CheckSession(string id)
     {
         if (!Timers().Any(timer => timer.Member == id && timer.AtMs <= NowMs)) return;

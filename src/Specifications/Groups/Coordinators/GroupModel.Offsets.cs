@@ -37,7 +37,8 @@ internal sealed partial class GroupModel
         _expect.Respond(fetch, new OffsetsAnswer(GroupError.None, [.. offsets]));
     }
 
-    /// <summary>The deletion of a group includes the offsets that are still being written (GROUP-DELETE-1).</summary>
+    /// <summary>Deletes a group and its offsets, including offsets that are still being written to the log
+    /// (GROUP-DELETE-1).</summary>
     private void Delete(DeleteRequested delete)
     {
         var partitions = _offsets.Keys.Union(Writing<CommitRequested>().SelectMany(commit => commit.Offsets.Keys));

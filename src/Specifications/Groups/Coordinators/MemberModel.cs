@@ -2,7 +2,7 @@ using Reference.Replication.Groups;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>What the specification knows about one member of a group.</summary>
+/// <summary>The state of one group member in the model of a coordinator.</summary>
 internal sealed record MemberModel(string Id, string? Instance)
 {
     public string Id { get; set; } = Id;

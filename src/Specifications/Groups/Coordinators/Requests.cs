@@ -2,7 +2,7 @@ using Reference.Replication.Groups;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>Makes up one request for a group. Most requests are valid, but each field is sometimes wrong.</summary>
+/// <summary>Generates one request for a group. Most requests are valid, but each field is sometimes wrong.</summary>
 internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel group, long token, long nowMs)
 {
     /// <summary>Each field of a request gets a wrong or unusual value with a probability of about 1 in
@@ -63,7 +63,8 @@ internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel gro
 
     public DeleteRequested Delete() => new(token, group.Name, nowMs);
 
-    /// <summary>Returns a record that another broker may have written while it was the coordinator.</summary>
+    /// <summary>Returns a random log record, as if another broker had written it while that broker was the
+    /// coordinator.</summary>
     public GroupRecord ForeignRecord() => dice.AnyOf<GroupRecord>(
         new OffsetRecord(group.Name, dice.AnyIn(Partitions), dice.OneIn(2) ? null : AnyOffset()),
         new GenerationRecord(group.Name, null),
