@@ -39,12 +39,12 @@ public sealed partial class Watches : IFingerprinted
     private Watches(
         ImmutableDictionary<string, ImmutableArray<ImmutableSortedSet<ConnectionId>>> byPath,
             ImmutableSortedDictionary<ConnectionId, ImmutableSortedSet<string>> byConnection,
-        int count, int recursive, ulong hash)
+        int count, int recursiveCount, ulong hash)
     {
         _byPath = byPath;
         ByConnection = byConnection;
         Count = count;
-        RecursiveCount = recursive;
+        RecursiveCount = recursiveCount;
         _hash = hash;
     }
 

@@ -53,6 +53,8 @@ public class KeptAndDropped
         await Fill(leader, 60);
         await BrokersOnLoopback.Until(() =>
             All.All(id => all.Brokers[id].LogOf(T0) is { Size: < 1400, StartOffset: > 0, EndOffset: 120 }));
+        // Retention has finished only when the log would be too small without its oldest segment.
+        await BrokersOnLoopback.Until(() => all.Brokers[1].LogOf(T0).Shapes.Skip(1).Sum(s => s.Bytes) < 1000);
         await BrokersOnLoopback.Until(() => All.Select(id => all.Brokers[id].LogOf(T0).StartOffset).Distinct()
             .Count() == 1);
         Assert.Equal(ErrorCode.OffsetOutOfRange, await Read(leader, 0));

@@ -35,7 +35,7 @@ public class ExploredWorldTests
     [Fact]
     public void Another_seed_gives_the_same_number_of_states()
     {
-        var world = ExploredWorlds.All.Single(w => w.Name == "oracle-2");
+        var world = ExploredWorlds.All.Single(w => w.Name == "oracle-1");
         var (one, other) = (world.Explore(new(0, true, new())), world.Explore(new(7, true, new())));
         Assert.Equal((one.States, one.Transitions, one.Depth), (other.States, other.Transitions, other.Depth));
         Assert.NotEqual(one.Chain, other.Chain);

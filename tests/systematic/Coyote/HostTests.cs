@@ -40,7 +40,8 @@ public class HostTests
     [InlineData("hosts-locks")]
     public void Coyote_reports_a_false_invariant_of_real_servers(string world)
     {
-        var report = CoyoteProcesses.Explore(World(world) with { Canary = true }, "random", 100, seed: 1);
+        var setup = World(world) with { Canary = true };
+        var report = CoyoteProcesses.Explore(setup, "random", 100, seed: 1, processes: 1);
         Assert.True(report.Bugs > 0, "no schedule reported the false invariant");
         Assert.Contains("HOST-CANARY", report.Bug, StringComparison.Ordinal);
     }
@@ -48,8 +49,8 @@ public class HostTests
     [Fact]
     public void The_same_seed_gives_the_same_schedules_in_two_processes()
     {
-        var (first, second) = (CoyoteProcesses.Explore(World("hosts-disk"), "random", 20, seed: 7),
-            CoyoteProcesses.Explore(World("hosts-disk"), "random", 20, seed: 7));
+        var (first, second) = (CoyoteProcesses.Explore(World("hosts-disk"), "random", 20, seed: 7, processes: 1),
+            CoyoteProcesses.Explore(World("hosts-disk"), "random", 20, seed: 7, processes: 1));
         Assert.Equal(first.Reached, second.Reached);
     }
 }
