@@ -27,9 +27,13 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
         {
             var outcome = worker.Run(check, MutantSwitch.None, double.PositiveInfinity);
             return outcome.Failure is null ? new(check, outcome)
-                : throw new InvalidDataException($"A check fails without a mutant: {check}: {outcome.Failure.Details}");
+                : throw new InvalidDataException(
+                    $"A check fails without a mutant: {check}{SeedOf(check)}: {outcome.Failure.Details}");
         }
     }
+
+    private static string SeedOf(Check check) =>
+        check.Method is Method.Compare or Method.Walk ? $" with seed {check.Round}" : "";
 
     /// <summary>Runs the simulations in short rounds until the given time is used up. To share the time equally, the
     /// method always picks the simulation with the lowest total time, including an estimate for its next

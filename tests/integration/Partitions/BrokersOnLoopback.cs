@@ -109,7 +109,8 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     }
 
     /// <summary>The offsets and the size of a partition's log at one moment.</summary>
-    internal sealed record LogFacts(long StartOffset, long EndOffset, long RecoveryPoint, long Size);
+    internal sealed record LogFacts(long StartOffset, long EndOffset, long RecoveryPoint, long Size,
+        IReadOnlyList<SegmentShape> Shapes);
 
     internal sealed class OneBroker : ICluster, IRequestHandler
     {
@@ -155,7 +156,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
 
         public LogFacts LogOf(PartitionId id) => Ask(id, partition =>
             new LogFacts(partition.Log.StartOffset, partition.Log.EndOffset, partition.Log.RecoveryPoint,
-                partition.Log.Size));
+                partition.Log.Size, partition.Log.Shapes));
 
         public ReplicaState ReplicaOf(PartitionId id) => Ask(id, partition => partition.State);
 

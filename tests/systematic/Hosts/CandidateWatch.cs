@@ -1,7 +1,7 @@
 using Reference.Ensemble.Peers;
 using Reference.Zab;
 
-namespace Reference.Systematic.Zab;
+namespace Reference.Systematic.Hosts;
 
 public class CandidateWatchTests
 {

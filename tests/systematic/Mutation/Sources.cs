@@ -1,0 +1,22 @@
+using Microsoft.CodeAnalysis.CSharp;
+using Reference.Mutation.Making;
+using Reference.Systematic.Architecture;
+
+namespace Reference.Systematic.Mutation;
+
+public class SourcesTests
+{
+    /// <summary>The command <c>mutate</c> compiles the protocols' unit tests, but it has no access to the real
+    /// servers.</summary>
+    [Fact]
+    public void The_unit_tests_of_the_protocols_import_only_projects_that_mutate_has()
+    {
+        var project = File.ReadAllText(Path.Combine(RuleIndex.Root(), "eng/Mutation/Mutation.csproj"));
+        var tests = new Sources(RuleIndex.Root()).UnitTests(Core.All.Select(core => core.Project).Distinct());
+        var imported = tests.SyntaxTrees.SelectMany(file => file.GetCompilationUnitRoot().Usings)
+            .Select(import => $"{import.NamespaceOrType}".Split('.'))
+            .Where(name => name is ["Reference", not "Systematic", ..]).Select(name => name[1]).Distinct();
+
+        Assert.All(imported, name => Assert.Contains($"/{name}.csproj", project, StringComparison.Ordinal));
+    }
+}
