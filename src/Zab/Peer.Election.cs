@@ -38,6 +38,12 @@ public partial class Peer
     [Rule("ZAB-ELECT-7")]
     protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
 
+    /// <summary>Returns whether a vote for this server names a more recent history than this server has. Such a vote
+    /// dates from before a crash in which this server lost unsynced writes.</summary>
+    [Rule("ZAB-ELECT-7")]
+    private bool OverratesThisServer(NodeState s, Notification m) =>
+        m.Vote.Candidate == Self && m.Round >= s.Round && HasVote(s) && IsBetter(m.Vote, OwnVote(s));
+
     private Vote BetterOf(NodeState s, Vote own, Vote heard) =>
         IsBetter(heard, own) && MayVoteFor(s, heard.Candidate) ? heard : own;
 
@@ -85,6 +91,7 @@ public partial class Peer
         if (s.Following is not null) return OnNotificationAsFollower(s, from, m);
 
         var heard = s with { Ballots = s.Ballots.SetItem(from, m) };
+        if (OverratesThisServer(s, m)) return Look(heard, m.Round + 1);
         if (HasCandidateLostData(heard)) return Look(heard, s.Round + 1);
         if (m.Standing != Standing.Looking || !HasVote(s)) return Decide(heard);
         if (m.Round > s.Round) return Adopt(heard, m.Round, BetterOf(heard, OwnVote(s), m.Vote));

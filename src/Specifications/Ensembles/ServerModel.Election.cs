@@ -48,6 +48,10 @@ internal sealed partial class ServerModel
     private bool IsEligible(int server) =>
         server == self || (Links.Contains(server) && Ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
 
+    /// <summary>Returns whether a vote credits this server with writes that it doesn't have (ZAB-ELECT-7).</summary>
+    private bool ClaimsLostWrites(Notification ballot) =>
+        ballot.Round >= Round && ballot.Vote.Candidate.Value == self && Rank(ballot.Vote).CompareTo(Rank(OwnVote)) > 0;
+
     private IEnumerable<int> SendersOf(Func<Notification, bool> matches) =>
         Ballots.Where(ballot => matches(ballot.Value)).Select(ballot => ballot.Key);
 
@@ -65,6 +69,7 @@ internal sealed partial class ServerModel
     {
         Ballots = Ballots.SetItem(from, ballot);
         if (!IsElecting && SeeksLeader(ballot)) Announce([from]);
+        else if (Standing == Standing.Looking && ClaimsLostWrites(ballot)) BeginRound(ballot.Round + 1);
         else if (IsElecting && !IsEligible(Candidate)) BeginRound(Round + 1);
         else if (Standing == Standing.Looking && ballot.Standing == Standing.Looking) CompareVotes(from, ballot);
     }

@@ -108,6 +108,15 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    public void A_server_begins_a_new_round_if_a_vote_credits_it_with_lost_transactions()
+    {
+        var looking = Looking(Server(3));
+        var stale = new Notification(new(Three, 1, Zxid.Zero), 2, Standing.Looking);
+        var after = Server(3).After(looking, new Received(One, stale), new Received(Two, stale)).State;
+        Assert.Equal((Phase.Election, 3, looking.Vote), (after.Phase, after.Round, after.Vote));
+    }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-7")]
     public void A_server_does_not_vote_for_a_server_without_a_link()
     {
         var looking = Server(1).After(Looking(Server(1)), new Disconnected(Three)).State;
