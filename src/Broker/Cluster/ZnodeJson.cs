@@ -9,8 +9,8 @@ using Reference.Replication.Controllers;
 namespace Reference.Broker.Cluster;
 
 /// <summary>Converts the data of znodes to and from the JSON format of Kafka 2.x.</summary>
-/// <remarks>The keys <c>elr</c>, <c>last_known_elr</c>, <c>tail_kept</c>, <c>directory</c> and <c>lost</c> don't exist
-/// in Kafka. They are left out if they have their default values.</remarks>
+/// <remarks>The keys <c>elr</c>, <c>last_known_elr</c>, <c>tail_kept</c>, <c>directory</c>, <c>lost</c> and
+/// <c>cleared_for</c> don't exist in Kafka. They are left out if they have their default values.</remarks>
 public static class ZnodeJson
 {
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -138,6 +138,7 @@ public static class ZnodeJson
         if (!registration.TailKept) w.WriteBoolean("tail_kept", false);
         if (registration.Directory.Length > 0) w.WriteString("directory", registration.Directory);
         if (!registration.Lost.IsNone) WriteLost(w, registration.Lost);
+        if (registration.ClearedFor != BrokerEpoch.Unknown) w.WriteNumber("cleared_for", registration.ClearedFor.Value);
     }
 
     /// <summary>Writes which partitions have lost records on this broker. The partitions are grouped by
@@ -174,6 +175,8 @@ public static class ZnodeJson
                 && long.TryParse(time.GetString(), CultureInfo.InvariantCulture, out var ms) ? ms : 0)
         {
             Lost = json.TryGetProperty("lost", out var lost) ? ReadLost(lost) : LostLogs.None,
+            ClearedFor = json.TryGetProperty("cleared_for", out var epoch) ? new(epoch.GetInt64())
+                : BrokerEpoch.Unknown,
         };
     }
 

@@ -8,7 +8,7 @@ public static class ClusterInvariants
     public static readonly Invariant<(ControllerState Controller, MetadataStore Store)> IdleControllersKnowTheStore =
         new("CTRL-INV-9",
         "a controller without pending reads knows all registered brokers and the leader epoch of each partition",
-        at => BrokersOf(at.Store).SequenceEqual(at.Controller.Brokers.Select(b => (b.Key, b.Value.Epoch)))
+        at => KnowsBrokers(at.Controller, at.Store)
             && at.Controller.Partitions.All(p => p.Value.State is null
                 || at.Store.Read(MetadataKey.Partition(p.Key)).Node?.Value is PartitionEntry entry
                 && entry.State.LeaderEpoch == p.Value.State.LeaderEpoch));
@@ -57,7 +57,10 @@ public static class ClusterInvariants
         && (older.LeaderEpoch < newer.LeaderEpoch
             || (older.LeaderEpoch == newer.LeaderEpoch && older.Leader == newer.Leader));
 
-    private static IEnumerable<(BrokerId Id, BrokerEpoch Epoch)> BrokersOf(MetadataStore store) =>
-        store.Entries.Where(e => e.Key.Kind == MetadataKind.Broker)
-            .Select(e => (new BrokerId(e.Key.Number), new BrokerEpoch(e.Value.Czxid)));
+    /// <summary>Returns whether the controller knows exactly the stored registrations. The controller doesn't have to
+    /// know a registration that was overwritten by mistake (CTRL-REBOOT-4).</summary>
+    private static bool KnowsBrokers(ControllerState controller, MetadataStore store) =>
+        controller.Brokers.Values.All(b => store.Read(MetadataKey.Broker(b.Id)).Node?.Czxid == b.Epoch.Value)
+        && store.Entries.Where(e => e.Key.Kind == MetadataKind.Broker && !e.Value.IsOverwrittenRegistration())
+            .All(e => controller.Brokers.ContainsKey(new(e.Key.Number)));
 }

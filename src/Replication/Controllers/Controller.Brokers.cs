@@ -26,7 +26,7 @@ public partial class Controller
     private Step OnBrokerRead(ControllerState s, BrokerId id, MetadataNode? node)
     {
         var known = s.Brokers.GetValueOrDefault(id);
-        if (node is null) return known is null ? Done(s) : OnBrokerGone(s, id);
+        if (node is null || node.IsOverwrittenRegistration()) return known is null ? Done(s) : OnBrokerGone(s, id);
         var found = new RegisteredBroker(id, new(node.Czxid), node.Version, (BrokerRegistration)node.Value);
         if (known is not null && IsSameLife(known, found))
             return Done(s
@@ -96,9 +96,13 @@ public partial class Controller
     protected virtual Step SettleTails(ControllerState s) =>
         s.Brokers.Values.Where(b => MustLeave(b) && IsSettled(s, b.Id)).Aggregate(
         Done(s), (step, b) => step.Then(s => Commit(
-            s, new SettleTail(b.Id, b.Epoch),
-                [new SetEntry(MetadataKey.Broker(b.Id), b.Registration with { TailKept = true, Lost = LostLogs.None },
-                    b.Version)])));
+            s, new SettleTail(b.Id, b.Epoch), [new SetEntry(MetadataKey.Broker(b.Id), Cleared(b), b.Version)])));
+
+    /// <summary>Returns a broker's registration without the report of lost records. The result names the broker epoch,
+    /// so that readers notice if it has replaced a newer registration.</summary>
+    [Rule("CTRL-REBOOT-4")]
+    protected virtual BrokerRegistration Cleared(RegisteredBroker broker) =>
+        broker.Registration with { TailKept = true, Lost = LostLogs.None, ClearedFor = broker.Epoch };
 
     /// <summary>Returns whether all of the controller's changes to a broker's partitions are stored in ZooKeeper. The
     /// caller must first call <see cref="ElectDue"/>, which starts writing these changes.</summary>
@@ -106,14 +110,12 @@ public partial class Controller
         !s.Writes.Any(w => w is SettleTail m && m.Broker == id)
             && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.Known && !v.Busy));
 
-    private static Step OnTailSettled(ControllerState s, SettleTail m)
+    private Step OnTailSettled(ControllerState s, SettleTail m)
     {
         if (!s.Brokers.TryGetValue(m.Broker, out var broker) || broker.Epoch != m.Epoch)
             return Ignore(s, "the broker has registered again since");
-        return Done(s
-            with { Brokers = s.Brokers.SetItem(m.Broker, broker
-                with { Version = broker.Version + 1, Registration = broker.Registration
-                    with { TailKept = true, Lost = LostLogs.None } }) });
+        var cleared = broker with { Version = broker.Version + 1, Registration = Cleared(broker) };
+        return Done(s with { Brokers = s.Brokers.SetItem(m.Broker, cleared) });
     }
 
     /// <summary>Returns whether a broker is registered and accepts connections. Only such a broker can lead

@@ -58,6 +58,11 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores the list in the extra key <c>lost</c>.</remarks>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
+    /// <summary>The broker epoch of the registration in which the controller meant to clear a report of lost records.
+    /// The value is <see cref="BrokerEpoch.Unknown"/> if the broker wrote this content itself.</summary>
+    /// <remarks>The znode stores this epoch in the extra key <c>cleared_for</c>.</remarks>
+    public BrokerEpoch ClearedFor { get; init; } = BrokerEpoch.Unknown;
+
     /// <summary>Whether the broker is allowed to lead and follow partitions. A broker that has lost records isn't
     /// allowed to do so until it has left every ISR.</summary>
     public bool IsSettled => TailKept && Lost.IsNone;
@@ -65,7 +70,8 @@ public sealed partial record BrokerRegistration(
     /// <inheritdoc/>
     public override string ToString() =>
         $"broker at {string.Join(',', Endpoints)}{(TailKept ? "" : ", tail lost")}"
-            + $"{(Lost.IsNone ? "" : $", lost {Lost}")}";
+            + $"{(Lost.IsNone ? "" : $", lost {Lost}")}"
+            + (ClearedFor == BrokerEpoch.Unknown ? "" : $", report cleared for broker epoch {ClearedFor}");
 }
 
 /// <summary>The content of the znode <c>/brokers/topics/T</c>, which lists the replicas of each partition of topic
@@ -123,6 +129,12 @@ public sealed partial record EmptyEntry : MetadataValue
 public sealed partial record MetadataNode(MetadataValue Value, int Version, long Czxid, long Owner, long Mzxid = 0)
     : IFingerprinted
 {
+    /// <summary>Returns whether this znode is a broker's registration that the controller has overwritten by mistake.
+    /// This happens if the broker registers again while a write to its earlier registration is in flight.</summary>
+    [Rule("CTRL-REBOOT-4")]
+    public bool IsOverwrittenRegistration() =>
+        Value is BrokerRegistration { ClearedFor: var epoch } && epoch != BrokerEpoch.Unknown && epoch.Value != Czxid;
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"{Value} v{Version} czxid {Czxid}{(Owner == 0 ? "" : $" of session {Owner}")}";

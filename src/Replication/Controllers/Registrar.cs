@@ -87,6 +87,7 @@ public class Registrar(RegistrarSettings settings)
                 : new Step(s, []);
         if (node is null) return gone.Then(Register);
         var registration = (BrokerRegistration)node.Value;
+        if (IsOwn(s, node) && node.IsOverwrittenRegistration()) return gone.Then(s => ClearFormer(s, node));
         if (IsOwn(s, node)) return gone.Then(s => OnStanding(s, new(node.Czxid), registration));
         return IsFormer(registration) ? gone.Then(s => ClearFormer(s, node))
             : gone.Then(s => AwaitNamesake(s, registration));
@@ -103,8 +104,8 @@ public class Registrar(RegistrarSettings settings)
     protected virtual bool IsFormer(BrokerRegistration registration) =>
         settings.Directory.Length > 0 && registration.Directory == settings.Directory;
 
-    /// <summary>Deletes the registration that this broker created in an earlier session. Without this deletion, the
-    /// broker couldn't register again until the earlier session ends.</summary>
+    /// <summary>Deletes an outdated registration of this broker, so that the broker can register again. A registration
+    /// is outdated if it belongs to an earlier session, or if the controller has overwritten it by mistake.</summary>
     [Rule("CTRL-REG-3")]
     protected virtual Step ClearFormer(RegistrarState s, MetadataNode node) =>
         new(s with { Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.FormerFound) },

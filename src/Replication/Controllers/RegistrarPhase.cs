@@ -14,7 +14,7 @@ public enum RegistrarPhase
     /// <summary>The broker creates the cluster id.</summary>
     Founding,
 
-    /// <summary>The broker deletes its registration from an earlier session.</summary>
+    /// <summary>The broker deletes its registration, which is from an earlier session or was overwritten.</summary>
     Clearing,
 
     /// <summary>The broker waits until another registration with the same broker id disappears.</summary>
@@ -42,7 +42,7 @@ public enum RegistrarTrigger
     /// <summary>The cluster has no id yet.</summary>
     NoCluster,
 
-    /// <summary>The broker has found its own registration from an earlier session.</summary>
+    /// <summary>The broker has found that its registration is from an earlier session, or was overwritten.</summary>
     FormerFound,
 
     /// <summary>The broker has found another broker's registration with the same broker id.</summary>

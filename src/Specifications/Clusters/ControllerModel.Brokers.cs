@@ -16,7 +16,7 @@ internal sealed partial class ControllerModel
 
     /// <summary>For each broker, the broker epoch in which the controller last tried to clear the broker's report of
     /// lost records.</summary>
-    private ImmutableDictionary<BrokerId, BrokerEpoch> _overwritten = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
+    private ImmutableDictionary<BrokerId, BrokerEpoch> _clearedIn = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
 
     private KnownBroker? Find(BrokerId id)
     {
@@ -38,6 +38,7 @@ internal sealed partial class ControllerModel
 
     private void LearnRegistration(BrokerId id, MetadataNode? node)
     {
+        if (node.IsOverwritten()) node = null;
         if (Find(id) is { } known && known.Znode.Epoch.Value != node?.Czxid) Lose(known);
         if (node is null) return;
 
@@ -99,15 +100,15 @@ internal sealed partial class ControllerModel
         {
             var key = Znodes.Broker(id);
             if (!PartitionsOn(id).All(p => p.IsIdle) || OperationsInFlight.Any(o => o.Key == key)) continue;
-            RequireWrite(LossReports, new SetEntry(key, registration.WithoutLoss(), version));
-            _overwritten = _overwritten.SetItem(id, epoch);
+            RequireWrite(LossReports, new SetEntry(key, registration.ClearedIn(epoch), version));
+            _clearedIn = _clearedIn.SetItem(id, epoch);
         }
     }
 
     private void LearnThatLossReportIsCleared(BrokerId id)
     {
-        if (Find(id)?.Znode is not { } old || old.Epoch != _overwritten[id]) return;
-        var cleared = old with { Version = old.Version + 1, Registration = old.Registration.WithoutLoss() };
+        if (Find(id)?.Znode is not { } old || old.Epoch != _clearedIn[id]) return;
+        var cleared = old with { Version = old.Version + 1, Registration = old.Registration.ClearedIn(old.Epoch) };
         Update(id, broker => broker with { Znode = cleared });
     }
 

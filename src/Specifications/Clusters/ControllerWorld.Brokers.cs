@@ -6,11 +6,18 @@ namespace Reference.Specifications.Clusters;
 /// <summary>Simulates brokers that register, fail, change ISRs and respond to the controller.</summary>
 public sealed partial class ControllerWorld
 {
+    private static readonly Requirement ReportsArrive = new("CTRL-REBOOT-4",
+        "when the controller first accepts a registration, the broker's report of lost records is unchanged");
+
+    /// <summary>What brokers wrote into the registrations that the controller has never accepted.</summary>
+    private ImmutableDictionary<BrokerEpoch, BrokerRegistration> _unseen =
+        ImmutableDictionary<BrokerEpoch, BrokerRegistration>.Empty;
+
     private ImmutableArray<SimulatedBroker> _brokers = [.. RandomTopics.Brokers.Select(_ => new SimulatedBroker())];
 
-    /// <summary>For each broker, the contents of its previous registration, or null if no registration has ended
-    /// yet.</summary>
-    private ImmutableArray<BrokerRegistration?> _ended = [.. new BrokerRegistration?[RandomTopics.Brokers.Length]];
+    /// <summary>For each broker, the registration that the broker remembers, or null before its first start.</summary>
+    private ImmutableArray<BrokerRegistration?> _remembered =
+        [.. new BrokerRegistration?[RandomTopics.Brokers.Length]];
 
     private int _lastCorrelation;
 
@@ -38,7 +45,7 @@ public sealed partial class ControllerWorld
 
     private void Unregister(BrokerId id)
     {
-        if (RegistrationOf(id) is { } registration) _ended = _ended.SetItem(id.Value, registration);
+        if (CanServe(id)) _remembered = _remembered.SetItem(id.Value, _remembered[id.Value]!.WithoutLoss());
         Remove(Znodes.Broker(id));
     }
 
@@ -47,7 +54,7 @@ public sealed partial class ControllerWorld
     private void Register(BrokerId id)
     {
         Unregister(id);
-        var registration = _ended[id.Value]
+        var registration = _remembered[id.Value]
             ?? new([new("PLAINTEXT", "PLAINTEXT", $"host{id}", 9092)], Directory: $"folder-{id}");
         if (_brokers[id.Value].NeedsRestart || !Dice.OneIn(4))
         {
@@ -57,6 +64,19 @@ public sealed partial class ControllerWorld
             _brokers = _brokers.SetItem(id.Value, new());
         }
         Put(Znodes.Broker(id), registration, $"broker {id}");
+        _remembered = _remembered.SetItem(id.Value, registration);
+        _unseen = _unseen.Add(EpochOf(id), registration);
+    }
+
+    private void CheckNewRegistrations(ControllerState controller)
+    {
+        foreach (var (_, broker) in controller.Brokers)
+        {
+            if (!_unseen.TryGetValue(broker.Epoch, out var written)) continue;
+            var addresses = broker.Registration.Endpoints; // a tool may have changed the addresses
+            Report(ReportsArrive.Same(written with { Endpoints = addresses }, broker.Registration));
+            _unseen = _unseen.Remove(broker.Epoch);
+        }
     }
 
     private void SomeBrokersRespond()
@@ -112,5 +132,7 @@ public sealed partial class ControllerWorld
         Put(Znodes.IsrChange($"isr_change_{_ensemble.Store.Zxid}"), new PartitionList([.. changed.Select(p => p.Id)]));
     }
 
-    private bool CanServe(BrokerId id) => RegistrationOf(id)?.ReportsLoss() == false;
+    private bool CanServe(BrokerId id) => RegistrationOf(id)?.ReportsLoss() == false && !IsOverwritten(id);
+
+    private bool IsOverwritten(BrokerId id) => _ensemble[Znodes.Broker(id)].IsOverwritten();
 }

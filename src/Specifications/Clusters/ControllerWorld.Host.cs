@@ -22,6 +22,7 @@ public sealed partial class ControllerWorld
         if (Broken is not null) return;
         Say(() => $"the controller learns: {input}");
         var step = _controller.Take(_state, input);
+        CheckNewRegistrations(step.State);
         (_model, var broken) = _model.After(input, step);
         Report(broken);
         Report(WatchesFirst.Check(step.Effects.LastOrDefault(e => e is Watch or Read or List) is not Watch,

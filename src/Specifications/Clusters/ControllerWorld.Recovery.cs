@@ -18,10 +18,12 @@ public sealed partial class ControllerWorld
 
     private bool IsAtRest => _ensemble.IsIdle && _sent.IsEmpty && !_timers.Any(timer => timer is RetryBroker);
 
-    /// <summary>Runs one round without faults: the ensemble replies, retry timers fire, and brokers respond.</summary>
+    /// <summary>Runs one round without faults: the ensemble replies, retry timers fire, and brokers respond. A broker
+    /// whose registration was overwritten registers again.</summary>
     private void CatchUp()
     {
         Exchange(RepliesPerRound);
+        foreach (var id in Registered.Where(IsOverwritten)) Register(id);
         Fire(_timers.OfType<RetryBroker>());
         foreach (var send in _sent) Respond(send, canFail: false);
     }
@@ -32,7 +34,7 @@ public sealed partial class ControllerWorld
         if (StoredEpoch == int.MaxValue) Connect();
         if (_ensemble[Znodes.Controller]?.Owner != _ensemble.Session) Remove(Znodes.Controller);
         if (RegistrationOf(Me) is null) Register(Me);
-        foreach (var id in Registered.Where(id => _brokers[id.Value].NeedsRestart)) Register(id);
+        foreach (var id in Registered.Where(id => _brokers[id.Value].NeedsRestart || IsOverwritten(id))) Register(id);
         for (var round = 0; round < RoundsToRecover && !IsAtRest && Broken is null; round++) CatchUp();
         Report(ComesToRest.Check(IsAtRest, () => $"it is still busy after {RoundsToRecover} rounds"));
         Fire(_timers.OfType<CallDue>());

@@ -22,6 +22,8 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
         "a broker watches its registration, and registers whenever its id is free");
     private static readonly Requirement MarksItsFolder = new("CTRL-REBOOT-2",
         "a broker marks its data folder once, as soon as it no longer has to report a power failure");
+    private static readonly Requirement RepeatsItsReport = new("CTRL-REBOOT-4",
+        "a broker deletes its registration if the content was meant for an earlier registration");
 
     private Duties _duties = new();
     private MetadataOperation? _writing;
@@ -85,6 +87,12 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
 
     private void LearnRegistration(MetadataNode? node)
     {
+        if (node?.Owner == _session && node.IsOverwritten())
+        {
+            if (node.Czxid != _epoch.Value) LearnEpoch(BrokerEpoch.Unknown);
+            RequireWrite(RepeatsItsReport, new RemoveEntry(Own, node.Version));
+            return;
+        }
         LearnEpoch(node?.Owner == _session ? new(node.Czxid) : BrokerEpoch.Unknown);
         if (node?.Value is not BrokerRegistration found)
         {
@@ -94,7 +102,7 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
         }
         else if (node.Owner == _session)
         {
-            report = found;
+            if (!found.ReportsLoss()) report = report.WithoutLoss();
             RequireMark();
         }
         else if (found.Directory == "" || found.Directory != settings.Directory)

@@ -126,10 +126,11 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
     }
 
     /// <summary>The controller clears a report of lost records, the registration disappears, or another broker
-    /// registers with the same id.</summary>
+    /// registers with the same id. Sometimes the controller's write was meant for an earlier registration.</summary>
     private void ChangeRegistration()
     {
-        if (_ensemble[Own]?.Value is BrokerRegistration old) Change(Own, Dice.OneIn(2) ? old.WithoutLoss() : null);
+        if (_ensemble[Own] is { Value: BrokerRegistration old, Czxid: var epoch })
+            Change(Own, Dice.OneIn(2) ? old.ClearedIn(new(Dice.AnyOf(epoch, epoch, epoch - 1))) : null);
         else if (Dice.OneIn(4))
             Change(Own, new BrokerRegistration(_settings.Endpoints, Directory: Dice.AnyOf("", "other")));
     }

@@ -35,4 +35,12 @@ internal static class Znodes
 
     public static BrokerRegistration WithoutLoss(this BrokerRegistration registration) =>
         registration with { TailKept = true, Lost = new([]) };
+
+    /// <summary>Returns what the controller writes to clear a report of lost records in a broker epoch.</summary>
+    public static BrokerRegistration ClearedIn(this BrokerRegistration registration, BrokerEpoch epoch) =>
+        registration.WithoutLoss() with { ClearedFor = epoch };
+
+    /// <summary>Returns whether the content of a broker's znode was meant for an earlier registration.</summary>
+    public static bool IsOverwritten(this MetadataNode? node) =>
+        node is { Value: BrokerRegistration { ClearedFor.Value: >= 0 and var epoch } } && epoch < node.Czxid;
 }

@@ -98,7 +98,8 @@ public sealed partial record ClusterWorld
             if (!registration.IsSettled) yield return new(i + 1, "reports possible data loss");
         }
         else if (node.Version != before.RegistrationOf(i)?.Version && registration.IsSettled)
-            yield return new(Cast.Ensemble, $"marks broker {i + 1} as trusted");
+            yield return new(Cast.Ensemble, node.IsOverwrittenRegistration()
+                ? $"overwrites the registration of broker {i + 1}" : $"marks broker {i + 1} as trusted");
     }
 
     private static IEnumerable<Happening> ControlChanges(int me, ClusterBroker was, ClusterBroker now)

@@ -47,6 +47,7 @@ public sealed class SmallCluster
     {
         public BrokerId Id => id;
         public bool Up { get; set; }
+        public bool Paused { get; set; }
         public long Session { get; set; }
         public int Process { get; set; }
         public List<long> Orphans { get; } = [];
@@ -238,7 +239,7 @@ public sealed class SmallCluster
     public bool Step()
     {
         var possible = new List<Action>();
-        foreach (var node in Nodes.Values.Where(n => n.Up))
+        foreach (var node in Nodes.Values.Where(n => n.Up && !n.Paused))
         {
             if (node.Replies.Count > 0) possible.Add(() => Deliver(node));
             if (node.Requests.Count > 0) possible.Add(() => Serve(node));

@@ -1,0 +1,59 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Systematic.Replication.Controllers;
+
+/// <summary>In these tests, a partition's leader loses power and registers again, while the controller's write to the
+/// leader's earlier registration is in flight.</summary>
+public class OverwrittenRegistrationTests
+{
+    private static readonly BrokerId Leader = new(3);
+
+    [Fact, Trait("Rule", "CTRL-REBOOT-4")]
+    public void A_late_write_of_the_controller_does_not_hide_a_power_failure()
+    {
+        var cluster = AfterLateWrite(settings => new Controller(settings));
+
+        Assert.DoesNotContain(Leader, cluster.StateOf("t")!.Isr);
+        Assert.True(cluster.Nodes[Leader].Registration.TailKept);
+        cluster.AssertHealed();
+    }
+
+    [Fact, Trait("Rule", "CTRL-REBOOT-4")]
+    public void A_late_write_without_the_broker_epoch_would_hide_a_power_failure() =>
+        Assert.Contains(Leader, AfterLateWrite(settings => new OmitsBrokerEpoch(settings)).StateOf("t")!.Isr);
+
+    private static SmallCluster AfterLateWrite(Func<ControllerSettings, Controller> newController)
+    {
+        var cluster = new SmallCluster(controller: newController);
+        cluster.StartAll();
+        cluster.Create(SmallCluster.Topic("t", ImmutableDictionary<string, string?>.Empty, 3, 2, 1));
+        var controller = cluster.Active;
+
+        WhilePaused(controller, () => Restart(tailKept: true, new([new("other", 0)])));
+        while (!controller.State.Writes.Any(write => write is SettleTail)) Assert.True(cluster.Step());
+        WhilePaused(controller, () => Restart(tailKept: false, LostLogs.None));
+        cluster.Run();
+        return cluster;
+
+        void Restart(bool tailKept, LostLogs lost)
+        {
+            cluster.Kill(Leader);
+            cluster.Start(Leader, tailKept, lost);
+            cluster.Run(retry: false);
+        }
+    }
+
+    private static void WhilePaused(SmallCluster.Node node, Action action)
+    {
+        node.Paused = true;
+        action();
+        node.Paused = false;
+    }
+
+    private sealed class OmitsBrokerEpoch(ControllerSettings settings) : Controller(settings)
+    {
+        protected override BrokerRegistration Cleared(RegisteredBroker broker) =>
+            base.Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown };
+    }
+}
