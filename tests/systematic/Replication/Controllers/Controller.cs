@@ -1,5 +1,6 @@
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Worlds.Zoo;
 using Step =
     Reference.Kernel.Step<Reference.Replication.Controllers.ControllerState, Reference.Replication.Controllers.Effect>;
 
@@ -271,13 +272,6 @@ public class ControllerTests
     }
 
     // — brokers —
-
-    /// <summary>A controller with a bug: it doesn't notice that a broker has restarted, because the broker's id is the
-    /// same (bug E2 of the command <c>zoo</c>).</summary>
-    private sealed class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(settings)
-    {
-        protected override bool IsSameLife(RegisteredBroker known, RegisteredBroker found) => true;
-    }
 
     [Theory, Trait("Rule", "CTRL-BROKER-1")]
     [InlineData(true)]
