@@ -95,13 +95,16 @@ public partial class Controller
     [Rule("CTRL-REBOOT-2")]
     protected virtual Step SettleTails(ControllerState s) =>
         s.Brokers.Values.Where(b => MustLeave(b) && IsSettled(s, b.Id)).Aggregate(
-        Done(s), (step, b) => step.Then(s => Commit(
-            s, new SettleTail(b.Id, b.Epoch), [new SetEntry(MetadataKey.Broker(b.Id), Cleared(b), b.Version)])));
+        Done(s), (step, b) => step.Then(s => Commit(s, new SettleTail(b.Id, b.Epoch), [ClearReport(b)])));
+
+    /// <summary>Returns the write that removes the report of lost records from a broker's registration.</summary>
+    [Rule("CTRL-REBOOT-4")]
+    protected virtual SetEntry ClearReport(RegisteredBroker broker) =>
+        new(MetadataKey.Broker(broker.Id), Cleared(broker), broker.Version);
 
     /// <summary>Returns a broker's registration without the report of lost records. The result names the broker epoch,
     /// so that readers notice if it has replaced a newer registration.</summary>
-    [Rule("CTRL-REBOOT-4")]
-    protected virtual BrokerRegistration Cleared(RegisteredBroker broker) =>
+    protected static BrokerRegistration Cleared(RegisteredBroker broker) =>
         broker.Registration with { TailKept = true, Lost = LostLogs.None, ClearedFor = broker.Epoch };
 
     /// <summary>Returns whether all of the controller's changes to a broker's partitions are stored in ZooKeeper. The
@@ -110,7 +113,7 @@ public partial class Controller
         !s.Writes.Any(w => w is SettleTail m && m.Broker == id)
             && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.Known && !v.Busy));
 
-    private Step OnTailSettled(ControllerState s, SettleTail m)
+    private static Step OnTailSettled(ControllerState s, SettleTail m)
     {
         if (!s.Brokers.TryGetValue(m.Broker, out var broker) || broker.Epoch != m.Epoch)
             return Ignore(s, "the broker has registered again since");

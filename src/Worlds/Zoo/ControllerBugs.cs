@@ -28,8 +28,8 @@ public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(se
     protected override bool IsSameLife(RegisteredBroker known, RegisteredBroker found) => true;
 
     /// <summary>This controller ignores broker epochs, so it doesn't write them into registrations either.</summary>
-    protected override BrokerRegistration Cleared(RegisteredBroker broker) =>
-        base.Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown };
+    protected override SetEntry ClearReport(RegisteredBroker broker) =>
+        base.ClearReport(broker) with { Value = Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown } };
 }
 
 /// <summary>Bug E3: a broker obeys a request that arrives after newer requests. So a late request for a deleted topic

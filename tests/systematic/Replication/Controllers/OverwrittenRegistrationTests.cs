@@ -53,7 +53,7 @@ public class OverwrittenRegistrationTests
 
     private sealed class OmitsBrokerEpoch(ControllerSettings settings) : Controller(settings)
     {
-        protected override BrokerRegistration Cleared(RegisteredBroker broker) =>
-            base.Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown };
+        protected override SetEntry ClearReport(RegisteredBroker broker) =>
+            base.ClearReport(broker) with { Value = Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown } };
     }
 }
