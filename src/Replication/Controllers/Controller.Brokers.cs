@@ -113,10 +113,14 @@ public partial class Controller
         !s.Writes.Any(w => w is SettleTail m && m.Broker == id)
             && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.Known && !v.Busy));
 
-    private static Step OnTailSettled(ControllerState s, SettleTail m)
+    /// <summary>The controller's write to a broker's registration has succeeded. If the broker has registered again
+    /// meanwhile, the write has overwritten the new registration, so the controller forgets this one.</summary>
+    [Rule("CTRL-REBOOT-4")]
+    private Step OnTailSettled(ControllerState s, SettleTail m)
     {
-        if (!s.Brokers.TryGetValue(m.Broker, out var broker) || broker.Epoch != m.Epoch)
-            return Ignore(s, "the broker has registered again since");
+        if (!s.Brokers.TryGetValue(m.Broker, out var broker)) return Ignore(s, "the broker is no longer registered");
+        if (broker.Epoch != m.Epoch)
+            return OnBrokerGone(s, m.Broker).Then(s => Read(s, [MetadataKey.Broker(m.Broker)]));
         var cleared = broker with { Version = broker.Version + 1, Registration = Cleared(broker) };
         return Done(s with { Brokers = s.Brokers.SetItem(m.Broker, cleared) });
     }

@@ -107,7 +107,13 @@ internal sealed partial class ControllerModel
 
     private void LearnThatLossReportIsCleared(BrokerId id)
     {
-        if (Find(id)?.Znode is not { } old || old.Epoch != _clearedIn[id]) return;
+        if (Find(id) is not { Znode: var old } known) return;
+        if (old.Epoch != _clearedIn[id])
+        {
+            Lose(known);
+            RequireRead(Znodes.Broker(id));
+            return;
+        }
         var cleared = old with { Version = old.Version + 1, Registration = old.Registration.ClearedIn(old.Epoch) };
         Update(id, broker => broker with { Znode = cleared });
     }
