@@ -199,7 +199,7 @@ public partial class Controller
             {
                 Busy = false,
                 Known = i != culprit,
-                Refresh = view.Refresh || change.Refresh,
+                Refresh = view.Refresh || change.Refresh || ReplacesLeader(change, view),
                 WantsPreferred = view.WantsPreferred || change.WantsPreferred,
                 Doubtful = view.Doubtful.Union(BrokerSet.Of(change.Doubtful.Where(s.Brokers.ContainsKey))),
                 Lost = view.Lost.Union(BrokerSet.Of(change.Lost.Where(s.Brokers.ContainsKey))),
@@ -209,6 +209,12 @@ public partial class Controller
         var again = s with { Partitions = partitions.ToImmutable(), Due = due.ToImmutable() };
         return Read(again, m.Changes.Skip(culprit).Take(1).Select(c => MetadataKey.Partition(c.Partition)));
     }
+
+    /// <summary>Returns whether a write would give a partition another leader. If such a write fails, the old leader
+    /// needs a new leader epoch, because the controller may have withheld a command from the old leader.</summary>
+    [Rule("CTRL-BROKER-4")]
+    private static bool ReplacesLeader(Change change, PartitionView view) =>
+        view.State is { } old && old.Leader != change.State.Leader;
 
     private Step OnStatesRead(ControllerState s, ImmutableArray<MetadataEntry> entries)
     {

@@ -70,6 +70,7 @@ internal sealed partial class ControllerModel
                 continue;
             }
             var unhandled = reasons.Without([.. p.Replicas.Where(id => Find(id) is null)]);
+            if (p.State is { } old && old.Leader != state.Leader) unhandled = unhandled with { LeaderLeft = true };
             Update(p with { Writing = null, NeedsRead = write == failed, Reasons = p.Reasons.And(unhandled) });
         }
     }

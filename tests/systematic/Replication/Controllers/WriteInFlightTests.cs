@@ -1,0 +1,46 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Systematic.Replication.Controllers;
+
+/// <summary>In these tests, a broker registers again while one of the controller's writes is in flight.</summary>
+public class WriteInFlightTests
+{
+    private static readonly BrokerId Leader = new(3), Follower = new(2);
+    private static readonly PartitionId Partition = new("t", 0);
+
+    private readonly Controller _controller = new(new(new BrokerId(1)));
+
+    [Fact, Trait("Rule", "CTRL-BROKER-4")]
+    public void A_leader_that_the_controller_failed_to_replace_gets_a_new_leader_epoch()
+    {
+        var idle = IdleController();
+        var old = idle.Partitions[Partition].State!;
+        var replacement = new Change(Partition, old with { Leader = Follower }, false, false, [], []);
+        var failing = replacement with { Partition = new("other", 0) };
+        var writing = idle with { Writes = [new ChangeLeaders([replacement, failing])] };
+
+        var after = _controller.Take(writing, new Wrote(Zxid: 0, MetadataError.BadVersion, Culprit: 2)).State;
+
+        var next = Assert.IsType<ChangeLeaders>(Assert.Single(after.Writes)).Changes[0].State;
+        Assert.Equal((Leader, old.LeaderEpoch.Next), (next.Leader, next.LeaderEpoch));
+    }
+
+    [Fact, Trait("Rule", "CTRL-REBOOT-4")]
+    public void The_controller_forgets_a_registration_that_it_has_overwritten()
+    {
+        var writing = IdleController() with { Writes = [new SettleTail(Follower, new(0))] };
+
+        var after = _controller.Take(writing, new Wrote(Zxid: 100)).State;
+
+        Assert.DoesNotContain(Follower, after.Brokers.Keys);
+    }
+
+    private static ControllerState IdleController()
+    {
+        var cluster = new SmallCluster();
+        cluster.StartAll();
+        cluster.Create(SmallCluster.Topic("t", ImmutableDictionary<string, string?>.Empty, 3, 2, 1));
+        return cluster.Active.State;
+    }
+}
