@@ -195,8 +195,7 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 
         public void Preallocate(long length)
         {
-            // Preallocate only a little space, because a restarting server reads its whole log file. A megabyte of
-            // preallocated zeros would make a simulation take twice as long.
+            // Preallocate only a little space, because a restarting server reads its whole log file.
             length = Math.Min(length, 32 * 1024);
             if (Length < length) SetLength(length);
             Flush();

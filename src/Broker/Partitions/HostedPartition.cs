@@ -311,7 +311,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     }
 
     /// <summary>Starts fetching from the leader, after removing trailing, empty epochs from the leader-epoch file.
-    /// A restart can leave such epochs behind, and the file would then give fetched records the wrong epoch.</summary>
+    /// After a restart, the file can still list such epochs, and would give fetched records the wrong epoch.</summary>
     [Rule("REPL-EPOCH-1")]
     private void RunFetch(Fetch e)
     {

@@ -114,7 +114,7 @@ public partial class Controller
             && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.Known && !v.Busy));
 
     /// <summary>The controller's write to a broker's registration has succeeded. If the broker has registered again
-    /// meanwhile, the write has overwritten the new registration, so the controller forgets this one.</summary>
+    /// meanwhile, the controller forgets the new registration, because the write has overwritten it.</summary>
     [Rule("CTRL-REBOOT-4")]
     private Step OnTailSettled(ControllerState s, SettleTail m)
     {

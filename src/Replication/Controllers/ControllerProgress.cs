@@ -1,6 +1,6 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>What a broker has learned from controllers.</summary>
+/// <summary>The metadata and commands that a broker has received from controllers.</summary>
 /// <param name="Id">The broker's id.</param>
 /// <param name="Brokers">The brokers in the broker's metadata cache.</param>
 /// <param name="States">The partition states in the broker's metadata cache.</param>

@@ -72,7 +72,7 @@ internal sealed partial class ControllerModel
             case null when tried[0] is CreateEntry { Value: TopicAssignment } created:
                 LearnTopicName(created.Key.Name);
                 break;
-            case CreateEntry { Value: TopicOverrides values }: // an earlier topic has left its settings behind
+            case CreateEntry { Value: TopicOverrides values }: // a deleted topic's settings still exist
                 RequireWriteFor(client, tried[0], new SetEntry(failed.Key, values, Znodes.AnyVersion));
                 break;
             case SetEntry { Value: TopicOverrides values }:

@@ -9,7 +9,7 @@ public sealed partial class ControllerWorld
     private static readonly Requirement ReportsArrive = new("CTRL-REBOOT-4",
         "when the controller first accepts a registration, the broker's report of lost records is unchanged");
 
-    /// <summary>What brokers wrote into the registrations that the controller has never accepted.</summary>
+    /// <summary>The original content of each broker registration that the controller has never accepted.</summary>
     private ImmutableDictionary<BrokerEpoch, BrokerRegistration> _unseen =
         ImmutableDictionary<BrokerEpoch, BrokerRegistration>.Empty;
 

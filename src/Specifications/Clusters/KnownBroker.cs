@@ -3,7 +3,7 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>What the controller has learned about a registered broker, and what it must still tell this
+/// <summary>The controller's view of a registered broker, and the updates that the controller must still send to this
 /// broker.</summary>
 internal sealed record KnownBroker(RegisteredBroker Znode)
 {

@@ -3,14 +3,14 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>What the controller has learned about a topic.</summary>
+/// <summary>The controller's view of a topic.</summary>
 /// <param name="Znode">The topic's znode, or null if the controller knows only the topic's name.</param>
 internal sealed record KnownTopic(MetadataNode? Znode = null, TopicOverrides? Settings = null, bool IsDeleting = false)
 {
     public string? Setting(string name) => Settings?.Values.GetValueOrDefault(name);
 }
 
-/// <summary>What the controller has learned about a partition.</summary>
+/// <summary>The controller's view of a partition.</summary>
 internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> Replicas)
 {
     /// <summary>The last state that the controller has read or successfully written, or null.</summary>

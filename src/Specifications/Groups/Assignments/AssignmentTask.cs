@@ -4,7 +4,7 @@ using Reference.Specifications.Groups.Printing;
 
 namespace Reference.Specifications.Groups.Assignments;
 
-/// <summary>What a group leader knows when it divides the partitions among the members.</summary>
+/// <summary>The information that a group leader uses to divide the partitions among the members.</summary>
 /// <param name="Members">The members' subscriptions, by member id.</param>
 /// <param name="Topics">The number of partitions of each topic.</param>
 internal sealed record AssignmentTask(
