@@ -6,7 +6,7 @@ namespace Reference.Specifications;
 /// specification.</summary>
 /// <remarks>Each event changes a shallow copy of the simulation, so a subclass may store only immutable values in its
 /// fields. Each event has its own random seed, so a failed run can be repeated with some events removed.</remarks>
-public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<TSelf>
+public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<TSelf>
 {
     /// <summary>The number of different seeds for the first event, which chooses the settings of a run.</summary>
     private const int Starts = 1024;
@@ -14,7 +14,7 @@ public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<
     private static readonly Dictionary<string, int> GoalNumbers =
         TSelf.Goals.Index().ToDictionary(goal => goal.Item, goal => goal.Index);
 
-    private ImmutableStack<Func<string>> _lines = [];
+    private ImmutableStack<(int? Node, Func<string> Text)> _lines = [];
     private Fingerprint _run;
     private bool _hasStarted;
 
@@ -22,7 +22,9 @@ public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<
 
     public ulong Reached { get; private set; }
 
-    public IReadOnlyList<string> Trail => [.. _lines.Reverse().Select(line => line())];
+    public IReadOnlyList<string> Trail => [.. _lines.Reverse().Select(line => line.Text())];
+
+    public ImmutableArray<string> Facts => [];
 
     /// <summary>The random number generator for the current event. <see cref="Offer"/> must not use this
     /// generator.</summary>
@@ -58,6 +60,9 @@ public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<
         return next;
     }
 
+    public IEnumerable<RunEvent> Tell(TSelf before, Move move, int number) =>
+        _lines.Reverse().SelectMany(line => RunEvent.OfTrail([line.Text()], line.Node ?? move.Owner + 1, number));
+
     /// <summary>Chooses the settings of a run, and creates its servers. Every run begins with this event, which is
     /// named by the first entry of <c>Kinds</c>.</summary>
     protected abstract void Start();
@@ -71,7 +76,9 @@ public abstract class DrawnWorld<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<
 
     /// <summary>Adds a line to the description of this event. Diagrams show a line such as <c>1→2 PING</c> as an
     /// arrow.</summary>
-    protected void Say(Func<string> line) => _lines = _lines.Push(line);
+    /// <param name="line">Returns the text. It is called only if the run is printed.</param>
+    /// <param name="node">The diagram's column for the line, counted from 1. The default is the event's node.</param>
+    protected void Say(Func<string> line, int? node = null) => _lines = _lines.Push((node, line));
 
     /// <summary>Records that this run has reached a coverage goal, which is a situation that the random runs must
     /// test.</summary>

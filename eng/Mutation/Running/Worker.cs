@@ -58,8 +58,11 @@ internal static class Worker
     private static Outcome InitializeStaticFields()
     {
         var types = Core.All.Select(core => core.Project).Concat(["Worlds", "Specifications"]).Distinct()
-            .SelectMany(project => Assembly.Load($"Reference.{project}").GetTypes());
-        foreach (var type in types.Where(t => !t.ContainsGenericParameters && !t.Name.StartsWith('<')))
+            .SelectMany(project => Assembly.Load($"Reference.{project}").GetTypes()).ToList();
+        // A generic type has its own static fields for each type argument. The fields show which arguments are in use.
+        var generics = types.SelectMany(type => type.GetRuntimeFields()).Select(field => field.FieldType)
+            .Where(type => type.IsGenericType && types.Contains(type.GetGenericTypeDefinition()));
+        foreach (var type in types.Concat(generics).Where(t => !t.ContainsGenericParameters && !t.Name.StartsWith('<')))
             RuntimeHelpers.RunClassConstructor(type.TypeHandle);
         return new();
     }

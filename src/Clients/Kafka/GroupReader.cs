@@ -437,9 +437,9 @@ public sealed class GroupReader : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns whether this member may commit an offset for a partition. The member must own the partition, or
-    /// be giving it up. In a cooperative rebalance, a partition leaves <c>Owned</c> before its last offset is
-    /// committed.</summary>
+    /// <summary>Returns whether this member may commit its position in a partition that it has read.</summary>
+    /// <remarks>In a cooperative rebalance, a partition leaves <c>Owned</c> before its last offset is committed. So a
+    /// member that is giving up partitions may commit all its positions.</remarks>
     private static bool MayCommit(ConsumerState state, TopicPartition partition) =>
         state.Owned.Contains(partition) || state.Phase == ConsumerPhase.Releasing;
 

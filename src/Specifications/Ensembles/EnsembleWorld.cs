@@ -5,8 +5,7 @@ namespace Reference.Specifications.Ensembles;
 
 /// <summary>Simulates an ensemble of real ZAB servers. Each step of each server is compared with
 /// <see cref="ServerModel"/>, and all servers must apply the same log.</summary>
-internal sealed partial class EnsembleWorld(Rules rules)
-    : DrawnWorld<EnsembleWorld>, IWorld<EnsembleWorld>, INarrator<EnsembleWorld>
+internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWorld>, IWorld<EnsembleWorld>
 {
     private EnsembleSetup _setup = null!;
     private EnsembleHistory _history = null!;
@@ -20,11 +19,7 @@ internal sealed partial class EnsembleWorld(Rules rules)
 
     public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.Common.Select(goal => goal.Name), Recovered];
 
-    public ImmutableArray<string> Facts => [];
-
     private IEnumerable<ServerModel> Models => _servers.Select(server => server.Model);
-
-    public IEnumerable<RunEvent> Tell(EnsembleWorld before, Move move, int number) => StepWords.ToEvents(Trail, number);
 
     protected override void Start()
     {
@@ -123,7 +118,7 @@ internal sealed partial class EnsembleWorld(Rules rules)
         _servers = _servers.SetItem(id - 1, server);
         _network = _network.AfterStepOf(server);
         _history = _history.After(taken.Node, taken.Before, input, taken.Step);
-        Say(() => StepWords.Of(taken));
+        Say(() => StepWords.Of(taken), taken.Node.Value);
         Report(server.Judge());
         Report(server.Judge(Taken.Invariants, taken));
         Report(server.Judge(EnsembleHistory.Invariants, _history));

@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 
 /// <summary>Simulates one real ZAB server, and generates the messages of all other servers. Each step of the real
 /// server is compared with <see cref="ServerModel"/>.</summary>
-internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld<ServerWorld>, INarrator<ServerWorld>
+internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld<ServerWorld>
 {
     private CheckedServer _server = null!;
 
@@ -23,11 +23,7 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
 
     public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.All.Select(goal => goal.Name)];
 
-    public ImmutableArray<string> Facts => [];
-
     private ServerModel Model => _server.Model;
-
-    public IEnumerable<RunEvent> Tell(ServerWorld before, Move move, int number) => StepWords.ToEvents(Trail, number);
 
     protected override void Start()
     {
@@ -120,7 +116,7 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
     {
         _server = _server.After(input);
         var taken = _server.LastStep;
-        Say(() => StepWords.Of(taken));
+        Say(() => StepWords.Of(taken), taken.Node.Value);
         Report(_server.Judge());
         foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(taken));
     }

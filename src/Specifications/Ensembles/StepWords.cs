@@ -1,4 +1,3 @@
-using Reference.Checking;
 using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
@@ -8,25 +7,18 @@ internal static class StepWords
 {
     public static string Of(Taken step) => InputOf(step) + ResultOf(step);
 
-    /// <summary>Turns lines of text into the events of a diagram. A line that begins with a server's id appears in that
-    /// server's column.</summary>
-    public static IEnumerable<RunEvent> ToEvents(IEnumerable<string> lines, int move) => lines.SelectMany(line =>
-        line.Split(' ', 2) is [var first, var rest] && int.TryParse(first, out var server)
-            ? RunEvent.OfTrail([rest], server, move)
-            : RunEvent.OfTrail([line], node: 1, move));
-
     private static string InputOf(Taken step) => step.Input switch
     {
         Received received => $"{received.From}→{step.Node} {received.Message}",
-        Started => $"{step.Node} starts with this disk: {step.Before.Durable}",
-        Connected link => $"{step.Node} connects to server {link.Peer}",
-        Disconnected link => $"{step.Node} loses its link to server {link.Peer}",
+        Started => $"starts with this disk: {step.Before.Durable}",
+        Connected link => $"connects to server {link.Peer}",
+        Disconnected link => $"loses its link to server {link.Peer}",
         Persisted writes =>
-            $"{step.Node} finishes writing {string.Join(", ", step.Before.Outstanding.Writes.Take(writes.Count))}",
-        AlarmRang rang => $"{step.Node} hears the alarm {rang.Alarm}",
-        Proposed => $"{step.Node} is asked to replicate a transaction",
-        SnapshotTaken taken => $"{step.Node} finishes a snapshot up to zxid {taken.Zxid}",
-        _ => $"{step.Node} is asked to take a snapshot",
+            $"finishes writing {string.Join(", ", step.Before.Outstanding.Writes.Take(writes.Count))}",
+        AlarmRang rang => $"hears the alarm {rang.Alarm}",
+        Proposed => "is asked to replicate a transaction",
+        SnapshotTaken taken => $"finishes a snapshot up to zxid {taken.Zxid}",
+        _ => "is asked to take a snapshot",
     };
 
     private static string ResultOf(Taken step)

@@ -14,12 +14,9 @@ internal sealed class SpecifiedPathMap : DrawnWorld<SpecifiedPathMap>, IWorld<Sp
     private static readonly Requirement LikeDictionary = new("COORD-APPLY-1",
         "every version of the map of znodes contains exactly the entries that were stored and not removed");
 
-    // The command mutate must initialize all static fields first, and it finds those of a generic type only this way.
-    private static readonly PathMap<ChosenHash> EmptyMap = PathMap<ChosenHash>.Empty;
-
     private ImmutableArray<string> _paths = [];
     private ImmutableDictionary<string, Entry> _model = [];
-    private PathMap<ChosenHash> _map = EmptyMap;
+    private PathMap<ChosenHash> _map = PathMap<ChosenHash>.Empty;
 
     private enum Event { Start, Store, Remove }
 

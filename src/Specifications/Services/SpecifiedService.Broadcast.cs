@@ -62,7 +62,7 @@ internal sealed partial class SpecifiedService
         var server = _servers[node];
         foreach (var leaving in server.Model.Leads ? Nodes : [node]) Give(leaving, new Deposed());
         if (Dice.OneIn(2)) return;
-        Say(() => $"{server} restarts from a snapshot");
+        Say(() => $"{server} restarts from a snapshot", NodeOf(server.Id) + 1);
         Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Model.Position));
     }
 
