@@ -28,7 +28,7 @@ public enum DiskLoss
     /// <summary>The file <c>log-ledger</c>, which earlier versions of the broker didn't write.</summary>
     Ledger,
 
-    /// <summary>Everything in the data folder of an ensemble server.</summary>
+    /// <summary>An ensemble server loses everything in its data folder.</summary>
     Ensemble,
 }
 

@@ -12,9 +12,9 @@ namespace Reference.Bench;
 /// maximum.</summary>
 public sealed class PageBudgets
 {
-    /// <summary>A JavaScript function that runs the placeholder <c>ACTION</c> once for each value, and returns the
-    /// durations. Each duration includes the browser's layout work, but not the wait for the next screen
-    /// refresh.</summary>
+    /// <summary>A JavaScript function that times an action once for each given value. Callers replace the text
+    /// <c>ACTION</c> with the code to time. The times include the browser's layout work, but not the wait for the next
+    /// screen refresh.</summary>
     private const string TimeEach = """
         async values => {
           const times = [];

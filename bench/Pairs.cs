@@ -40,7 +40,8 @@ public static class Pairs
             File.WriteAllLines(file, File.ReadAllLines(file).Where(line => line.Split('=')[0] != "admin.serverPort"));
     }
 
-    /// <summary>Measures each cluster several times. Each round begins with another cluster.</summary>
+    /// <summary>Measures the clusters one after another, for several rounds. The order of the clusters rotates from
+    /// round to round.</summary>
     private static async Task<List<Measurement>[]> TakeTurns(Load load, List<LocalCluster> clusters, int times,
         TimeSpan time, bool scrapes)
     {

@@ -43,8 +43,8 @@ public sealed class FingerprintGenerator : IIncrementalGenerator
         return !type.IsAbstract || !type.BaseType!.AllInterfaces.Any(Fields.IsFingerprinted);
     }
 
-    /// <summary>Returns the first declaration of a partial type that lists base types. The generator writes only one
-    /// method, even if there are several such declarations.</summary>
+    /// <summary>Among the declarations of a partial type, returns the first one that lists base types. Picking one
+    /// declaration keeps the generator from writing <c>AddTo</c> twice.</summary>
     private static TypeDeclarationSyntax FirstWithBases(INamedTypeSymbol type) => type.DeclaringSyntaxReferences
         .Select(r => r.GetSyntax()).OfType<TypeDeclarationSyntax>().First(d => d.BaseList is not null);
 }

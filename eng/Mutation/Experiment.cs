@@ -13,8 +13,8 @@ internal sealed record Options(string Root, string Core, ulong Seed, int Count, 
 /// simulations or unit tests detect each change.</summary>
 internal sealed class Experiment(Options options) : IDisposable
 {
-    /// <summary>The simulations first run on the unchanged code. Their time limit is then multiplied by this factor, so
-    /// that they also reach code that rarely runs.</summary>
+    /// <summary>The factor by which the simulations' time limit is multiplied for the baseline run, which has no
+    /// mutants. The extra time lets the baseline run reach rarely executed code.</summary>
     private const int ControlFactor = 10;
 
     private readonly Dictionary<string, string> _equivalents = Equivalents.Parse(

@@ -14,7 +14,8 @@ public readonly record struct Proposal(int Ballot, string Value)
     public override string ToString() => Ballot == 0 ? "none" : $"{Value}#{Ballot}";
 }
 
-/// <summary>An acceptor uses the first two fields, and a proposer uses the others.</summary>
+/// <summary>The state of one Paxos node. The node uses <c>Promised</c> and <c>Accepted</c> as an acceptor, and the
+/// other fields as a proposer.</summary>
 public readonly record struct Node(
     int Promised, Proposal Accepted, int Promises, Proposal Latest, int Votes, string? Chosen);
 
@@ -48,7 +49,8 @@ public class Paxos() : Protocol<Node, Message>(nodes: 3)
         return new(s, s.Promises == Majority ? ToAll(new Accept(new(node, value))) : []);
     }
 
-    /// <summary>A proposer repeats the latest accepted value, because this value may already be chosen.</summary>
+    /// <summary>Returns the latest accepted value, because a quorum may already have chosen it. If no value has been
+    /// accepted, returns the proposer's own value.</summary>
     protected virtual string ValueToPropose(Proposal latest, string own) => latest.Ballot > 0 ? latest.Value : own;
 }
 

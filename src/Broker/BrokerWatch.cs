@@ -51,8 +51,8 @@ public sealed class BrokerWatch : IDisposable
         return observers;
     }
 
-    /// <summary>Flushes the trace file after each step of a state machine. The broker does this for all state
-    /// machines except the replicas, whose steps are written in batches.</summary>
+    /// <summary>Flushes the trace file after each step of a state machine. The broker uses this class for all state
+    /// machines except partition replicas, whose steps are flushed in batches.</summary>
     private sealed class Flushing<TState, TInput, TEffect>(TraceWriter trace) : IStepObserver<TState, TInput, TEffect>
     {
         public void Stepped(TState before, TInput input, in Step<TState, TEffect> step) => trace.Flush();

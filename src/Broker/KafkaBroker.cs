@@ -33,8 +33,8 @@ public sealed record BrokerObservers
 
     public GroupObservers Groups { get; init; } = (_, _) => [];
 
-    /// <summary>Called each time the event loop of the partitions has no more work, for example to save the
-    /// trace.</summary>
+    /// <summary>A callback that runs whenever the partitions' event loop becomes idle. For example, the callback can
+    /// save the broker's trace file.</summary>
     public Action? AfterBatch { get; init; }
 }
 
@@ -245,8 +245,8 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         _cluster!.ClusterId = cluster;
     }
 
-    /// <summary>Starts the controller code after the broker's first registration in ZooKeeper, because a controller
-    /// must find its own broker among the registered brokers.</summary>
+    /// <summary>Stores the new broker epoch after this broker has registered in ZooKeeper. The first registration also
+    /// starts the controller code, which expects this broker to be registered.</summary>
     private void OnRegistered(BrokerEpoch epoch)
     {
         _cluster!.SelfEpoch = epoch;

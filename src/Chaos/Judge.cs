@@ -42,16 +42,15 @@ public sealed class Judge
         _findings.Add(Broken.EndedByItself, $"{process} ended by itself with exit code {exitCode}; its last lines:"
             + string.Concat(lastWords.Select(line => $"\n      {line}")));
 
-    /// <summary>Reports a client that has stopped with an error. The injected faults don't explain this
-    /// error.</summary>
+    /// <summary>Reports that a client has stopped with an error that the injected faults don't explain.</summary>
     public void ClientFailed(string client, string why) =>
         _findings.Add(Broken.ClientFailed, $"{client} can't go on: {why}");
 
     /// <summary>Reports a part of the cluster that still doesn't work after the last fault.</summary>
     public void NotHealed(string what) => _findings.Add(Broken.NotHealed, what);
 
-    /// <summary>Finishes one pass of reading back all records. If there are several passes, <see cref="Summary"/> shows
-    /// the count from the pass that found the fewest records.</summary>
+    /// <summary>Called each time that the test has read back all records. <see cref="Summary"/> reports the lowest
+    /// number of records found in any such read.</summary>
     public void ReadBack(RecordReading reading)
     {
         reading.End();

@@ -114,15 +114,15 @@ public sealed class RecordJudge
         }
     }
 
-    /// <summary>Returns the record number that follows the producer's highest acknowledged record. Returns 0 if no
+    /// <summary>Returns the highest record number that was acknowledged to the given producer, plus 1. Returns 0 if no
     /// record was acknowledged.</summary>
     internal int CountOf(int producer)
     {
         lock (_gate) return _places[producer].Count;
     }
 
-    /// <summary>Checks whether a consumer has read a record other than the given one at the given offset. Returns the
-    /// name of the other record, or null if there is none.</summary>
+    /// <summary>Returns the name of the record that a consumer read at the given offset, if it isn't the expected
+    /// record. Otherwise, returns null.</summary>
     internal string? ConsumedOther(string topic, int partition, long offset, int producer, int number)
     {
         lock (_gate)

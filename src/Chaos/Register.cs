@@ -19,8 +19,8 @@ internal sealed class Register(ZooKeeperClient client, RegisterJudge judge)
     /// <summary>Writes the znode, whatever version the znode has.</summary>
     public Task OverwriteAsync() => Write(RegisterJudge.AnyVersion);
 
-    /// <summary>Writes the znode on the condition that it still has the newest version that a client has
-    /// seen.</summary>
+    /// <summary>Writes the znode that all test clients share. The write succeeds only if the znode's version equals the
+    /// highest version that any client has seen.</summary>
     public Task CompareAndSetAsync() => Write(judge.Newest);
 
     private async Task Write(int expected)

@@ -54,7 +54,8 @@ public sealed class RegisterJudge(Findings findings)
         }
     }
 
-    /// <summary>Checks the result of a read that has followed a <c>sync</c> request.</summary>
+    /// <summary>Checks the version and value that a client has read from a znode after sending a <c>sync</c>
+    /// request.</summary>
     /// <param name="version">The version that the client has read.</param>
     /// <param name="value">The value that the client has read.</param>
     /// <param name="least">A version that the znode was known to have reached before the <c>sync</c>.</param>
@@ -81,7 +82,7 @@ public sealed class RegisterJudge(Findings findings)
 
     private sealed record Write(int Expected, int NewestAtStart)
     {
-        /// <summary>The version that this write has created, or null if no client has seen the written value.</summary>
+        /// <summary>The znode's version after this write, or null if no client has seen the written value.</summary>
         public int? Version { get; set; }
 
         public bool IsRefused { get; set; }

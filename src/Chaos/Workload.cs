@@ -54,8 +54,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     public ImmutableArray<ZnodeWriter> Znodes { get; } =
         [.. Enumerable.Range(1, ZnodeWriters).Select(id => new ZnodeWriter(id, access, pace, seed + id, judge.Znodes))];
 
-    /// <summary>The paths of the znodes whose children the command <c>chaos</c> checks after it has injected the last
-    /// fault.</summary>
+    /// <summary>The paths of the parent znodes that the test clients write under. The command <c>chaos</c> checks their
+    /// children after the last fault.</summary>
     public IEnumerable<string> Parents =>
         Znodes.SelectMany(w => new[] { w.Sequential, w.Ephemeral }).Append(TopicChanger.Topics);
 

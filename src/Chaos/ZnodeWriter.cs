@@ -62,8 +62,8 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
         }
     }
 
-    /// <summary>Finds out whether the session has expired by the end of the test. The ephemeral znodes of an expired
-    /// session don't count as lost.</summary>
+    /// <summary>Finds out at the end of the test whether this client's session has expired. If it has, the client's
+    /// missing ephemeral znodes aren't reported as data loss.</summary>
     public async Task SettleAsync()
     {
         while (true)

@@ -10,8 +10,8 @@ public static class ExploreCommand
     /// <summary>The value of <see cref="Counterexample.Engine"/> in the runs that this command saves.</summary>
     public const string Engine = "explorer";
 
-    /// <summary>Creates the command for the given simulations. The help text uses the simulation named
-    /// <c>example</c>.</summary>
+    /// <summary>Creates the command <c>explore</c> for the given simulations. The parameter <c>example</c> names the
+    /// simulation that appears in the help text.</summary>
     public static Command Make(IReadOnlyList<ExploredWorld> worlds, string example)
     {
         var world = new Argument<string[]>("world")

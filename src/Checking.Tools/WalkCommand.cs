@@ -7,8 +7,8 @@ namespace Reference.Checking.Tools;
 /// shortens this run and prints it.</summary>
 public static class WalkCommand
 {
-    /// <summary>Creates the command for the given simulations. The help text uses the first simulation as its
-    /// example.</summary>
+    /// <summary>Creates the command <c>walk</c> for the given simulations. The command's help text uses the first
+    /// simulation as an example.</summary>
     public static Command Make(IReadOnlyList<Stage> worlds)
     {
         var world = new Argument<string>("world")

@@ -56,7 +56,7 @@ public sealed record Counterexample(
             new(first, RunEventKind.Difference, 1, 0, "FROM HERE ON, THE SAME STEPS REPEAT FOREVER", []));
     }
 
-    /// <summary>Reads the saved events of the run, so that the given simulation can repeat them.</summary>
+    /// <summary>Parses this counterexample's saved events, so that the given simulation can replay them.</summary>
     /// <exception cref="InvalidDataException">A saved line isn't an event of this simulation.</exception>
     public ImmutableArray<Move> MovesIn(Stage stage) => [.. Moves.Select(line =>
     {

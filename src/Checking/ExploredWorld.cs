@@ -1,7 +1,7 @@
 namespace Reference.Checking;
 
-/// <summary>The settings for exploring the states of a simulation. They give the seed for hashing states and the
-/// explorer's limits, and say whether to simplify the simulation to save time.</summary>
+/// <summary>The settings for exploring a simulation: the seed for hashing states, whether to use state-space
+/// reductions, and the limits of the search.</summary>
 public sealed record ExplorationRequest(ulong Seed, bool Reduced, Bounds Bounds);
 
 /// <summary>A simulation whose states the command <c>explore</c> can visit.</summary>
@@ -21,7 +21,7 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
     public void Tell(Violation violation, TextWriter to) => Story.Tell(Make(true), violation.In(Name), to);
 
     /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. The function <c>make</c> creates the
-    /// simulation; its argument says whether the simulation must describe its events in words.</summary>
+    /// simulation. A simulation created by <c>make(true)</c> must describe its events in words.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
         where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),

@@ -85,8 +85,8 @@ public static class Thrown
     /// <summary>The name of the invariant that is broken when a state machine throws an exception.</summary>
     public const string Claim = "TOTAL";
 
-    /// <summary>Returns whether a state machine could have thrown this kind of exception because one of its rules is
-    /// wrong. Any other kind of exception aborts the simulation.</summary>
+    /// <summary>Returns whether a bug in a protocol's state machine could have caused this exception. Other exceptions,
+    /// such as <c>OutOfMemoryException</c>, abort the simulation.</summary>
     public static bool IsByCore(Exception e) =>
         e is not (OutOfMemoryException or OperationCanceledException or ThreadInterruptedException or TimeoutException);
 

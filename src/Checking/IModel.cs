@@ -46,8 +46,8 @@ public interface IModel<TState>
         return false;
     }
 
-    /// <summary>Returns whether a state is intermediate, which means that the node that took the last step must also
-    /// take the next one. The explorer doesn't store intermediate states.</summary>
+    /// <summary>Returns whether a state is intermediate. In an intermediate state, one node is between two steps, and
+    /// no other node may act. The explorer doesn't store such states.</summary>
     /// <remarks>See <see cref="Successors{TState}.Pass"/>.</remarks>
     bool IsPassing(in TState state) => false;
 }
@@ -64,8 +64,8 @@ public abstract class Successors<TState>
     /// for situation i.</param>
     public abstract void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0);
 
-    /// <summary>Gives the explorer the state after a node's step that no other node can notice. The explorer lets the
-    /// same node take the next step, and so has fewer states to store.</summary>
+    /// <summary>Reports the state after a local step, which is a step that other nodes can't observe. The explorer
+    /// continues with the same node, and therefore has fewer states to store.</summary>
     /// <remarks>The explorer checks such a state and continues from it at once, but neither counts nor stores it. Runs
     /// in which another node moves first aren't lost. The explorer finds them where this node takes the same step
     /// later.</remarks>

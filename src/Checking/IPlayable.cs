@@ -72,7 +72,7 @@ public enum ChoiceKind
 /// <summary>Explains a broken invariant with a short sentence, and two facts that contradict each other.</summary>
 public sealed record Verdict(string Headline, Evidence First, Evidence Second);
 
-/// <summary>One of the two facts that show why an invariant is broken.</summary>
+/// <summary>A fact that helps to explain an invariant violation. Each explanation has two such facts.</summary>
 /// <param name="Text">The fact as a short sentence.</param>
 /// <param name="Detail">Further sentences that support the fact, or an empty text.</param>
 /// <param name="Node">The node that the fact is about, counted from 1. 0 if there is no such node.</param>

@@ -18,8 +18,7 @@ public sealed class Part<T>(T value, int number, ulong hash) where T : IFingerpr
     /// <summary>The fingerprint of the value.</summary>
     public ulong Hash => hash;
 
-    /// <summary>Renames the nodes in this value in each of the given ways, and returns the hash of each
-    /// result.</summary>
+    /// <summary>Returns one hash of this value for each of the given ways to renumber the simulated nodes.</summary>
     /// <remarks>The first result is cached, so all calls must pass the same renamings.</remarks>
     public ulong[] Images<TRenaming>(ImmutableArray<TRenaming> renamings, Func<TRenaming, T, T> rename, ulong seed) =>
         Volatile.Read(ref _images) ?? (_images = [.. renamings.Select(r => Fingerprint.Of(rename(r, value), seed))]);

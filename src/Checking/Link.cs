@@ -19,8 +19,8 @@ public abstract record Packet : IFingerprinted
     /// <summary>The only instance of <see cref="Down"/>.</summary>
     public static readonly Packet IsDown = new Down();
 
-    /// <summary>Adds this packet to a fingerprint. If the packet carries a message, only the message is added, which is
-    /// enough to tell this packet from all others.</summary>
+    /// <summary>Adds this packet to a fingerprint. A packet that carries a message is identified by that message
+    /// alone.</summary>
     public void AddTo(ref Fingerprint f)
     {
         if (this is Carries carries) carries.Message.AddTo(ref f);
@@ -94,8 +94,8 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
         return wasThere ? link.Ended(other) : link;
     }
 
-    /// <summary>Removes the messages that are in flight to one end of a connection. If that end hasn't yet been told
-    /// that the connection is open, this notification stays.</summary>
+    /// <summary>Drops the packets that are in flight to one end of a connection, except for a pending notification that
+    /// the connection has opened.</summary>
     private Sequence<Packet> Lost(int end) => !IsOpen(end) && Queue(end).Count > 0 && Queue(end)[0] is Packet.Up
         ? [Packet.IsUp] : [];
 

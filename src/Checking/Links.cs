@@ -37,8 +37,8 @@ public sealed partial record Links(
     public Links Send(int from, int to, IFingerprinted message) =>
         With(from, to, Between(from, to).Send(End(from, to), message));
 
-    /// <summary>Takes the next packet that is on its way from one node to another. Returns this packet, and the
-    /// connections without it.</summary>
+    /// <summary>Removes the next packet in flight from one node to another. Returns the updated connections and the
+    /// removed packet.</summary>
     public (Links Links, Packet Packet) Take(int from, int to) =>
         (With(from, to, Between(from, to).Taken(End(to, from))), Queue(from, to)[0]);
 

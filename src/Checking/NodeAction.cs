@@ -8,7 +8,7 @@ namespace Reference.Checking;
 /// <param name="To">The receiver, if the action is a message. Otherwise 0.</param>
 public sealed record NodeAction(int Node, string Verb, string Rest, Importance Importance, int To = 0)
 {
-    /// <summary>The words that follow the node's name in a sentence: "removes member 2".</summary>
+    /// <summary>The action as a verb phrase to display after the node's name, for example "removes member 2".</summary>
     public string Predicate => $"{(Verb.EndsWith('y') ? $"{Verb[..^1]}ie" : Verb)}s {Rest}";
 
     public static NodeAction Message(int from, int to, string text, Importance importance) =>
@@ -25,7 +25,8 @@ public enum Importance
     /// <summary>The action appears in detailed text diagrams, but not on the web page or in SVG drawings.</summary>
     Detail,
 
-    /// <summary>The user sees the action only if the step has no more important action.</summary>
+    /// <summary>An action with this importance is shown only if nothing more important happens in the same simulation
+    /// step.</summary>
     Fallback,
 
     Low,

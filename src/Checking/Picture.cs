@@ -19,7 +19,8 @@ public sealed record NodePicture(string Name, string Badge, NodeRole Role, strin
     /// <summary>The data that the node would lose in a power failure.</summary>
     public ImmutableArray<Block> Memory { get; init; } = [];
 
-    /// <summary>The data that would survive a power failure. Epochs come before the entries of the log.</summary>
+    /// <summary>The node's data that would survive a power failure. The list contains the stored epochs first, and then
+    /// the log entries.</summary>
     public ImmutableArray<Block> Disk { get; init; } = [];
 
     /// <summary>Whether the node is one of a partition's in-sync replicas. Null if the node isn't a replica.</summary>

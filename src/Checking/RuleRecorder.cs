@@ -14,16 +14,16 @@ public sealed class RuleLog
     /// separated by spaces.</summary>
     public void Note(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
 
-    /// <summary>Records that a state machine has applied the given protocol rules. Counts this use of the rules, and
-    /// adds them to <see cref="Steps"/>.</summary>
+    /// <summary>Counts one use of the given protocol rules by a state machine, and adds the rules to
+    /// <see cref="Steps"/>.</summary>
     public void NoteStep(string rules)
     {
         Note(rules);
         if (!_steps.Contains(rules)) _steps.Add(rules);
     }
 
-    /// <summary>The protocol rules that the state machine has applied, in the order of their first use. A rule is
-    /// listed only if its method returns a step (a new state and effects).</summary>
+    /// <summary>The protocol rules that the state machine has applied, in the order of their first use. The list
+    /// includes only rules whose methods return a <c>Step</c>.</summary>
     public ImmutableArray<string> Steps => [.. _steps.SelectMany(s => s.Split(' ')).Distinct()];
 
     /// <summary>For each rule, the number of times that it was applied.</summary>

@@ -22,14 +22,15 @@ public sealed class Rules
     /// All other state machines stay as they are.</summary>
     public Rules With(CoreClass player) => new(_players.SetItem(CoreOf(player.Type), player), _log);
 
-    /// <summary>Returns the subclass that replaces a state machine, or the given class if none replaces it.</summary>
+    /// <summary>Returns the class to instantiate for the given state machine. This is the state machine's own class,
+    /// unless a subclass was registered to replace it.</summary>
     public Type ClassOf(Type core) => _players.GetValueOrDefault(core)?.Type ?? core;
 
     /// <summary>Makes all state machines record in the given log which rules they apply.</summary>
     public Rules NotedIn(RuleLog log) => new(_players, log);
 
-    /// <summary>Creates a state machine of the type <c>TCore</c>, or of the subclass that replaces this type. The
-    /// arguments are passed to the constructor.</summary>
+    /// <summary>Creates a state machine of the type <c>TCore</c> with the given constructor arguments. If a subclass is
+    /// configured to replace <c>TCore</c>, this method instantiates the subclass instead.</summary>
     public TCore New<[DynamicallyAccessedMembers(CoreClass.Constructors)] TCore>(params object[] arguments)
         where TCore : class
     {

@@ -36,8 +36,9 @@ public sealed partial record RunEvent(int Move, RunEventKind Kind, int Node, int
     /// such as "commits 1.1".</remarks>
     public string? Brief { get; init; }
 
-    /// <summary>Returns the diagram entries for one step of a simulation. The entries come from the simulation's method
-    /// <c>Tell</c> if there is one, and otherwise from the text lines in <c>Trail</c>.</summary>
+    /// <summary>Returns the diagram entries for one step of a simulation. A simulation that implements <c>INarrator</c>
+    /// supplies its own entries. For other simulations, the entries are parsed from the step's text
+    /// description.</summary>
     public static IEnumerable<RunEvent> OfStep<TWorld>(TWorld before, Move move, TWorld after, int number)
         where TWorld : class, IWorld<TWorld> => after is INarrator<TWorld> teller ? teller.Tell(before, move, number)
             : OfTrail(after.Trail, move.Owner + 1, number);

@@ -23,8 +23,8 @@ public abstract class Stage
     /// invariant.</summary>
     public abstract Finding Shrink(Finding finding);
 
-    /// <summary>Repeats a run, and skips events that can't happen. Returns the events that did happen, and the broken
-    /// invariant or null.</summary>
+    /// <summary>Replays the given events, skipping any that are impossible. Returns the violated invariant, if any, and
+    /// the events that were executed.</summary>
     public abstract (Broken? Broken, ImmutableArray<Move> Done) Do(IEnumerable<Move> moves);
 
     /// <summary>Passes this simulation to a visitor. For example, the visitor can run the simulation with Microsoft

@@ -44,8 +44,8 @@ public sealed class StepReport(int number)
         else if (Fingerprint.Of(actual.State) != Fingerprint.Of(correct.State)) AddDifference(node, "ignores a rule");
     }
 
-    /// <summary>Calls <paramref name="takeStep"/>, which must add its actions to this report, and returns the recorded
-    /// events. Only the most important events keep their <see cref="RunEvent.Brief"/> label.</summary>
+    /// <summary>Calls <paramref name="takeStep"/>, and returns the events that it added to this report. Only the most
+    /// important events keep their diagram label (<see cref="RunEvent.Brief"/>).</summary>
     public IEnumerable<RunEvent> Record(Action takeStep)
     {
         TolerateFailure(takeStep);

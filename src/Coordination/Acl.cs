@@ -67,8 +67,7 @@ public sealed class AclList(ImmutableArray<Acl> entries) : IEquatable<AclList>, 
     /// <inheritdoc/>
     public override int GetHashCode() => (int)Hash;
 
-    /// <summary>Adds the hash of the entries to the fingerprint. The hash was computed when the list was
-    /// created.</summary>
+    /// <summary>Adds this ACL's precomputed hash to the fingerprint.</summary>
     public void AddTo(ref Fingerprint fingerprint) => fingerprint.Add(Hash);
 
     /// <inheritdoc/>

@@ -7,8 +7,8 @@ public sealed partial record ClientHistory
     public bool IsTimely(long nowMs, int heartbeatMs) =>
         Heard.Values.All(h => h.UnreportedMs < 0 || nowMs - h.UnreportedMs <= heartbeatMs);
 
-    /// <summary>Updates the time at which each client last sent a request, and whether the client's server has reported
-    /// this request to the leader.</summary>
+    /// <summary>Tracks when each client was last active, and whether the client's server has reported that activity to
+    /// the leader.</summary>
     private ClientHistory HearsOf(ServerId server, ServerState before, Input input, Step step)
     {
         var after = step.State;

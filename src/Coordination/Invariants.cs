@@ -119,8 +119,8 @@ public static class Invariants
         "an applied transaction stays applied", step =>
             step.Before.Committed.LastZxid <= step.After.Committed.LastZxid);
 
-    /// <summary>The leader checks each write against a state that includes all earlier proposals. When a step proposes
-    /// a transaction, the step also adds the transaction to this state.</summary>
+    /// <summary>The leader applies each new proposal to its <c>Proposed</c> state in the same step. Later writes are
+    /// checked against that state, so it must include all earlier proposals.</summary>
     [Rule("COORD-INV-6")]
     public static readonly Invariant<(ServerState Before, ServerState After)> ProposalsUpdateTheProposedState =
         new("COORD-INV-6",
@@ -150,9 +150,9 @@ public static class Invariants
         [EphemeralsKeepASession, ChangesKeepTheTree, VersionsCountChanges, SequenceNumbersCountCreations,
             AppliedTransactionsStay, ProposalsUpdateTheProposedState];
 
-    /// <summary>Returns whether the leader has predicted wrong zxids for its pending proposals. This happens when ZAB
-    /// inserts an empty transaction. The wrong zxids are harmless, because the leader doesn't use them to validate
-    /// writes.</summary>
+    /// <summary>Returns whether the leader has mispredicted the zxids that its pending proposals will get. This happens
+    /// when ZAB uses up a zxid for an empty transaction. A misprediction is harmless, because the validation of writes
+    /// doesn't depend on zxids.</summary>
     private static bool HasMispredictedZxids(ServerState s) =>
         s.Leadership is { Outstanding: [var oldest, ..] } && oldest.Applied.State.LastZxid <= s.Committed.LastZxid;
 

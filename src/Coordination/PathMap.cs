@@ -136,8 +136,8 @@ internal sealed class PathMap<THash> where THash : struct, IPathHash
             return new(places | 1 << place, grown);
         }
 
-        /// <summary>Returns a copy of this branch without the child at the given place, or null if the branch has no
-        /// other child.</summary>
+        /// <summary>Returns a copy of this tree node with one child removed. Returns null if that child was the only
+        /// one.</summary>
         /// <remarks>If only entries of one hash are left, they replace the branch, except at the root.</remarks>
         public object? Without(int place, bool mayCollapse)
         {

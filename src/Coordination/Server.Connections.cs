@@ -35,8 +35,8 @@ public partial class Server
     [Rule("COORD-MOVE-1")]
     protected virtual bool IsAhead(ServerState s, long lastZxidSeen) => lastZxidSeen > s.Committed.LastZxid;
 
-    /// <summary>The leader lets a client continue its session at another server if the client sends the session's
-    /// password. From then on, the session can write only through the new server.</summary>
+    /// <summary>The leader moves a client's session to another server if the client has sent the correct password.
+    /// After the move, the client can write only through its new server.</summary>
     [Rule("COORD-MOVE-2")]
     protected virtual Step OnRevalidate(ServerState s, ServerId from, Revalidate m, Moment at)
     {

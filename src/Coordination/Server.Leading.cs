@@ -2,7 +2,7 @@ namespace Reference.Coordination;
 
 public partial class Server
 {
-    /// <summary>Returns the data with which a new leader starts. The timeout of every session begins again.</summary>
+    /// <summary>Creates the initial state of a new leader, and restarts the timeout of every client session.</summary>
     private Leadership Lead(ServiceState committed, Moment at)
     {
         var due = committed.Sessions.ToImmutableSortedDictionary(s => s.Key, s => DeadlineOnActivation(s.Value, at));
@@ -114,7 +114,7 @@ public partial class Server
             at);
     }
 
-    /// <summary>The leader deletes each container that has lost its last child.</summary>
+    /// <summary>The leader deletes each container znode whose last child has been deleted.</summary>
     [Rule("COORD-PREP-8")]
     protected virtual Step OnContainers(ServerState s, Moment at)
     {
@@ -142,7 +142,7 @@ public partial class Server
         l.Due.ContainsKey(session)
             ? l with { Due = l.Due.SetItem(session, Deadline(l.Proposed.Sessions[session].TimeoutMs, at)) } : l;
 
-    /// <summary>Returns when a session expires if its client sends nothing more. The leader adds one heartbeat interval
-    /// to the timeout, because other servers report their clients' activity with a delay.</summary>
+    /// <summary>Returns the time at which a session expires if its client stays silent. This time includes one extra
+    /// heartbeat interval, because followers report client activity to the leader with a delay.</summary>
     private long Deadline(int timeoutMs, Moment at) => at.NowMs + timeoutMs + settings.HeartbeatMs;
 }

@@ -57,8 +57,8 @@ public partial class Server
         return ReferenceEquals(watches, s.Watches) ? s : s with { Watches = watches };
     }
 
-    /// <summary>Sets the watches of a client that has reconnected. If a one-time watch has missed a change, the client
-    /// gets the event instead of a new watch.</summary>
+    /// <summary>Restores the watches of a client that has reconnected. If a one-time watch should have fired while the
+    /// client was away, the server sends the missed event instead of restoring the watch.</summary>
     [Rule("COORD-WATCH-3")]
     protected virtual Watches SetWatches(ServerState s, Connection c, SetWatchesRequest r,
         ImmutableArray<Effect>.Builder effects)

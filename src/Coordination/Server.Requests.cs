@@ -47,8 +47,8 @@ public partial class Server
         Tell(With(s, c with { Waiting = c.Waiting.Add(new(xid, request)) }), s.Leader,
             new Forward(c.Session, c.Id, xid, c.Identities, request), at);
 
-    /// <summary>Responds to the client whose write has become this transaction. Then responds to the client's reads
-    /// that had to wait for the write.</summary>
+    /// <summary>Responds to the client's write request that produced the given transaction. Then answers the reads that
+    /// were queued behind that write.</summary>
     [Rule("COORD-ORDER-1")]
     protected virtual ServerState Answer(ServerState s, Transaction transaction, Applied applied,
         ImmutableArray<Effect>.Builder effects)

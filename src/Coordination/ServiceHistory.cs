@@ -17,8 +17,8 @@ public sealed partial record ServiceHistory : IFingerprinted
     /// <summary>The empty history, before any server has taken a step.</summary>
     public static readonly ServiceHistory New = new();
 
-    /// <summary>For the zxid of each transaction, the hash of the service's state after this transaction. The hash
-    /// comes from the first server that applied the transaction.</summary>
+    /// <summary>Maps each zxid to a hash of the znodes and sessions after that transaction. The first server to apply a
+    /// transaction supplies the hash.</summary>
     public ImmutableSortedDictionary<long, ulong> States { get; init; } = ImmutableSortedDictionary<long, ulong>.Empty;
 
     /// <summary>The zxid of the first transaction after which two servers had different states. The value is 0 if there

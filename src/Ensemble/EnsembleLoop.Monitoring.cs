@@ -83,8 +83,8 @@ public sealed partial class EnsembleLoop : IMonitored
         new("watch_count", "The number of watches at this server.", status.Watches.Sum(c => c.Value.Count)),
     ];
 
-    /// <summary>Returns the metrics of the process. Like ZooKeeper, this server reports its open files under two
-    /// names.</summary>
+    /// <summary>Returns the metrics of the server's process. As in ZooKeeper, each file descriptor metric has two
+    /// names, such as <c>process_open_fds</c> and <c>open_file_descriptor_count</c>.</summary>
     private static IEnumerable<Metric> OfProcess()
     {
         foreach (var metric in ProcessMetrics.Read())

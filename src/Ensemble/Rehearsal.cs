@@ -12,8 +12,8 @@ public static class Rehearsal
 {
     private const int MostSteps = 5_000;
 
-    /// <summary>Simulates an election and a change of leader. This takes a few tenths of a second, and doesn't affect
-    /// the real server.</summary>
+    /// <summary>Simulates an election and a change of leader, so that .NET compiles this code in advance. The
+    /// simulation takes a few tenths of a second, and doesn't change the server's state.</summary>
     /// <returns>The number of leaders that were established. It should be 2.</returns>
     public static int Run() => new Play().Run();
 

@@ -48,7 +48,7 @@ public sealed class Door(IListener listener, IClock clock, ILogger log)
 /// should pause before it tries again.</param>
 public sealed class AcceptException(string reason, bool isRefusal) : IOException(reason)
 {
-    /// <summary>Whether the server refused the client's connection. If false, the client is still waiting, and the
-    /// server should soon try again to accept the connection.</summary>
+    /// <summary>True if the server has refused a client's connection. False if the client is still waiting, in which
+    /// case the server should soon try again to accept it.</summary>
     public bool IsRefusal => isRefusal;
 }

@@ -55,8 +55,8 @@ public sealed class LoopScope(string loop)
     [ThreadStatic]
     private static LoopScope? _innermost;
 
-    /// <summary>Marks the following code as running inside the loop, until the result is disposed. The caller must
-    /// dispose the result on the same thread.</summary>
+    /// <summary>Marks the current thread as running inside the event loop until the returned object is disposed. The
+    /// caller must dispose the object on the same thread.</summary>
     public Section Enter()
     {
         var outer = _innermost;
@@ -64,7 +64,7 @@ public sealed class LoopScope(string loop)
         return new(outer);
     }
 
-    /// <summary>Throws an exception if the calling code doesn't run inside the loop.</summary>
+    /// <summary>Throws an exception if the calling code doesn't run on the event loop.</summary>
     /// <exception cref="InvalidOperationException">The calling code doesn't run inside the loop.</exception>
     public void AssertInside()
     {

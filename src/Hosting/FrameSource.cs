@@ -43,8 +43,8 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
     private const int Prefix = sizeof(int);
     private const int ChunkBytes = 16 * 1024;
 
-    /// <summary>While a long frame arrives, the buffer grows quickly up to this size in bytes, and then more
-    /// slowly.</summary>
+    /// <summary>The size in bytes up to which the receive buffer grows in large steps. Beyond this size, the buffer
+    /// grows in smaller steps.</summary>
     /// <remarks>A client can announce a long frame and never send it. The buffer therefore never grows far beyond the
     /// bytes that have arrived.</remarks>
     private const int TrustBytes = 2 * 1024 * 1024, TrustFactor = 64;

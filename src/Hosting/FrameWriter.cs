@@ -21,8 +21,8 @@ public sealed class FrameWriter(IConnection connection, Action<IOException> brok
     private bool _busy, _broken;
     private TaskCompletionSource? _drained;
 
-    /// <summary>The number of flushed bytes that haven't been sent yet. The number grows if the other side reads too
-    /// slowly.</summary>
+    /// <summary>The number of bytes that the caller has flushed, but that the connection hasn't sent yet. The number
+    /// grows if the receiver reads too slowly.</summary>
     public long Waiting
     {
         get

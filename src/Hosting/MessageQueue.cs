@@ -73,7 +73,7 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
         }
     }
 
-    /// <summary>Waits until the queue isn't full, adds an item, and wakes the loop.</summary>
+    /// <summary>Waits until the queue has room, adds an item, and wakes the event loop that reads the queue.</summary>
     public async ValueTask PostAsync(T item)
     {
         await RoomAsync().ConfigureAwait(false);
@@ -106,12 +106,12 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
         }
     }
 
-    /// <summary>Closes the queue, which then drops new items. The loop still gets the items that are already in the
-    /// queue.</summary>
+    /// <summary>Closes the queue. New items are dropped, but items that are already queued are still
+    /// delivered.</summary>
     public void Close() => Close([]);
 
-    /// <summary>Adds a last item and closes the queue in one step. The loop handles no item after the last one, so the
-    /// last item can dispose the loop's resources.</summary>
+    /// <summary>Atomically adds a final item and closes the queue. The event loop handles nothing afterwards, so the
+    /// item can safely dispose the loop's resources.</summary>
     public void Close(T last) => Close([last]);
 
     private void Close(ReadOnlySpan<T> last)

@@ -16,8 +16,8 @@ public sealed class ProgressProperty<T>(string rule, string claim, Func<T, bool>
     /// <summary>Returns whether this property is true in the given state.</summary>
     public bool Holds(T value) => holds(value);
 
-    /// <summary>Returns the same property for a larger state, such as a whole simulation. The given function selects
-    /// the part of this state that the property is about.</summary>
+    /// <summary>Adapts this property to a larger state, such as a whole simulation. The function
+    /// <paramref name="part"/> extracts the value to check from the larger state.</summary>
     public ProgressProperty<TWhole> Of<TWhole>(Func<TWhole, T> part) => new(Rule, Claim, whole => holds(part(whole)));
 
     /// <inheritdoc/>

@@ -87,8 +87,8 @@ public readonly partial record struct LeaderEpoch(int Value) : IComparable<Leade
 public sealed partial record PartitionState(BrokerId Leader, LeaderEpoch LeaderEpoch, BrokerSet Isr, BrokerSet Elr,
     int ControllerEpoch, int Version) : IFingerprinted
 {
-    /// <summary>Replicas that may have lost their latest records in a crash, so these replicas are no longer in sync.
-    /// One of them can become the leader only as a last resort.</summary>
+    /// <summary>The replicas that are no longer in sync because they may have lost their latest records in a crash. The
+    /// controller elects one of them only as a last resort.</summary>
     /// <remarks>KIP-966 has a similar field, the last known ELR. This set is empty while the partition has a
     /// leader.</remarks>
     public BrokerSet LastKnown { get; init; } = BrokerSet.Empty;

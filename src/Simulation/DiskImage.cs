@@ -19,8 +19,8 @@ internal sealed record DiskChange(DiskChange.What Kind, string Path, int File, s
     public bool IsOfName => Kind is What.Create or What.Rename or What.Delete;
 }
 
-/// <summary>Contains the files of a simulated disk. An image shows the files as a process sees them, or as they are
-/// after a loss of power.</summary>
+/// <summary>The files on a simulated disk, either as a running process sees them or as they would be after a power
+/// failure.</summary>
 internal sealed class DiskImage
 {
     /// <summary>Maps each file name to a number that identifies the file, like an inode number.</summary>

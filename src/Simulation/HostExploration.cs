@@ -8,7 +8,7 @@ using Reference.Zab;
 
 namespace Reference.Simulation;
 
-/// <summary>Describes the results of many simulated runs of real servers.</summary>
+/// <summary>The results of running the servers' production code many times under the testing tool Coyote.</summary>
 public sealed record HostReport(string World, string Strategy, long Iterations, double Seconds, int Bugs,
     ImmutableSortedSet<string> Uncontrolled, ImmutableSortedDictionary<string, long> Reached, string? Bug,
     string? Trace);
@@ -19,8 +19,8 @@ public static class HostExploration
 {
     private const int LongestSchedule = 100_000;
 
-    /// <summary>The testing tool Coyote can delay any operation for this many steps at the start of a run. After these
-    /// steps, all operations take turns, so that the servers can recover.</summary>
+    /// <summary>The number of steps at the start of a run during which the testing tool Coyote may delay any task.
+    /// Afterwards, tasks are scheduled fairly, so that the servers can recover.</summary>
     private const int LongestUnfairness = 4_000;
 
     /// <summary>Whether the testing tool Coyote has rewritten the code of the servers and of this simulation. Coyote

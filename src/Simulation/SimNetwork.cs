@@ -31,8 +31,8 @@ internal sealed class SimNetwork(SimWorld world)
         Forget();
     }
 
-    /// <summary>Finishes a slow write. The network reads the buffer only now, so that the checks notice a buffer that
-    /// was reused too early.</summary>
+    /// <summary>Completes a delayed network write. The sender's buffer is read at this late point to expose code that
+    /// reuses a buffer too early.</summary>
     public void Complete(SlowWrite write)
     {
         SlowWrites.Remove(write);

@@ -61,7 +61,7 @@ internal sealed class SimWorld
     /// <summary>Returns the port on which a server accepts connections from clients.</summary>
     public static int ClientPortOf(int id) => 2000 + id;
 
-    /// <summary>Counts an operation that a process starts on the simulated network, a disk or a clock.</summary>
+    /// <summary>Counts the start of one operation on a simulated network, disk or clock.</summary>
     public void Stirred() => Stirs++;
 
     /// <summary>Returns a number from 0 to <paramref name="bound"/> − 1. The testing tool Coyote chooses the
@@ -139,8 +139,8 @@ internal sealed class SimWorld
                 + $"{new Zxid(service.LastZxid)}");
     }
 
-    /// <summary>Checks the disk of a restarted server. All flushed writes must be there. Unflushed writes may be
-    /// missing, but only from the end.</summary>
+    /// <summary>Checks that a restarted server's disk contains all flushed writes. If an unflushed write is missing,
+    /// all later writes must be missing too.</summary>
     private void Came(NodeId node, NodeState last, Durable found)
     {
         var disk = _ensemble.Disks[node];

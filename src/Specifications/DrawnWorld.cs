@@ -8,7 +8,8 @@ namespace Reference.Specifications;
 /// fields. Each event has its own random seed, so a failed run can be repeated with some events removed.</remarks>
 public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<TSelf>
 {
-    /// <summary>The number of different seeds for the first event, which chooses the settings of a run.</summary>
+    /// <summary>The number of random seeds from which a simulated run can start. The seed determines the run's
+    /// settings.</summary>
     private const int Starts = 1024;
 
     private static readonly Dictionary<string, int> GoalNumbers =
@@ -26,8 +27,8 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
 
     public ImmutableArray<string> Facts => [];
 
-    /// <summary>The random number generator for the current event. <see cref="Offer"/> must not use this
-    /// generator.</summary>
+    /// <summary>The random number generator for carrying out the current event. <see cref="Offer"/>, which only lists
+    /// the possible events, must not use it.</summary>
     protected Dice Dice { get; private set; } = new(0);
 
     /// <summary>Returns a hash of all events in this run so far, so that states from different runs never count as
@@ -63,8 +64,8 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
     public IEnumerable<RunEvent> Tell(TSelf before, Move move, int number) =>
         _lines.Reverse().SelectMany(line => RunEvent.OfTrail([line.Text()], line.Node ?? move.Owner + 1, number));
 
-    /// <summary>Chooses the settings of a run, and creates its servers. Every run begins with this event, which is
-    /// named by the first entry of <c>Kinds</c>.</summary>
+    /// <summary>Carries out the first event of every run: chooses the run's settings, and creates the servers. The name
+    /// of this event is <c>Kinds[0]</c>.</summary>
     protected abstract void Start();
 
     /// <summary>Adds the events that can happen now to the list. Each event's <c>Detail</c> must be 0, because the base

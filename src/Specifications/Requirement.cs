@@ -12,7 +12,8 @@ public sealed record Requirement(string Rule, string Words)
     /// <c>facts</c>.</summary>
     public Broken? Check(bool holds, Func<string> facts) => holds ? null : new(Rule, Words, facts());
 
-    /// <summary>Returns null if the protocol's value equals the specified value, and otherwise a failure.</summary>
+    /// <summary>Returns a failure if the actual value differs from the value that the specification requires, and
+    /// otherwise null.</summary>
     public Broken? Same<T>(T specified, T actual) => EqualityComparer<T>.Default.Equals(specified, actual) ? null
         : Differs(specified?.ToString(), actual?.ToString());
 

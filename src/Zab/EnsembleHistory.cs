@@ -39,13 +39,12 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<(int Epoch, NodeId Leader), ImmutableSortedSet<NodeId>> Promises { get; init; } =
         ImmutableSortedDictionary<(int Epoch, NodeId Leader), ImmutableSortedSet<NodeId>>.Empty;
 
-    /// <summary>For each epoch, the leaders that a quorum has promised to follow in this epoch. An invariant allows
-    /// only one such leader.</summary>
+    /// <summary>Maps each epoch to the leaders that a quorum has promised to follow. In a correct run, each epoch has
+    /// at most one leader.</summary>
     public ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>> Holders { get; init; } =
         ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>>.Empty;
 
-    /// <summary>For each epoch, the leaders that were established in this epoch. An invariant allows only one such
-    /// leader.</summary>
+    /// <summary>Maps each epoch to its established leaders. In a correct run, each epoch has at most one.</summary>
     public ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>> Established { get; init; } =
         ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>>.Empty;
 
@@ -135,8 +134,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
             : this with { Promises = Promises.SetItem((epoch, leader), promises) };
     }
 
-    /// <summary>When a server stops leading, this method forgets which servers had promised to follow it, and with
-    /// which history its epoch began.</summary>
+    /// <summary>Called when a server stops leading. Forgets the initial history of that server's epoch, and which
+    /// followers had accepted the epoch.</summary>
     private EnsembleHistory TermEnded(NodeId node) => this with
     {
         Promises = Promises.RemoveRange(Promises.Keys.Where(p => p.Leader == node)),

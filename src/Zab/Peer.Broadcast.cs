@@ -37,8 +37,8 @@ public partial class Peer
         return last.Counter < settings.LastCounter ? Zxid.Of(epoch, last.Counter + 1) : null;
     }
 
-    /// <summary>Returns whether the leader sends new transactions to this follower. The leader starts to do so once it
-    /// has sent the existing transactions that the follower lacks.</summary>
+    /// <summary>Returns whether the leader sends new proposals to the given follower. The leader must first have sent
+    /// all older transactions that the follower lacks.</summary>
     [Rule("ZAB-SYNC-3")]
     protected virtual bool HearsProposals(Learner learner) => learner.Stage >= LearnerStage.Synchronizing;
 

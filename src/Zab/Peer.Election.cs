@@ -33,13 +33,13 @@ public partial class Peer
     protected virtual bool MayVoteFor(NodeState s, NodeId candidate) =>
         candidate == Self || (s.Connected.Contains(candidate) && !IsJoining(s, candidate));
 
-    /// <summary>Returns whether the candidate that this server votes for has reported that it may have lost data. Such
-    /// a candidate can't win, so this server must begin the next election round.</summary>
+    /// <summary>Returns whether this server's chosen candidate has reported a possible loss of data. Such a candidate
+    /// can't win, so this server must begin the next election round.</summary>
     [Rule("ZAB-ELECT-7")]
     protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
 
-    /// <summary>Returns whether a vote for this server names a more recent history than this server has. Such a vote
-    /// dates from before a crash in which this server lost unsynced writes.</summary>
+    /// <summary>Returns whether a vote for this server claims a more recent history than this server really has. That
+    /// happens if the server crashed and lost unsynced writes after the vote was cast.</summary>
     [Rule("ZAB-ELECT-7")]
     private bool OverratesThisServer(NodeState s, Notification m) =>
         m.Vote.Candidate == Self && m.Round >= s.Round && HasVote(s) && IsBetter(m.Vote, OwnVote(s));
@@ -132,13 +132,13 @@ public partial class Peer
         NodeState s, ImmutableSortedDictionary<NodeId, Notification> ballots) =>
         ballots.RemoveRange(ballots.Keys.Except(Supporters(s with { Ballots = ballots })));
 
-    /// <summary>Another server's vote has made this server return to the election. This server now counts that vote in
-    /// the new election.</summary>
+    /// <summary>Counts a received vote after that vote has made this server stop leading or following and return to the
+    /// election.</summary>
     private Step Weigh(NodeState s, NodeId from, Notification m) =>
         s.Phase == Phase.Election && s.Connected.Contains(from) ? OnNotification(s, from, m) : new(s, []);
 
-    /// <summary>This server stops leading or following, and returns to the election. If the server didn't have an epoch
-    /// in its role yet, it continues in the same election round.</summary>
+    /// <summary>Makes this server stop leading or following, and return to the election. If the server hasn't learned
+    /// the new epoch yet, it stays in the same election round.</summary>
     [Rule("ZAB-ELECT-9")]
     private Step LookAgain(NodeState s, string why) => s.Epoch == 0 ? End(s, why, s.Round) : Leave(s, why);
 
@@ -203,8 +203,8 @@ public partial class Peer
         return new Step(leading, [.. Tell(leading), new SetAlarm(Alarm.Discovery)]).Then(ChooseEpoch);
     }
 
-    /// <summary>This server begins to follow the server that it voted for. It sends CEPOCH to this leader, and informs
-    /// all other connected servers.</summary>
+    /// <summary>This server becomes a follower of the candidate that it voted for. It sends CEPOCH to the new leader,
+    /// and tells all other connected servers whom it follows.</summary>
     [Rule("ZAB-ELECT-8")]
     protected virtual Step Follow(NodeState s)
     {

@@ -51,8 +51,8 @@ public partial class Peer
     protected virtual NodeState Hear(NodeState s, NodeId from) =>
         LearnerOf(s, from) is { Heard: false } learner ? With(s, learner with { Heard = true }) : s;
 
-    /// <summary>Returns whether a message comes from this server's leader. The result is always false before this
-    /// server serves clients.</summary>
+    /// <summary>Returns whether this server is a follower that serves clients, and the sender of a message is its
+    /// leader.</summary>
     [Rule("ZAB-BEAT-2")]
     protected virtual bool HearsLeader(NodeState s, NodeId from) =>
         IsLeader(s, from) && s.Following!.Stage == FollowerStage.Serving;

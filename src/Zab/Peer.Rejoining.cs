@@ -5,13 +5,13 @@ namespace Reference.Zab;
 /// <remarks>In a new ensemble, all disks are empty and nothing was lost. The servers may then vote at once.</remarks>
 public partial class Peer
 {
-    /// <summary>Returns whether this server is allowed to vote. A server without this right also doesn't count towards
-    /// a quorum when it acknowledges an epoch or a transaction.</summary>
+    /// <summary>Returns whether this server is allowed to vote. A non-voting server's acknowledgements of epochs and
+    /// transactions don't count towards a quorum.</summary>
     [Rule("ZAB-VOTE-1")]
     protected virtual bool HasVote(NodeState s) => s.HasVote;
 
-    /// <summary>Returns whether this server has gained the right to vote, but hasn't finished recording this on disk.
-    /// Until then, the server joins no leader, because the leader wouldn't count the server in its quorum.</summary>
+    /// <summary>Returns whether this server is still recording on disk that it is allowed to vote. During this write,
+    /// the server doesn't join a leader, because it wouldn't count towards the leader's quorum.</summary>
     [Rule("ZAB-VOTE-1")]
     private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
 
@@ -20,8 +20,8 @@ public partial class Peer
     [Rule("ZAB-VOTE-1")]
     protected static IEnumerable<Learner> Voters(Leading term) => term.Learners.Where(l => l.HasVote);
 
-    /// <summary>If the whole ensemble is new, a server with an empty disk gets the right to vote. Otherwise, the server
-    /// waits for a leader, because it may have lost data.</summary>
+    /// <summary>Gives a server with an empty disk the right to vote if no server has ever accepted an epoch. Otherwise,
+    /// the empty disk may mean lost data, so the server waits for a leader.</summary>
     [Rule("ZAB-VOTE-2")]
     protected virtual Step Begin(NodeState s) =>
         s.Durable is { HasVote: false, AcceptedEpoch: 0 } && IsNewEnsemble(s) ? Write(s, new GainVote()) : new(s, []);
@@ -47,8 +47,8 @@ public partial class Peer
         s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving })
             ? OnProposed(s, Payload.Empty) : new(s, []);
 
-    /// <summary>A follower that lost data regains the right to vote when its leader commits a transaction that the
-    /// follower received after NEWLEADER.</summary>
+    /// <summary>Restores the right to vote of a follower that lost data. The follower must first receive a transaction
+    /// after NEWLEADER, and learn that this transaction is committed.</summary>
     /// <remarks>Other servers formed the quorum for this transaction.</remarks>
     [Rule("ZAB-VOTE-4")]
     protected virtual Step Rejoin(NodeState s) => s.Committed > s.Following!.Target

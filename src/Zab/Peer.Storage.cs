@@ -22,8 +22,8 @@ public partial class Peer
     protected virtual NodeState Abandon(NodeState s) =>
         s with { Outstanding = s.Outstanding with { Abandoned = s.Outstanding.Writes.Count } };
 
-    /// <summary>The disk has completed one or more of this server's writes, oldest first. The server now sends the
-    /// messages that had to wait for these writes.</summary>
+    /// <summary>Called when the oldest <c>count</c> of this server's pending disk writes have completed. The server
+    /// sends the messages that were waiting for those writes.</summary>
     /// <remarks>It sends nothing for the writes of a term that has ended. If several transactions reached the disk
     /// together, one acknowledgement covers them all.</remarks>
     [Rule("ZAB-DISK-1"), Rule("ZAB-DISK-2")]
@@ -68,8 +68,8 @@ public partial class Peer
             .Then(n => n.Phase == Phase.Discovery ? BeginSynchronization(n) : new(n, []));
     }
 
-    /// <summary>This server has written to disk the history with which the new epoch begins. A follower now
-    /// acknowledges NEWLEADER. A leader now counts itself towards the quorum.</summary>
+    /// <summary>Called when the new epoch's initial history is on this server's disk. A follower then acknowledges
+    /// NEWLEADER, and a leader counts its own acknowledgement towards the quorum.</summary>
     [Rule("ZAB-SYNC-9"), Rule("ZAB-SYNC-10")]
     protected virtual Step OnEpochEntered(NodeState s)
     {

@@ -69,8 +69,8 @@ public partial class Peer
         for (var i = history.IndexAfter(zxid); i < history.Entries.Count; i++) yield return history.Entries[i];
     }
 
-    /// <summary>A follower accepts DIFF if DIFF contains the last zxid of the follower's history. Otherwise, the
-    /// follower leaves its leader.</summary>
+    /// <summary>A follower accepts a DIFF message that starts exactly where the follower's history ends. After any
+    /// other DIFF, the follower stops following its leader.</summary>
     [Rule("ZAB-SYNC-4")]
     protected virtual Step OnDiff(NodeState s, NodeId from, Diff m)
     {

@@ -82,8 +82,7 @@ public partial class Peer(PeerSettings settings)
     [Rule("ZAB-QUORUM-1")]
     protected virtual bool HasQuorum(IEnumerable<NodeId> who) => Quorum.Holds(who, Members);
 
-    /// <summary>Adds a server to a sorted list of servers, such as those that have accepted the leader's epoch. The
-    /// list can contain the same server twice.</summary>
+    /// <summary>Inserts a server id into a sorted list, even if the list already contains this id.</summary>
     private static ImmutableArray<NodeId> Heard(ImmutableArray<NodeId> voices, NodeId who)
     {
         var at = 0;

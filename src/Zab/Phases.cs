@@ -24,12 +24,12 @@ public enum Trigger
     /// <summary>The server begins to lead, or to follow a leader.</summary>
     LeaderDecided,
 
-    /// <summary>A leader enters the next phase when a quorum has accepted its epoch. A follower enters the next phase
-    /// when it has answered NEWEPOCH.</summary>
+    /// <summary>The discovery phase is complete. For a leader, this means that a quorum has accepted its epoch. For a
+    /// follower, it means that the follower has answered NEWEPOCH.</summary>
     EpochPromised,
 
-    /// <summary>A leader enters the next phase when a quorum has acknowledged NEWLEADER. A follower enters the next
-    /// phase when it has received UPTODATE.</summary>
+    /// <summary>Synchronization has finished: a leader has a quorum of acknowledgements for NEWLEADER, or a follower
+    /// has received UPTODATE.</summary>
     QuorumSynchronized,
 
     /// <summary>A leader has stepped down, or a follower has left its leader.</summary>

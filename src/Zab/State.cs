@@ -12,7 +12,8 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>The accepted epoch that is certainly on disk. The server may still be writing a later epoch.</summary>
     public int SyncedAcceptedEpoch { get; init; }
 
-    /// <summary>The current epoch that is certainly on disk. The server may still be writing a later epoch.</summary>
+    /// <summary>The last value of the server's current epoch that is known to be on disk. A write of a later value may
+    /// still be in progress.</summary>
     public int SyncedCurrentEpoch { get; init; }
 
     /// <summary>Whether this server is allowed to vote and to be counted in quorums. False if data may be missing from
@@ -59,8 +60,8 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>The zxid of the last transaction in this server's history.</summary>
     public Zxid LastZxid => Durable.History.Last;
 
-    /// <summary>Whether this server is a leader that can commit new transactions. Such a leader has its history and its
-    /// epoch on the disks of a quorum.</summary>
+    /// <summary>Whether this server is a leader that can commit new transactions. A leader can do so once a quorum has
+    /// stored the leader's history and epoch on disk.</summary>
     public bool IsEstablished => Leading is not null && Phase == Phase.Broadcast;
 
     /// <summary>The leader that this server follows, or this server itself if it leads. Null during an

@@ -17,7 +17,7 @@ public enum Standing
     /// <summary>The server is electing a leader.</summary>
     Looking,
 
-    /// <summary>The server follows the leader that its vote names.</summary>
+    /// <summary>The server is a follower. Its vote identifies its leader.</summary>
     Following,
 
     /// <summary>The server leads. Its vote names the server itself.</summary>

@@ -28,8 +28,8 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
     public bool Owns(string file) =>
         this == All.LastOrDefault(core => file.StartsWith($"src/{core.Folder}/", StringComparison.Ordinal));
 
-    /// <summary>Returns whether the simulations in the given subfolder of <c>src/Worlds</c> may run this protocol. The
-    /// result is also true if no protocol lists the subfolder in <c>WorldFolders</c>.</summary>
+    /// <summary>Returns whether the simulations in a subfolder of <c>src/Worlds</c> might use this protocol. A
+    /// subfolder that isn't listed in any protocol's <c>WorldFolders</c> is assumed to use all protocols.</summary>
     public bool MayRunIn(string folder) =>
         WorldFolders.Contains(folder) || !All.Any(core => core.WorldFolders.Contains(folder));
 }

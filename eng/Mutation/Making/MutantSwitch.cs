@@ -10,7 +10,8 @@ public static class MutantSwitch
 
     internal static long[] Visits { get; set; } = [];
 
-    /// <summary>The compiled protocols call this method to choose between a mutant and the original code.</summary>
+    /// <summary>Returns whether the given code change (mutant) is active. The protocol code calls this method to choose
+    /// between its changed and its original version.</summary>
     public static bool IsOn(int mutant)
     {
         Visits[mutant]++;

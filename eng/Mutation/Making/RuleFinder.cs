@@ -12,8 +12,9 @@ internal sealed class RuleFinder(Compilation project)
     private readonly ILookup<string, IdentifierNameSyntax> _uses =
         project.SyntaxTrees.SelectMany(ProtocolCode.In).OfType<IdentifierNameSyntax>().ToLookup(n => n.Identifier.Text);
 
-    /// <summary>Returns the rule ids in the <c>[Rule]</c> attributes of the mutated method. If the method has no such
-    /// attribute, the search continues in its callers, and then in the methods that it calls.</summary>
+    /// <summary>Returns the ids of the protocol rules that a mutant affects. This method looks for <c>[Rule]</c>
+    /// attributes on the mutated method. If there are none, it tries that method's callers, and finally its
+    /// callees.</summary>
     public ImmutableArray<string> Of(Mutant mutant) =>
         Nearest(mutant, Callers) is { IsEmpty: false } rules ? rules : Nearest(mutant, Callees);
 

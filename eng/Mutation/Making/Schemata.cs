@@ -9,8 +9,8 @@ namespace Reference.Mutation.Making;
 /// <remarks>Source: Untch, Offutt and Harrold, "Mutation analysis using mutant schemata" (1993).</remarks>
 internal static class Schemata
 {
-    /// <summary>Returns a copy of the project that contains the given mutants, except for those of other projects. Each
-    /// mutant is numbered by its index in <paramref name="mutants"/>.</summary>
+    /// <summary>Returns a copy of the project with the given mutants inserted. Mutants that belong to other projects
+    /// are skipped. Each mutant's number is its index in <paramref name="mutants"/>.</summary>
     public static Compilation Insert(Compilation project, IEnumerable<Mutant> mutants)
     {
         foreach (var file in mutants.Index().GroupBy(m => m.Item.Original.SyntaxTree))

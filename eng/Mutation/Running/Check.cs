@@ -21,8 +21,8 @@ internal enum Method
 /// through more states.</param>
 internal sealed record Check(Method Method, string Name, int Round = 0)
 {
-    /// <summary>The factor by which the limit on visited states grows each time that a simulation is explored
-    /// again.</summary>
+    /// <summary>Each time that a simulation is explored again, the limit on the number of states is multiplied by this
+    /// factor.</summary>
     public const int Growth = 4;
 
     public static Check Start { get; } = new(Method.Start, "");
@@ -44,7 +44,7 @@ internal sealed record Failure(Fate Fate, string Details);
 /// <summary>The result of running one simulation or unit test in a worker process.</summary>
 internal sealed record Outcome(Failure? Failure = null)
 {
-    /// <summary>The CPU time of the check.</summary>
+    /// <summary>The CPU time that the simulation or unit test took, in seconds.</summary>
     public double Seconds { get; init; }
 
     /// <summary>Whether an exploration has visited every state.</summary>

@@ -8,12 +8,13 @@ internal sealed record Baseline(Check Check, Outcome Outcome)
     public bool Reaches(int mutant) => Outcome.Visits[mutant] > 0;
 }
 
-/// <summary>The outcomes of all simulations and unit tests on the unchanged code. Each outcome records which of the
-/// places to be mutated were executed.</summary>
+/// <summary>The results of all simulations and unit tests on the original, unmutated code. Each result also records
+/// which mutation sites were executed.</summary>
 internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
 {
-    /// <summary>Runs the simulations and unit tests on the unchanged code. The simulations with a specification get
-    /// <c>seconds</c> of CPU time in total, and so do the simulations without one.</summary>
+    /// <summary>Runs the simulations and unit tests on the unmutated code. Simulations that compare the code with a
+    /// specification share a CPU time budget of <c>seconds</c>. The other simulations share a second budget of the same
+    /// size.</summary>
     /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
     /// differently when it is repeated.</exception>
     public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,
@@ -35,9 +36,8 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
     private static string SeedOf(Check check) =>
         check.Method is Method.Compare or Method.Walk ? $" with seed {check.Round}" : "";
 
-    /// <summary>Runs the simulations in short rounds until the given time is used up. To share the time equally, the
-    /// method always picks the simulation with the lowest total time, including an estimate for its next
-    /// round.</summary>
+    /// <summary>Runs the simulations in short rounds until the given time is used up. To share the time equally, each
+    /// round goes to the simulation whose total running time is expected to be lowest afterwards.</summary>
     private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, double seconds)
     {
         var waiting = new PriorityQueue<(Check Check, double Used), double>();
@@ -57,8 +57,8 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
         }
     }
 
-    /// <summary>Runs a simulation twice, and throws if the two runs execute different code. A difference suggests a
-    /// static cache, which could carry results from one mutant over to the next.</summary>
+    /// <summary>Runs a simulation twice, and throws if the two runs execute different code. Such a difference suggests
+    /// that a static cache leaks results from one mutation test into the next.</summary>
     private static Baseline Repeat(Check check, Func<Check, Baseline> run)
     {
         var (first, second) = (run(check), run(check));

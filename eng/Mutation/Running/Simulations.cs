@@ -11,15 +11,15 @@ internal static class Simulations
 {
     private const int RunsPerRound = 8, FirstStates = 200;
 
-    /// <summary>The simulations in which random runs are made. The simulations of the command <c>explore</c> are
-    /// included, because random runs reach deeper states than a short exhaustive search.</summary>
+    /// <summary>The simulations to run with random events. The list includes those of the command <c>explore</c>,
+    /// because a random run can take more steps than a short exhaustive search.</summary>
     private static IEnumerable<Stage> Stages => SpecifiedWorlds.All
         .Concat(WorldCatalog.All).Concat(ProgressChecks.Recoveries)
         .Select(world => world.Unguarded(new(Rules.True, [], Tells: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 
-    /// <summary>Returns the first checks to run for a protocol: random runs and state searches of the simulations that
-    /// may use the protocol.</summary>
+    /// <summary>Returns the initial checks for a protocol. Each check makes random runs of a simulation that may use
+    /// the protocol, or explores that simulation's states.</summary>
     public static IEnumerable<Check> Of(Core core) =>
     [
         .. Stages.Where(stage => Runs(stage, core)).Select(stage => new Check(MethodOf(stage), stage.World)),

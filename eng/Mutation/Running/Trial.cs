@@ -6,12 +6,13 @@ namespace Reference.Mutation.Running;
 /// code.</summary>
 internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
 
-/// <summary>Tries to detect one code change (mutant), first with the specifications, then with the other simulations,
-/// and then with unit tests. Each of the three phases may use <c>seconds</c> of CPU time.</summary>
+/// <summary>Tests whether a deliberate code change (a mutant) is detected. The trial has three phases: comparisons with
+/// the specifications, other simulations, and unit tests. The parameter <c>seconds</c> limits the CPU time of each
+/// phase.</summary>
 internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
 {
-    /// <summary>A mutant counts as detected if it prevents a situation, such as "a leader is elected". To rule out
-    /// chance, at least this many random runs of the unchanged code must reach the situation.</summary>
+    /// <summary>The number of random runs of the original code that must reach a coverage goal to rule out chance. A
+    /// mutant that never reaches such a goal counts as detected.</summary>
     private const int FrequentGoal = 20;
 
     /// <summary>The extra time that a new worker process gets for JIT compilation.</summary>

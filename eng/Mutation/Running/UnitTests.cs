@@ -11,8 +11,7 @@ internal sealed class UnitTests(string folder)
     private readonly Assembly _tests =
         Assembly.Load(File.ReadAllBytes(Path.Combine(folder, $"{Sources.TestAssembly}.dll")));
 
-    /// <summary>Returns the unit tests of a protocol, except for tests that put their own bugs into the
-    /// protocol.</summary>
+    /// <summary>Returns the unit tests of a protocol, except for tests that inject bugs themselves.</summary>
     public IEnumerable<Check> Of(Core core) =>
         from type in _tests.ExportedTypes
         where core.Owns($"src{type.FullName![Sources.TestAssembly.Length..].Replace('.', '/')}")

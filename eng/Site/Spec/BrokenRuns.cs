@@ -48,8 +48,8 @@ internal sealed class BrokenRuns
     /// run.</summary>
     public IEnumerable<BrokenRun> Shown => _shown.Values;
 
-    /// <summary>Returns a saved run that shows what goes wrong without the given rule, or null if there is none. If the
-    /// rule is an invariant, the result is the shortest saved run in which a known bug breaks it.</summary>
+    /// <summary>Returns a saved run that shows what goes wrong without the given rule, or null. For an invariant,
+    /// returns the shortest saved run in which a known bug violates the invariant.</summary>
     public BrokenRun? Show(SpecRule rule)
     {
         var run = BrokenRun.Of(SavedRuns.OfRule(rule.Id)) ?? _bugs.Select(known => known.Run).OfType<BrokenRun>()

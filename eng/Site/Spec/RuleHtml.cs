@@ -83,7 +83,8 @@ internal sealed partial class RuleHtml(
     private static string CodeLine(string line) =>
         line.TrimStart().StartsWith("//", StringComparison.Ordinal) ? $"<i>{Escaped(line)}</i>" : Escaped(line);
 
-    /// <summary>Matches the labels that begin a new paragraph below the text of a rule.</summary>
+    /// <summary>Matches a label such as "Why" or "Source". In the specification, these labels introduce the remarks
+    /// below a rule.</summary>
     [GeneratedRegex(@"\n(<em>(?:Why|Source|Departs|Checked by)</em>)")]
     private static partial Regex RemarkLabel();
 }

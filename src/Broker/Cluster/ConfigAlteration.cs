@@ -141,8 +141,8 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         }
     }
 
-    /// <summary>Deletes old notifications about changed settings from ZooKeeper. The newest notification is enough,
-    /// because it makes each broker read all its settings again.</summary>
+    /// <summary>Deletes old notifications about changed settings from ZooKeeper. Brokers need only the newest one,
+    /// because any notification makes them reread all settings.</summary>
     private static async Task RemoveOlderNotes(ZooKeeperClient client, string? mine)
     {
         try

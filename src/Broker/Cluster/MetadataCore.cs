@@ -109,8 +109,9 @@ public sealed class MetadataCore<TState> : ISessionListener
         else Take(new AlarmRang(alarm));
     }
 
-    /// <summary>Reports an expired timer only after ZooKeeper's leader has responded to a <c>sync</c> request. While
-    /// ZooKeeper has no leader, sessions don't expire, so a dead broker would still look alive.</summary>
+    /// <summary>Sends a <c>sync</c> request to confirm that ZooKeeper has a leader, and only then tells the state
+    /// machine that its timer has expired. Without a leader, ZooKeeper expires no sessions, so a dead broker would
+    /// still look alive.</summary>
     private async Task RingAfterSyncAsync(ZooKeeperClient client, int mark, Alarm alarm)
     {
         try

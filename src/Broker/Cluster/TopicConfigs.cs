@@ -100,8 +100,7 @@ public enum ConfigKind
     Broker,
 }
 
-/// <summary>Contains a broker's current settings. The values that come from ZooKeeper are also listed
-/// separately.</summary>
+/// <summary>A broker's effective settings, together with the overrides that are stored in ZooKeeper.</summary>
 /// <param name="Settings">The current settings.</param>
 /// <param name="OfAll">The settings in ZooKeeper for all brokers.</param>
 /// <param name="Own">The settings in ZooKeeper for this broker, which override the settings for all brokers.</param>

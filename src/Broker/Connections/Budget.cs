@@ -18,7 +18,8 @@ public sealed class Budget(int requests, long bytes)
         }
     }
 
-    /// <summary>Waits until the number and the size of the unfinished requests are below the limit.</summary>
+    /// <summary>Waits until the connection has room for another request. Both the number and the total size of its
+    /// unfinished requests are limited.</summary>
     public ValueTask RoomAsync()
     {
         lock (_gate)

@@ -127,8 +127,8 @@ public sealed class ServerConnection(
         return handler.Handle(api, request, caller);
     }
 
-    /// <summary>Returns whether requests of this type only read data. Before the broker processes such a request, it
-    /// sends all earlier responses.</summary>
+    /// <summary>Returns whether requests of the given type only read data. The broker processes a read-only request
+    /// only after it has responded to the connection's earlier requests.</summary>
     [Rule("LIMIT-RESPONSE-1")]
     private static bool OnlyReads(ApiKey key) =>
         key is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.Metadata or ApiKey.OffsetFetch

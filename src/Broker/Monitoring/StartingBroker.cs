@@ -4,7 +4,7 @@ using Reference.Hosting.Monitoring;
 
 namespace Reference.Broker.Monitoring;
 
-/// <summary>Responds to the admin port while the broker is still starting.</summary>
+/// <summary>Provides the status that the admin port reports while the broker is still starting.</summary>
 /// <param name="id">The id of the broker.</param>
 /// <param name="activity">The current step of the start, such as "opening its logs".</param>
 public sealed class StartingBroker(int id, string activity) : IMonitored

@@ -57,11 +57,11 @@ public sealed class FetchSession(int id, bool isFollowers, long nowMs)
     /// <summary>The partitions of the session, in the order in which the client added them.</summary>
     public List<FetchedPartition> Partitions { get; } = [];
 
-    /// <summary>The index of the partition with which the next response starts.</summary>
+    /// <summary>The index of the partition that comes first in the next fetch response.</summary>
     public int First => _first < Partitions.Count ? _first : 0;
 
-    /// <summary>Makes the next response start with the partition after the given index. Without this rotation, the
-    /// first partitions could fill every response.</summary>
+    /// <summary>Makes the next fetch response start with the partition after index <c>at</c>. If every response started
+    /// with the same partitions, they could leave no room for the others.</summary>
     public void GoOnAfter(int at) => _first = at + 1;
 
     /// <summary>Adds, updates and removes the session's partitions according to a fetch request.</summary>

@@ -7,8 +7,8 @@ using Reference.Wire.Batches;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>One partition that this broker stores, with the partition's log and the state machine of its replica. Only
-/// code on the event loop of the partitions is allowed to use them.</summary>
+/// <summary>Holds the log and the replica state machine of one partition on this broker. Use this class only on the
+/// event loop that manages the broker's partitions.</summary>
 public sealed class HostedPartition(HostedPartitions host, PartitionId id, PartitionLog log,
     Core<ReplicaState, ReplicaInput, ReplicaEffect> core)
 {
@@ -47,8 +47,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     /// <summary>Whether this partition and its log have been deleted.</summary>
     public bool IsDeleted { get; private set; }
 
-    /// <summary>Whether the partition has changed since the event loop last checked the requests that wait for this
-    /// partition.</summary>
+    /// <summary>Whether this partition has changed, so that the event loop must check the partition's waiting requests
+    /// again.</summary>
     public bool IsTouched { get; set; }
 
     /// <summary>Fetch requests of followers and consumers that wait for more records.</summary>
@@ -145,7 +145,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     public PartitionReport Snapshot() => new(id, State, log.Size, log.SegmentCount, _traffic,
         State.Lead is null ? Math.Max(0, _leadersHighWatermark - State.Log.End) : 0);
 
-    /// <summary>Counts the batches that a fetch response takes to a follower or to a consumer.</summary>
+    /// <summary>Adds the batches of a fetch response to this partition's statistics of outgoing traffic.</summary>
     public void CountSent(ReadOnlySpan<byte> batches, bool toFollower)
     {
         if (toFollower)
@@ -168,8 +168,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         host.Touch(this);
     }
 
-    /// <summary>Resumes each read that was waiting for records to be committed, if they are committed now. If this
-    /// broker no longer leads the partition, all waiting reads end.</summary>
+    /// <summary>Resumes the waiting reads whose records are now committed. If this broker no longer leads the
+    /// partition, all waiting reads end.</summary>
     public void LookAtReads()
     {
         if (WaitingReads.Count == 0) return;
@@ -310,8 +310,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         OnAppended(records);
     }
 
-    /// <summary>Starts fetching from the leader, after removing trailing, empty epochs from the leader-epoch file.
-    /// After a restart, the file can still list such epochs, and would give fetched records the wrong epoch.</summary>
+    /// <summary>Starts fetching from the leader. After a restart, the leader-epoch file may end with epochs that have
+    /// no records. This method first removes those epochs, so that fetched records aren't assigned to them.</summary>
     [Rule("REPL-EPOCH-1")]
     private void RunFetch(Fetch e)
     {

@@ -14,8 +14,8 @@ public sealed partial class HostedPartitions
 {
     private const long Latest = -1, Earliest = -2;
 
-    /// <summary>The special values that normal consumers and debugging tools send as their replica id. Only followers
-    /// send a real broker id.</summary>
+    /// <summary>The replica ids that clients put in their requests instead of a broker id: −1 for consumers, and −2 for
+    /// debugging tools.</summary>
     internal const int Consumer = -1, DebuggingConsumer = -2;
 
     private const short FirstVersionWithOffsetNotAvailable = 5;

@@ -214,9 +214,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns how long the leader may wait for new records before it answers the next fetch request. The wait
-    /// is short while this follower flushes fetched records, because the follower needs another request to acknowledge
-    /// them.</summary>
+    /// <summary>Returns the maximum wait time for this follower's next fetch request. While the follower is flushing
+    /// records, the time is short, because only a new fetch request can acknowledge the flushed records.</summary>
     private int MostWaitMs()
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)
@@ -226,8 +225,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         return Math.Max(ShortWaitMs, flushingMs / FlushToWaitRatio);
     }
 
-    /// <summary>Waits for the leader's response. If another request must be sent meanwhile, this method waits only a
-    /// short time, and returns false if the response is still missing.</summary>
+    /// <summary>Waits for the leader's response, and returns whether it arrived. If another request becomes ready to
+    /// send, the method gives up after a short delay.</summary>
     private async Task<bool> IsWorthWaitingAsync(Task answer, Task news)
     {
         if (await Task.WhenAny([answer, news]).ConfigureAwait(false) == answer) return true;
@@ -235,8 +234,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         return answer.IsCompleted;
     }
 
-    /// <summary>Waits until an abandoned request has ended. If the leader has responded after all, releases the memory
-    /// of the response.</summary>
+    /// <summary>Waits for the end of a fetch request whose result is no longer needed. If a response still arrives,
+    /// releases its memory.</summary>
     private static async Task Abandoned(Task<FetchResponse> answer)
     {
         try

@@ -56,8 +56,8 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     /// <inheritdoc/>
     public override void Cancel() => _done.SetCanceled();
 
-    /// <summary>Tells each partition in a follower's fetch request how much of the log the follower has copied. A
-    /// follower that requests an offset already has all earlier records.</summary>
+    /// <summary>Passes a follower's fetch offsets to the partitions on this broker. A fetch offset tells the leader
+    /// that the follower already has all earlier records.</summary>
     private void TellWhatItHas()
     {
         var brokerEpoch = long.TryParse(request.RackId, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
@@ -118,8 +118,8 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
         return request.MinBytes <= 0;
     }
 
-    /// <summary>Reads records from the requested partitions until the response has its maximal size. Only a single
-    /// large batch can exceed this size.</summary>
+    /// <summary>Reads records from the requested partitions until the response reaches its size limit. The response can
+    /// exceed the limit only if it consists of a single large batch.</summary>
     /// <remarks>If <paramref name="limit"/> is 0, this method reads no records.</remarks>
     [Rule("FETCH-READ-1"), Rule("LIMIT-RESPONSE-2")]
     private int Read(FetchResponse response, Slices slices, int limit, out bool wrong)

@@ -1,6 +1,6 @@
 namespace Reference.Broker.Partitions;
 
-/// <summary>A piece of work for the event loop of the partitions. Only code on this event loop is allowed to access
+/// <summary>A work item for the event loop that manages the broker's partitions. Only code on this loop may access
 /// replicas and their logs.</summary>
 public abstract class Work
 {
@@ -16,8 +16,8 @@ public abstract class Work
     /// <summary>Creates a piece of work from an action.</summary>
     public static Work Of(Action run) => new Once(run);
 
-    /// <summary>Creates a piece of work that returns a result. The code that waits for the result continues on another
-    /// thread.</summary>
+    /// <summary>Wraps a function as a work item for an event loop, and returns a task for the function's result. Code
+    /// that awaits this task continues outside the loop.</summary>
     public static (Work Work, Task<T> Result) Asking<T>(Func<T> ask)
     {
         var answered = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);

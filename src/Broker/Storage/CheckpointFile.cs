@@ -15,10 +15,11 @@ internal sealed class CheckpointFile
     private readonly string _path;
     private readonly object _gate = new();
 
-    /// <summary>For each partition, the highest offset that the file could contain after a power failure.</summary>
+    /// <summary>For each partition, the highest offset that this checkpoint file could contain if the power failed
+    /// now.</summary>
     private Dictionary<PartitionId, long> _highest;
 
-    /// <summary>The offsets that were most recently written to the file, or are being written now.</summary>
+    /// <summary>The offsets in the latest write to this checkpoint file. That write may still be in progress.</summary>
     private KeyValuePair<PartitionId, long>[] _latest;
 
     private int _timesLowered;
@@ -30,11 +31,12 @@ internal sealed class CheckpointFile
         _latest = [.. _highest];
     }
 
-    /// <summary>Returns the highest offset that a starting broker could read from this file for a partition, or 0 if
-    /// the file has no offset for the partition.</summary>
+    /// <summary>Returns the highest offset that this checkpoint file could contain for a partition if the broker
+    /// restarted now. Returns 0 if the file doesn't list the partition.</summary>
     public long HighestOf(PartitionId partition) => _highest.GetValueOrDefault(partition);
 
-    /// <summary>Replaces all offsets in the background, after the task <c>before</c> has completed.</summary>
+    /// <summary>Waits for the given task, and then rewrites the checkpoint file with the given offsets in the
+    /// background.</summary>
     public async Task WriteAsync(Task before, KeyValuePair<PartitionId, long>[] offsets)
     {
         var timesLowered = _timesLowered;

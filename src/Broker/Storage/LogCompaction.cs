@@ -59,8 +59,8 @@ public sealed class LogCompaction(
         return done.ToImmutable();
     }
 
-    /// <summary>Compacts one or more segments into a new file. Adds further segments as long as the file doesn't become
-    /// too large.</summary>
+    /// <summary>Compacts consecutive segments into one new file. Takes as many segments as fit into the file, but at
+    /// least one.</summary>
     private void RewriteSome(ImmutableArray<Segment> segments, ref int at, long tombstonesBelow,
         ImmutableArray<CompactedSegment>.Builder done)
     {

@@ -40,8 +40,8 @@ public sealed partial class LogFolder
     /// <summary>Waits until all writes of checkpoint files that are in progress have finished.</summary>
     public Task WrittenAsync() => _writing;
 
-    /// <summary>Lowers a log's checkpointed offsets on disk if a truncation is about to remove committed records. After
-    /// a clean election, a truncation removes no committed records, so this method doesn't wait for the disk.</summary>
+    /// <summary>Lowers a partition's offsets in the checkpoint files if a truncation is about to remove committed
+    /// records. After a clean leader election, no committed records are removed, so no disk write is needed.</summary>
     [Rule("REPL-TRUNC-3")]
     public void PrepareTruncation(PartitionId partition, long end)
     {
@@ -55,7 +55,8 @@ public sealed partial class LogFolder
             if (end < file.HighestOf(partition)) file.Lower(other => other == partition ? end : long.MaxValue);
     }
 
-    /// <summary>A starting broker lowers each stored offset that lies after the end of its log.</summary>
+    /// <summary>Corrects the checkpoint files when the broker starts. Any offset beyond the end of a partition's log is
+    /// lowered to the log's end offset.</summary>
     [Rule("LOG-RECOVER-5")]
     private void RecoverCheckpoints()
     {

@@ -130,8 +130,8 @@ public sealed partial class LogFolder
         }
     }
 
-    /// <summary>Returns whether a log has lost records. If the machine has restarted after a crash, this method
-    /// considers only records that were flushed to disk.</summary>
+    /// <summary>Returns whether a partition's log has lost records since the broker last ran. If the whole machine has
+    /// crashed, only the loss of flushed records counts.</summary>
     private bool HasLost(PartitionLog log, LedgerEntry before) =>
         TailKept ? log.EndOffset < before.End || log.SegmentCount < before.Segments : log.EndOffset < before.Durable;
 

@@ -118,8 +118,8 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
 {
     private const int DurableAt = 21, SegmentsAt = 42;
 
-    /// <summary>The number of bytes that <c>End</c>, <c>Durable</c> and <c>Segments</c> take at the beginning of each
-    /// line of the file <c>log-ledger</c>.</summary>
+    /// <summary>The total width, in bytes, of the fields <c>End</c>, <c>Durable</c> and <c>Segments</c>. Each line of
+    /// the file <c>log-ledger</c> begins with these three fields.</summary>
     public const int Size = 52;
 
     /// <summary>The position of this entry's line in the file <c>log-ledger</c>.</summary>
@@ -134,7 +134,7 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
     /// <summary>The log must have at least this many segments. If it has fewer, a segment file is missing.</summary>
     public int Segments { get; private set; } = segments;
 
-    /// <summary>Reads an entry from a line of the file. Returns null if the line is damaged.</summary>
+    /// <summary>Parses one line of the file <c>log-ledger</c>. Returns null if the line is damaged.</summary>
     public static LedgerEntry? Parse(IFile file, long position, ReadOnlySpan<byte> line) =>
         long.TryParse(line[..(DurableAt - 1)], NumberStyles.None, CultureInfo.InvariantCulture, out var end)
         && long.TryParse(line[DurableAt..(SegmentsAt - 1)], NumberStyles.None, CultureInfo.InvariantCulture,
@@ -165,7 +165,7 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
         if (isShorter) file.Flush();
     }
 
-    /// <summary>Lowers the log's end offset in the file <c>log-ledger</c>. This must happen before records are deleted.
-    /// Otherwise, a starting broker would report these records as lost.</summary>
+    /// <summary>Lowers the log's end offset in the file <c>log-ledger</c>. Call this method before deleting records.
+    /// Otherwise, the broker would report the deleted records as lost after a restart.</summary>
     public void Lower(long end) => Set(Math.Min(End, end), Math.Min(Durable, end), 1);
 }

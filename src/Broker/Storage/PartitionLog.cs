@@ -59,7 +59,7 @@ public sealed partial class PartitionLog : IDisposable
 
     public int SegmentCount => _segments.Count;
 
-    /// <summary>Whether a log file has lost its last bytes, and an interrupted write can't explain the loss.</summary>
+    /// <summary>Whether a log file has lost its last bytes for some reason other than an interrupted write.</summary>
     public bool IsCut { get; private init; }
 
     /// <summary>Removes incomplete batches from the ends of log files.</summary>

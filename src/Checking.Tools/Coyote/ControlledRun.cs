@@ -10,8 +10,8 @@ namespace Reference.Checking.Tools.Coyote;
 internal sealed class ControlledRun<TWorld>(TWorld start, ICoyoteRuntime runtime, bool canary)
     where TWorld : class, IWorld<TWorld>
 {
-    /// <summary>The number of random event mixes from which each run picks one. A mix is a set of weights that decides
-    /// how often each kind of event happens.</summary>
+    /// <summary>The number of probability distributions from which each run picks one. The chosen distribution
+    /// determines how often each kind of event happens.</summary>
     private const int Swarms = 1024;
 
     private readonly int[] _weights = WeightsOf(runtime.RandomInteger(Swarms));

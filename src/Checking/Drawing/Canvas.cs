@@ -34,8 +34,8 @@ internal sealed class Canvas
     public void Cross(int x, int y, int radius, string look = "") => Path(x - radius, y - radius,
         $"l{2 * radius} {2 * radius}m0 {-2 * radius}l{-2 * radius} {2 * radius}", $"pen {look}");
 
-    /// <summary>Draws a number in a circle. The number refers to one of the two facts that explain a broken
-    /// invariant.</summary>
+    /// <summary>Draws a number in a circle. Diagrams use these numbers to label the facts that explain an invariant
+    /// violation.</summary>
     public void FactNumber(int x, int y, int number)
     {
         Circle(x, y, 11, "bad halo");

@@ -7,12 +7,12 @@ internal sealed record Columns(int Count)
     /// <summary>The empty space around the drawing.</summary>
     public const int Margin = 20;
 
-    /// <summary>The space left of the first column, which contains the numbers of the steps.</summary>
+    /// <summary>The width of the diagram's left margin, where the step numbers appear.</summary>
     public const int Gutter = 68;
 
     private const int Gap = 14;
 
-    /// <summary>The distance between the lines of two neighbouring nodes.</summary>
+    /// <summary>The distance between the vertical lines of two neighbouring nodes in a sequence diagram.</summary>
     public int Distance => Count > 5 ? 170 : Math.Max(200, 750 / Count);
 
     public int CardWidth => Distance - Gap;

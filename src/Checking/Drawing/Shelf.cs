@@ -1,7 +1,7 @@
 namespace Reference.Checking.Drawing;
 
-/// <summary>A piece of a node's data in a drawing. Numbered facts explain a broken invariant, and <c>Facts</c> has the
-/// numbers of those that mention this data.</summary>
+/// <summary>A piece of a node's data in the drawing of a broken invariant. The drawing has numbered explanations, and
+/// <c>Facts</c> lists the ones that mention this data.</summary>
 internal sealed record MarkedBlock(Block Block, ImmutableArray<int> Facts, bool IsMissing = false);
 
 /// <summary>Draws the contents of a node's memory or disk as rows of small boxes.</summary>

@@ -36,8 +36,8 @@ public static class FairCycles
     private static bool IsFair(HashSet<Vertex> states) => states.First().Edges.All(due =>
         states.Any(s => !s.Allows(due.Move) || s.Edges.Any(e => e.Move == due.Move && states.Contains(e.To))));
 
-    /// <summary>Returns a cycle from <c>entry</c> back to <c>entry</c> that includes every event that stays possible
-    /// throughout the cycle. The result is empty if <c>entry</c> has no outgoing edge.</summary>
+    /// <summary>Returns a fair cycle that starts and ends at <c>entry</c>. In a fair cycle, no event stays possible all
+    /// the time without happening. The result is empty if <c>entry</c> has no outgoing edge.</summary>
     private static List<Edge> CycleThrough(Vertex entry, HashSet<Vertex> states)
     {
         List<Edge> cycle = [];

@@ -1,7 +1,7 @@
 namespace Reference.Checking.Fairness;
 
-/// <summary>Adds the event "faults stop" to a simulation. This event checks that the system would recover from its
-/// present state. After a successful check, the run continues from the state before the check.</summary>
+/// <summary>Wraps a simulation, and adds an event named "faults stop". This event checks that the simulated system
+/// would recover if no more faults occurred. A successful check leaves the simulation's state unchanged.</summary>
 /// <param name="world">The simulation to wrap.</param>
 /// <param name="recover">Runs the simulation without random faults, and checks that the simulated system
 /// recovers.</param>
@@ -34,8 +34,8 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
 
     private TWorld World => world;
 
-    /// <summary>If the last event was "faults stop", the run that tested whether the system recovers. Otherwise
-    /// null.</summary>
+    /// <summary>The run that tested whether the system recovers after all faults stop. Null unless the latest event
+    /// started such a test.</summary>
     private RecoveryRun<TWorld>? Recovery { get; init; }
 
     private bool HasRecovered { get; init; }

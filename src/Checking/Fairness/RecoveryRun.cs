@@ -90,8 +90,8 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
         _reached = _story.Count;
     }
 
-    /// <summary>Returns the events for a diagram of the run. One remark replaces the steps of each successful call of
-    /// <c>Await</c>, and repeated events appear only once.</summary>
+    /// <summary>Returns the events to show in a diagram of this run. Each successful call of <c>Await</c> is summarized
+    /// in one line, and duplicate events are omitted.</summary>
     internal IEnumerable<RunEvent> Tell(int number) =>
         _story.SelectMany(tell => tell(number)).DistinctBy(e => $"{e.From} {e.Node} {e.Text}");
 }

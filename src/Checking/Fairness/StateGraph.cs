@@ -43,8 +43,8 @@ internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<
 
     internal sealed record Visit(TState State, ulong Fingerprint);
 
-    /// <summary>The states in which the awaited progress property is false. A state is left out if the search has
-    /// skipped some of its transitions, because a skipped transition might make the property true.</summary>
+    /// <summary>The states in which the progress property is false. The list contains only fully explored states,
+    /// because an unexplored transition might make the property true.</summary>
     public List<Vertex> Waiting { get; } = [];
 
     public IReadOnlyList<string> Kinds => model.Kinds;

@@ -19,15 +19,15 @@ public sealed class PlayedRun(Moment last)
     /// <summary>The first step that breaks an invariant, or the last step if the run breaks none.</summary>
     public int Climax => (Findings is [var first, ..] ? first : last).Number;
 
-    /// <summary>Returns the last state of <see cref="Findings"/> at or before the given step. If all of these states
-    /// come later, returns the first one. Returns null if the run breaks no invariant.</summary>
+    /// <summary>Returns the latest invariant violation at or before the given step. If there is none yet, returns the
+    /// run's first violation. Returns null if the run has no violations.</summary>
     public Moment? FindingAt(int step) =>
         Findings.LastOrDefault(finding => finding.Number <= step) ?? (Findings is [var first, ..] ? first : null);
 
     public IEnumerable<Move> Moves => Path.Skip(1).Select(step => step.Move);
 
-    /// <summary>Returns a run in which the given event happens after the given step. If the user has made the same
-    /// choice before, the result includes the steps that followed that choice.</summary>
+    /// <summary>Returns a run that continues with the given event after the given step. If the user has explored this
+    /// branch before, the branch's later steps are restored too.</summary>
     public PlayedRun Choose(int step, Move move)
     {
         if (step < last.Number && Path[step + 1].Move == move) return this;
@@ -36,8 +36,8 @@ public sealed class PlayedRun(Moment last)
         return new(end);
     }
 
-    /// <summary>Returns a copy of this run that delays the messages from one node to another until the other events
-    /// have happened. Returns null if only a fault could happen before these messages arrive.</summary>
+    /// <summary>Returns a copy of this run in which the messages from one node to another are delivered last. Returns
+    /// null if the messages can't be delayed because every other possible event is a fault.</summary>
     public PlayedRun? Delay(int step, int from, int to)
     {
         var (start, end) = (Path[step], Path[step]);

@@ -30,8 +30,8 @@ public sealed class Outcome
             + (Runs == 0 ? "." : $", and has tried {Words.Count(Runs, "random run")}.");
 }
 
-/// <summary>Searches for a simulated run that meets given conditions. This class alternates on the caller's thread
-/// between exhaustive search, which finds the shortest runs, and random simulation, which reaches deeper
+/// <summary>Searches for a simulated run that meets given conditions, using only the calling thread. It alternates
+/// between exhaustive search and random runs. Exhaustive search finds the shortest runs, while random runs reach deeper
 /// states.</summary>
 /// <param name="Wanted">The conditions that the run must meet.</param>
 /// <param name="Limit">The time after which the search gives up.</param>
@@ -40,8 +40,8 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
 {
     private const int ReportEveryMs = 200, StatesBeforeRandomRuns = 300, LongestForPairs = 20;
 
-    /// <summary>The exhaustive search stops when the process uses more than <c>MostBytes</c> of memory. This limit
-    /// applies only above <c>FewStates</c> states, because a smaller search can't be what fills the memory.</summary>
+    /// <summary>An exhaustive search stops when the process uses more than <c>MostBytes</c> of memory. A search with at
+    /// most <c>FewStates</c> states continues anyway, because it uses little of that memory.</summary>
     private const int MostBytes = 700 << 20, FewStates = 20_000;
 
     /// <summary>Whether an exception in a state machine counts as a broken invariant.</summary>
@@ -53,7 +53,8 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
     /// <summary>The fraction of the search time that is spent on random runs. It must be less than 1.</summary>
     public double RandomShare { get; init; } = 0.5;
 
-    /// <summary>How long the exhaustive search runs before the first random run is tried.</summary>
+    /// <summary>The time for which only the exhaustive search runs. After this time, random runs are tried as
+    /// well.</summary>
     public TimeSpan ExplorerAlone { get; init; }
 
     /// <summary>Events that happen before the search begins. They aren't part of the result.</summary>
@@ -97,8 +98,8 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
             if (_isMemoryFull) _isMemoryFull = GC.GetTotalMemory(forceFullCollection: true) > MostBytes;
         }
 
-        /// <summary>Tries random runs until they have used the fraction <c>RandomShare</c> of the elapsed time. Returns
-        /// whether the exhaustive search should continue.</summary>
+        /// <summary>Interrupts the exhaustive search to try random runs, which get the fraction <c>RandomShare</c> of
+        /// the total search time. Returns whether the exhaustive search should continue.</summary>
         private bool TakeTurns(int depth, long states)
         {
             (_outcome.Depth, _outcome.States) = (depth, states);

@@ -43,8 +43,8 @@ internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : c
         return new(next, _wanted, _onStep, Reached);
     }
 
-    /// <summary>Returns a hash of the state and of the search goals that the run has reached so far. The search must
-    /// distinguish two runs that end in the same state but have reached different goals.</summary>
+    /// <summary>Returns a hash of the simulation's state. The hash includes which of the search's goals the run has
+    /// reached, so that runs with different progress aren't treated as equal.</summary>
     public ulong Fingerprint(ulong seed)
     {
         var hash = new Fingerprint(_world.Fingerprint(seed));

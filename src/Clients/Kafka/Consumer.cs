@@ -27,8 +27,8 @@ public sealed record ConsumerSettings
     /// <summary>The maximum size of a compressed batch after it is decompressed, in bytes.</summary>
     public int BatchMaxBytes { get; init; } = 256 * 1024 * 1024;
 
-    /// <summary>The consumer waits for a response for <see cref="MaxWaitMs"/> plus this time. Then it sends the request
-    /// again (<c>request.timeout.ms</c>).</summary>
+    /// <summary>How much longer than <see cref="MaxWaitMs"/> the consumer waits for a response before it repeats a
+    /// request (<c>request.timeout.ms</c>).</summary>
     public int RequestTimeoutMs { get; init; } = 3000;
 
     /// <summary>How long the consumer waits before a retry (<c>retry.backoff.ms</c>).</summary>

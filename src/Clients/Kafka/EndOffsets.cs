@@ -7,10 +7,12 @@ namespace Reference.Clients.Kafka;
 /// <summary>Asks brokers where the logs of many partitions end, with one request to each broker.</summary>
 public static class EndOffsets
 {
-    /// <summary>With this replica id, a request asks a leader for its high watermark.</summary>
+    /// <summary>The special replica id that a client sends in a ListOffsets request to get the leader's high
+    /// watermark.</summary>
     public const int Committed = -1;
 
-    /// <summary>With this replica id, a request asks a leader or a follower for the end of its own log.</summary>
+    /// <summary>A special replica id for ListOffsets requests. It makes a broker report where its copy of the log ends,
+    /// even if the broker is a follower.</summary>
     public const int Appended = -2;
 
     private const long Latest = -1;

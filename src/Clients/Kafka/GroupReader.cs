@@ -367,7 +367,7 @@ public sealed class GroupReader : IAsyncDisposable
     }
 
     /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
-    /// Returns null once this consumer owns none of these partitions, so that the next poll can look for a new
+    /// Gives up and returns null if this consumer loses all of these partitions. The next poll can then look for a new
     /// coordinator.</summary>
     private async Task<Dictionary<TopicPartition, long>?> CommittedAsync(ImmutableSortedSet<TopicPartition> partitions)
     {

@@ -245,9 +245,8 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         }
     }
 
-    /// <summary>Asks a broker for a new producer id if the producer has no id for one of its partitions. The producer
-    /// needs a new id when it starts. It also needs one after a batch has failed, because the failure leaves a gap in
-    /// the sequence numbers.</summary>
+    /// <summary>Asks a broker for a new producer id if any partition's queued batches need one. A new id is needed at
+    /// startup, and after a failed batch has left a gap in the sequence numbers.</summary>
     private async Task NumberQueues()
     {
         PartitionQueue[] unnumbered;

@@ -296,8 +296,8 @@ public sealed partial class ZooKeeperClient
         }
     }
 
-    /// <summary>Closes the connection if the server has been silent for too long. Before that, the client handles all
-    /// messages that have already arrived.</summary>
+    /// <summary>Lets the client handle all messages that have arrived, and then closes the connection if the server has
+    /// been silent for too long.</summary>
     private async Task GiveUpIfSilentAsync(ServerLink link, long silenceMs, CancellationToken served)
     {
         // Lets the work that is already queued run first. A pause alone could end before that work.

@@ -19,8 +19,8 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     public long WallMs => _wallAtStartMs + NowMs;
 
-    /// <summary>The interval to which short timers are rounded, so that retry loops take fewer simulation steps. The
-    /// rounding applies to delays between 6 ms and this interval. The value 0 turns the rounding off.</summary>
+    /// <summary>Short timers fire only at multiples of this interval, so that retry loops need fewer simulation steps.
+    /// A timer is short if its delay is between 6 ms and this interval. The value 0 keeps all timers exact.</summary>
     public int CoarseMs { get; set; }
 
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't

@@ -42,7 +42,8 @@ internal sealed class StoredFile
         Length = length;
     }
 
-    /// <summary>Makes the file durable up to the moment when <see cref="Changes"/> had the given value.</summary>
+    /// <summary>Makes the file's changes durable, up to and including the change with the given number (see
+    /// <see cref="Changes"/>).</summary>
     public void Flush(long changes) => _unflushed.RemoveAll(change => change.Number <= changes);
 
     /// <summary>Simulates a power failure, which undoes a random number of the latest unflushed changes. The oldest

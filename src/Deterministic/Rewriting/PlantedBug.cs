@@ -4,8 +4,8 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Rewriting;
 
-/// <summary>A bug that the simulation can put into a server on purpose, to show that the checks find it. The bug
-/// replaces a call in the server's compiled code by a call of a method in <see cref="Mistakes"/>.</summary>
+/// <summary>A bug that can be injected into a simulated server to show that the checks detect it. The injection
+/// redirects a call in the server's compiled code to a faulty method in <see cref="Mistakes"/>.</summary>
 /// <param name="Name">The name of the bug on the command line.</param>
 /// <param name="Description">A description of the server's mistake.</param>
 /// <param name="Type">A prefix of the full name of the type in which calls are replaced.</param>

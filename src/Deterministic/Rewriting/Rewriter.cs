@@ -5,8 +5,8 @@ using Reference.Deterministic.Scheduling;
 
 namespace Reference.Deterministic.Rewriting;
 
-/// <summary>Changes a compiled assembly in memory, so that all its tasks run on the simulation's scheduler. Production
-/// servers run the unchanged assembly, and so have no overhead.</summary>
+/// <summary>Rewrites a compiled assembly in memory, so that all its tasks run on the simulation's scheduler. Production
+/// servers run the original assembly, so the rewriting doesn't slow them down.</summary>
 internal static class Rewriter
 {
     private static readonly ILookup<string, System.Reflection.MethodInfo> Replacements = typeof(Substitutes)

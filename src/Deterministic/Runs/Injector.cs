@@ -15,19 +15,20 @@ internal sealed class Injector(ClusterRun run)
     private readonly List<long> _beginningsMs = [];
     private readonly List<(int Machine, FaultKind Kind)> _active = [];
 
-    /// <summary>The milliseconds until the clients should send at full speed, which is from one second before a fault
-    /// begins to one second after. During those two seconds, the value is negative.</summary>
+    /// <summary>The time in milliseconds until the test clients should next send at full speed, or a negative value if
+    /// they should do so now. They send at full speed from one second before a fault begins until one second
+    /// after.</summary>
     public long CalmMs => _beginningsMs.Select(at => at - run.Scheduler.NowUs / 1000).Where(left => left > -NearMs)
         .DefaultIfEmpty(Plan.MinuteMs).Min() - NearMs;
 
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
     public bool IsDataMissing => _lostData.Count > 0;
 
-    /// <summary>Records that the cluster has recovered, so that later faults may again destroy the data of any
-    /// server.</summary>
+    /// <summary>Forgets which servers have lost data, because the cluster has recovered. Injected faults are then
+    /// allowed to destroy the data of any server again.</summary>
     public void Recovered() => _lostData.Clear();
 
-    /// <summary>Waits until a fault is due in the current minute, begins the fault, and later ends it.</summary>
+    /// <summary>Waits until the fault's scheduled time, injects the fault, and later ends it.</summary>
     public async Task InjectAsync(Fault fault)
     {
         _beginningsMs.Add(run.Scheduler.NowUs / 1000 + fault.AtMs % Plan.MinuteMs);
@@ -74,9 +75,9 @@ internal sealed class Injector(ClusterRun run)
         server.Start();
     }
 
-    /// <summary>Kills a server and flips a bit on its disk. A broker notices the damage only when it reads the damaged
-    /// batch. If a broker's disk is still damaged near the end of the simulated minute, the broker gets an empty disk.
-    /// Otherwise, later faults could destroy the only intact copies of the data.</summary>
+    /// <summary>Kills a server and flips a bit on its disk. A broker doesn't notice the damage until it reads the
+    /// affected batch. Near the end of the current simulated minute, this method therefore erases a broker's disk if it
+    /// is still damaged. Unrepaired damage would let later faults destroy the only intact copies of the data.</summary>
     private async Task Rot(Server server, Fault fault)
     {
         var replacement = Sleep(Math.Max(0, RottenUntilMs - fault.AtMs % Plan.MinuteMs));
@@ -145,7 +146,7 @@ internal sealed class Injector(ClusterRun run)
         set(_active.Contains(key));
     });
 
-    /// <summary>Switches a fault on, and switches it off when its time is over.</summary>
+    /// <summary>Injects a fault, waits for the fault's duration, and then removes the fault.</summary>
     private static async Task Switch(Server server, Fault fault, string what, Action<bool> set)
     {
         server.Log(LogLine.OfFault, what);

@@ -48,9 +48,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     public static string NameOf(int machine) =>
         machine == Clients ? "clients" : machine <= PerKind ? $"server {machine}" : $"broker {machine - PerKind}";
 
-    /// <summary>Returns copies of this plan with fewer minutes or fewer faults, starting with the largest reductions.
-    /// Each copy is returned with several seeds, because removing a fault changes the timing and can hide a
-    /// bug.</summary>
+    /// <summary>Returns copies of this fault plan that are shorter or have fewer faults, simplest first. Each copy
+    /// comes with several random seeds, because removing a fault changes the timing and can hide a bug.</summary>
     public IEnumerable<Plan> Simpler() =>
         Enumerable.Range(0, SeedsOfAttempt).SelectMany(more => Smaller().Select(p => p with { Seed = Seed + more }));
 

@@ -10,7 +10,7 @@ using static Reference.Deterministic.Scheduling.Substitutes.ForTask;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Simulates a machine that runs a real ensemble server or a real broker.</summary>
+/// <summary>Simulates a machine that runs the production code of an ensemble server or a broker.</summary>
 /// <remarks>The settings make log segments small and snapshots frequent, so that even a short run creates many of both.
 /// Idle followers fetch rarely, which speeds up the simulation. All timeouts that detect failures have their default
 /// values.</remarks>

@@ -188,9 +188,8 @@ public sealed class ClientConnection : IDisposable
         }
     }
 
-    /// <summary>Encodes a reply or a watch event just before it is sent. Until its reply is encoded, a request counts
-    /// towards the limit on requests in flight. So a client that never reads replies can't keep sending
-    /// requests.</summary>
+    /// <summary>Encodes a reply or a watch event just before it is sent. A request counts as in flight until its reply
+    /// is encoded, so a client that never reads replies reaches the request limit.</summary>
     private void Encode(FrameBuffer frames, Effect effect)
     {
         switch (effect)

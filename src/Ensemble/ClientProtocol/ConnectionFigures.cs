@@ -25,7 +25,7 @@ public sealed class ConnectionFigures
     /// <summary>The mean latency of a request, in milliseconds.</summary>
     public double MeanMs => _replies == 0 ? 0 : (double)_latencyMs / _replies;
 
-    /// <summary>The request that got the latest reply, and the time of this reply in milliseconds.</summary>
+    /// <summary>The most recently answered request, and the time of its reply in milliseconds.</summary>
     public (int Xid, long Zxid, string Operation, long AtMs) Last { get; private set; } = (0, 0, "NA", 0);
 
     /// <summary>Counts a request that the server has received.</summary>

@@ -104,7 +104,8 @@ public sealed class ReplyQueue(
         _frames.Clear();
     }
 
-    /// <summary>Counts a slow client's waiting replies towards the memory limit of the process.</summary>
+    /// <summary>Updates the amount of memory that a slow client's unsent replies use. This amount counts towards the
+    /// memory limit of the process.</summary>
     private void Note(int waiting)
     {
         if (waiting == _counted) return;

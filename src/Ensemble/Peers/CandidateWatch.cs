@@ -2,8 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Peers;
 
-/// <summary>Detects that the candidate for which this server votes has stopped responding, although the connection is
-/// still open. TCP can't detect a frozen process, because the process's operating system still responds.</summary>
+/// <summary>Detects that this server votes for a candidate that has stopped responding. TCP alone can't detect a frozen
+/// process, because the operating system keeps the connection alive.</summary>
 /// <remarks>A live candidate is never silent for long: it repeats its own vote, or responds to this server's vote. This
 /// class measures silence by counting timer events instead of reading a clock. So if this server itself is paused, it
 /// doesn't blame the candidate.</remarks>
@@ -19,8 +19,8 @@ internal sealed class CandidateWatch(AlarmTimes times)
         if (peer == _watched.Candidate) _repetitions = 0;
     }
 
-    /// <summary>Notes that this server has repeated its vote. Returns the server's candidate if this candidate has been
-    /// silent for longer than <c>syncLimit</c>, and otherwise null.</summary>
+    /// <summary>Called each time that this server resends its vote. Returns the candidate named in the vote if that
+    /// candidate has been silent for longer than <c>syncLimit</c>, and otherwise null.</summary>
     [Rule("ZAB-ELECT-7")]
     public NodeId? OnVoteRepeated(NodeState s)
     {

@@ -23,7 +23,7 @@ public interface ILinkEvents
     /// <summary>Waits until the server's event loop can take more messages.</summary>
     ValueTask RoomAsync();
 
-    /// <summary>Throws an exception if the calling code doesn't run inside the loop that receives the events.</summary>
+    /// <summary>Throws an exception if the calling code doesn't run on the server's event loop.</summary>
     void AssertInside();
 }
 
@@ -38,8 +38,8 @@ public sealed class PeerLink(NodeId peer, IConnection connection, FrameReader re
     /// <summary>The largest snapshot that a server accepts, in bytes.</summary>
     private const int LongestSnapshot = 1 << 30;
 
-    /// <summary>The maximal number of bytes that wait for the other server to read them. If more bytes wait, this
-    /// server closes the connection.</summary>
+    /// <summary>The limit on the number of bytes that are queued for sending to another server. If the queue exceeds
+    /// the limit, this server closes the connection.</summary>
     private const long MostWaiting = 256L << 20;
 
     private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4;

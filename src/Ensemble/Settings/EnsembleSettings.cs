@@ -31,8 +31,9 @@ public sealed record EnsembleSettings
     /// <summary>The time in ticks that a follower has to find its leader and to synchronize with this leader.</summary>
     public int InitLimit { get; init; } = 10;
 
-    /// <summary>The time in ticks after which a follower with a silent leader looks for a new leader. A leader steps
-    /// down if it hasn't heard from a quorum of servers in this time.</summary>
+    /// <summary>The timeout for messages between a leader and its followers, in ticks. A follower that hears nothing
+    /// for this long looks for a new leader. A leader steps down if it hasn't heard from a quorum for this
+    /// long.</summary>
     public int SyncLimit { get; init; } = 5;
 
     /// <summary>ZAB's timeouts, which are computed from <see cref="TickTime"/>, <see cref="InitLimit"/> and

@@ -43,7 +43,7 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>How long the disk needs to store each batch of transactions.</summary>
     public Durations Syncs { get; } = new();
 
-    /// <summary>Queues a write, which begins when <see cref="Start"/> is called next.</summary>
+    /// <summary>Queues a write. The next call to <see cref="Start"/> begins the write.</summary>
     public void Add(Write write) => _inbox.Add(write);
 
     /// <summary>Starts the queued writes. If earlier writes are still in progress, the queued writes begin after
@@ -153,8 +153,8 @@ public sealed class EnsembleStorage : IDisposable
         _logger.LogInformation("this server now has a vote");
     }
 
-    /// <summary>Replaces this server's data with a snapshot from the leader. The last step gives the snapshot its final
-    /// name. If the server crashes before this step, its old data stays valid.</summary>
+    /// <summary>Replaces this server's data with a snapshot from the leader. The snapshot takes effect only when its
+    /// temporary file is renamed. If the server crashes before the rename, the old data stays valid.</summary>
     private async Task InstallAsync(InstallSnapshot write)
     {
         using var file = SnapshotFile.BeginInstall(_disk, write.Zxid);

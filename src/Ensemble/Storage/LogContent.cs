@@ -68,8 +68,8 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
     public static CorruptFileException Corrupt(IDisk disk, string name, long offset, string what) =>
         new(Path.Combine(disk.Root, name), offset, what, Remedy);
 
-    /// <summary>Looks past the invalid bytes in a log, and returns whether a later flush to disk wrote a valid record
-    /// there. If so, the log is damaged, because an interrupted write can't explain the invalid bytes.</summary>
+    /// <summary>Returns whether invalid bytes in a log file are followed by a valid record from a later flush. If so,
+    /// the invalid bytes are real damage, not the remains of an interrupted write.</summary>
     private static bool IsVouchedFor(byte[] bytes, int at, int used)
     {
         for (var offset = at + LogFormat.Alignment; offset < used; offset += LogFormat.Alignment)

@@ -25,12 +25,12 @@ public sealed class LogEnd(IDisk disk) : IDisposable
         _file.Write(0, _bytes);
     }
 
-    /// <summary>Syncs the file that records how much of the log is on disk. The server calls this method only before it
-    /// shortens the log.</summary>
+    /// <summary>Flushes the file <c>logEnd</c>, which records how much of the transaction log is on disk. The server
+    /// calls this method only when it is about to truncate the log.</summary>
     public void Flush() => _file.Flush();
 
-    /// <summary>Reads the file that records how much of the log is on disk, and returns this position. Returns null if
-    /// no valid position was saved.</summary>
+    /// <summary>Reads the file <c>logEnd</c>, and returns the position up to which the transaction log is on disk.
+    /// Returns null if no valid position was saved.</summary>
     public static (long Sequence, long Offset)? Read(IDisk disk)
     {
         if (!disk.Exists(StorageNames.LogEnd)) return null;

@@ -14,13 +14,13 @@ public enum LogRecordKind
     /// record's own zxid.</summary>
     Truncate = 2,
 
-    /// <summary>The record replaces all earlier transactions with a snapshot that has the same zxid as the record. If
-    /// this snapshot doesn't exist, the record has no effect.</summary>
+    /// <summary>A log record that replaces all earlier transactions with a snapshot. The record's zxid identifies the
+    /// snapshot. If the snapshot file doesn't exist, the record is ignored.</summary>
     /// <remarks>The snapshot gets its final name only after the record is written. So it is missing if the server
     /// crashed between these two steps.</remarks>
     InstallSnapshot = 3,
 
-    /// <summary>The record changes nothing. It only proves that all records before it are on disk.</summary>
+    /// <summary>A log record that changes no data. Its presence proves that all earlier records are on disk.</summary>
     Seal = 4,
 }
 

@@ -145,9 +145,9 @@ public static class Recovery
         }
     }
 
-    /// <summary>Returns the state that ZAB needs after a restart. A server that finds no data may have lost it, and
-    /// therefore isn't allowed to vote yet. In a new ensemble, the file <c>initialize</c> allows such a server to
-    /// vote.</summary>
+    /// <summary>Returns the state that ZAB needs after a restart. A server with an empty disk may have lost data, so it
+    /// starts without the right to vote. The exception is a server whose <c>initialize</c> file marks the ensemble as
+    /// new.</summary>
     private static Durable DurableOf(IDisk disk, (int Epoch, bool HasVote)? accepted, int? current, History history)
     {
         var isToBegin = disk.Exists(StorageNames.Initialize);
@@ -170,9 +170,8 @@ public static class Recovery
         return new(found.Epoch, current ?? 0, history) { HasVote = found.HasVote };
     }
 
-    /// <summary>Renames the files of a data folder that has lost data. The files aren't deleted, because they could
-    /// hold the last copy of some data. The server then starts with no data, and isn't allowed to vote in
-    /// elections.</summary>
+    /// <summary>Renames the files in an incomplete data folder, so that the server starts empty and without the right
+    /// to vote. The files are kept because they could hold the last copy of some data.</summary>
     /// <remarks>The folder still contains an accepted epoch, which is above 0. Otherwise the other servers would take
     /// this server for a new one.</remarks>
     private static string SetAside(IDisk disk)

@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Storage;
 
-/// <summary>The names of the files in an ensemble server's data folder. Files that ZooKeeper has, too, have the same
-/// names as in ZooKeeper.</summary>
+/// <summary>The names of the files in an ensemble server's data folder. Where Apache ZooKeeper has an equivalent file,
+/// the name is the same.</summary>
 public static class StorageNames
 {
     public const string Folder = "version-2", Temporary = ".tmp";

@@ -26,7 +26,8 @@ public sealed class LiveFeed : IDisposable
     /// state.</summary>
     public long? AtMs { get; private set; }
 
-    /// <summary>Whether polling has stopped, for example because no cluster is running.</summary>
+    /// <summary>Whether the web page has stopped polling the cluster's status, for example because no cluster is
+    /// running.</summary>
     public bool HasEnded { get; private set; }
 
     public async Task RunAsync(Action changed)

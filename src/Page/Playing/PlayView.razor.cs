@@ -100,8 +100,8 @@ public sealed partial class PlayView : IDisposable
         return choices;
     }
 
-    /// <summary>Returns a hint to show beside an event that the user can choose, or null. The hint names the error that
-    /// will follow, or says that the user has tried the event before.</summary>
+    /// <summary>Returns a hint to show beside an event that the user can choose, or null. The hint says which invariant
+    /// violation the event leads to, or that the user has already tried the event.</summary>
     private string? Outlook(Move move)
     {
         if (Player.IsAsked) return null;
@@ -145,8 +145,8 @@ public sealed partial class PlayView : IDisposable
         _chosen = thing == _chosen ? null : thing;
     }
 
-    /// <summary>Applies a keyboard shortcut to a node or a message. If the shortcut doesn't apply, the view lists the
-    /// available actions instead.</summary>
+    /// <summary>Applies a keyboard shortcut to a node or a message in the diagram. If the key has no action there, the
+    /// page lists the available actions instead.</summary>
     private void Act(string key, Thing? thing)
     {
         if (key is Thing.DelayKey && thing?.MessageIn(Now.Picture) is { } message)

@@ -13,8 +13,8 @@ public sealed class Player
     /// the user's earlier runs aren't lost.</summary>
     private readonly OrderedDictionary<Scenario, Moment> _starts = [];
 
-    /// <summary>The events that the run had before the user switched a protocol rule on or off. Switching can make some
-    /// events impossible, so this list is kept to restore them when the user switches back.</summary>
+    /// <summary>The run's events from before the user switched a protocol rule on or off. A switch can make some events
+    /// impossible. This list restores them when the user undoes the switch.</summary>
     private ImmutableArray<Move> _intended = [];
 
     public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.Start.Bug);
@@ -27,8 +27,8 @@ public sealed class Player
     /// <summary>The number of the step that the user has selected.</summary>
     public int At { get; set => field = Math.Clamp(value, 0, Run.Last.Number); }
 
-    /// <summary>The protocol rules that the web page lists first, because they are switched off now or were switched
-    /// off earlier.</summary>
+    /// <summary>The protocol rules that are or have been switched off. The web page shows them at the top of its list
+    /// of rules.</summary>
     public IReadOnlyList<string> ShownRules { get; private set; } = [];
 
     /// <summary>The tutorial that is open, or null.</summary>
@@ -42,7 +42,7 @@ public sealed class Player
 
     public Moment Now => Run.Path[At];
 
-    /// <summary>Whether the user is at the step in which the open tutorial asks its question.</summary>
+    /// <summary>Whether the user has reached the step at which the current tutorial asks a question.</summary>
     public bool IsAsked => At == Story?.Steps.Length - 1;
 
     public string Link => Story is null || (At == Story.Steps.Length && Now.Move != Story.Moves.Last())
@@ -78,7 +78,7 @@ public sealed class Player
     }
 
     /// <summary>Makes the given event the next step of the run. If a tutorial is asking a question, the event is the
-    /// user's answer. At any other step, an event that departs from the tutorial closes the tutorial.</summary>
+    /// user's answer. Otherwise, an open tutorial closes unless the event is the tutorial's own next step.</summary>
     public void Choose(Move move)
     {
         if (IsAsked) Show(new(Now.After(move)!), Story);
@@ -98,9 +98,8 @@ public sealed class Player
         Note = $"{message.Text} now waits, and the other steps of the run come first.";
     }
 
-    /// <summary>Switches a protocol rule on or off, and replays the current run. Returns null unless the rule is now
-    /// off and the run still breaks no invariant. In that case, returns a URL that shows a failing run or searches for
-    /// one.</summary>
+    /// <summary>Switches a protocol rule on or off, and replays the current run. If the run passes all checks with the
+    /// rule off, returns a URL that shows or searches for a failing run. Otherwise, returns null.</summary>
     public string? Switch(string rule)
     {
         var (intended, shown) = (_intended, ShownRules);

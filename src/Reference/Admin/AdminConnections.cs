@@ -14,7 +14,7 @@ internal sealed class AdminConnections(IConnectionListenerFactory sockets) : ICo
 {
     public const int Most = 64;
 
-    /// <summary>The greatest number of connections while the process has nearly run out of file descriptors.</summary>
+    /// <summary>The connection limit of the admin port when the process has almost no file descriptors left.</summary>
     private const int MostWhenScarce = 2;
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) =>

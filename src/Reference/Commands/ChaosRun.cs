@@ -120,8 +120,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         }
     }
 
-    /// <summary>Measures the longest time in which the cluster acknowledged no write although most servers were
-    /// running. The time is printed, but no check uses it.</summary>
+    /// <summary>Measures and prints the longest period without an acknowledged write. Only time during which most
+    /// servers were running counts. The result doesn't affect whether the test passes.</summary>
     private async Task Listen(CancellationToken over)
     {
         var (records, znodes) =

@@ -26,8 +26,7 @@ public static class EmbeddedSpec
         .SelectMany(page => SpecRule.Read(page.File, page.Lines))
         .ToImmutableSortedDictionary(rule => rule.Id, rule => rule, SpecRule.ById);
 
-    /// <summary>Returns the protocol rules that can be broken without causing an error in any simulated run. Each rule
-    /// comes with an explanation of why no error shows.</summary>
+    /// <summary>Returns the protocol rules whose violation no simulation detects, each with an explanation.</summary>
     public static ImmutableSortedDictionary<string, string> Gaps() =>
         Worlds.Breaking.Gaps.Read(Pages().Where(page => page.File == "spec/gaps.md").SelectMany(page => page.Lines));
 }

@@ -66,8 +66,8 @@ public static class Root
         }
     }
 
-    /// <summary>Creates a placeholder for a command that a native executable lacks. The placeholder tells the user how
-    /// to run the real command.</summary>
+    /// <summary>Creates a stub for a command that isn't available in the native executable. The stub tells the user how
+    /// to run the command with <c>dotnet run</c>.</summary>
     private static Command NeedsCompiler(string name)
     {
         var advice = $"The command {name} compiles code while it runs, and a native executable has no compiler. "

@@ -23,8 +23,8 @@ public sealed class ZooReport(bool tells, string? folder)
     private readonly List<(ZooBug ZooBug, bool Died)> _canaries = [];
     private readonly List<(ZooBug ZooBug, HuntResult Result)> _watched = [];
 
-    /// <summary>Whether the command <c>zoo</c> found every known bug and every deliberately false invariant, and
-    /// reported no error in correct code.</summary>
+    /// <summary>Whether the command <c>zoo</c> succeeded. It must find every known bug, refute every deliberately false
+    /// invariant, and report no error in correct code.</summary>
     public bool IsGood => _hunted.All(h => h.IsKilled) && _spared.All(s => s.Result.Found is null)
         && _canaries.All(c => c.Died) && _watched.All(w => w.Result.Found is null);
 
@@ -60,8 +60,8 @@ public sealed class ZooReport(bool tells, string? folder)
                 + $"strict");
     }
 
-    /// <summary>Adds a deliberately false invariant to a bug's simulation, and tests whether the search for bugs
-    /// reports this invariant.</summary>
+    /// <summary>Tests the bug search itself. This method adds a deliberately false invariant to the given bug's
+    /// simulation, and checks that the search reports a violation.</summary>
     public void Sing(ZooBug bug)
     {
         var died = bug.Canary().Found?.Broken == Canaries.Dead;
@@ -71,8 +71,8 @@ public sealed class ZooReport(bool tells, string? folder)
                 + $"results there mean nothing");
     }
 
-    /// <summary>Runs the simulations of the given bugs with the correct rules, which must break no invariant. The
-    /// search limits are ten times those of the usual search for a bug.</summary>
+    /// <summary>Runs each bug's simulation without the bug, to check that the correct protocol breaks no invariant.
+    /// These searches get ten times the usual limits.</summary>
     public void Watch(IReadOnlyCollection<ZooBug> bugs)
     {
         foreach (var bug in bugs.Where(a => a.Engine == ZooBug.ByExplorer)) Watch(bug);

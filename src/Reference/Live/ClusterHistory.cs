@@ -31,8 +31,8 @@ internal sealed class ClusterHistory
         _entries.Add(new(moment, load, events, reading.All.ToDictionary(p => p.View.Name, p => p.Trace)));
     }
 
-    /// <summary>Returns the newest entry at or before the given time. The entry that a user has selected stays
-    /// available after all other entries of its age are gone.</summary>
+    /// <summary>Returns the newest recorded state of the cluster at or before the given time. The state that the user
+    /// last selected stays available even when old states are discarded.</summary>
     public Entry At(long ms)
     {
         if (ms >= NewestMs) return _entries[^1];

@@ -73,8 +73,8 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
     private bool IsToken(string given) => _token is not null
         && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(given), Encoding.UTF8.GetBytes(_token));
 
-    /// <summary>Adds the cluster's current state to the history, unless the newest entry is very recent. Then calls
-    /// <paramref name="read"/> while the history is locked.</summary>
+    /// <summary>Records the cluster's current state, unless a state was recorded very recently. Then calls
+    /// <paramref name="read"/> while holding the lock on the recorded states.</summary>
     private async Task<T> FromHistory<T>(Func<T> read)
     {
         WasWatched = true;

@@ -16,7 +16,7 @@ public interface ILocalServer
 
     int Pid { get; }
 
-    /// <summary>Whether the process that this program started is still running.</summary>
+    /// <summary>Whether the server's child process is still running.</summary>
     bool Runs { get; }
 
     /// <summary>The paths of the server's trace files, with the newest file last.</summary>

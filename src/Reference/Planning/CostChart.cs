@@ -1,6 +1,7 @@
 namespace Reference.Planning;
 
-/// <summary>Draws the costs of many partitions as four bar charts in one SVG image.</summary>
+/// <summary>Draws four bar charts in one SVG image. They show how costs such as latency grow with the number of
+/// partitions.</summary>
 public static class CostChart
 {
     private const int PanelWidth = 420, LongestBar = 200, RowHeight = 26, Top = 100, Margin = 24;

@@ -9,7 +9,8 @@ namespace Reference.Planning;
 public sealed record PartitionCosts(int Partitions, int OpenFiles, TimeSpan Unavailable, TimeSpan Latency,
     long ProducerBytes)
 {
-    /// <summary>The four costs, as the table and the chart show them.</summary>
+    /// <summary>The four kinds of cost that grow with the number of partitions, each with its label and number
+    /// format.</summary>
     public static readonly ImmutableArray<Cost> Kinds =
     [
         new("open files of a broker", "#,0", c => c.OpenFiles),
@@ -19,7 +20,7 @@ public sealed record PartitionCosts(int Partitions, int OpenFiles, TimeSpan Unav
     ];
 }
 
-/// <summary>One kind of cost that grows with the number of partitions.</summary>
+/// <summary>A cost that grows with the number of partitions, such as latency or the number of open files.</summary>
 public sealed record Cost(string Name, string Format, Func<PartitionCosts, double> Value)
 {
     public string Text(PartitionCosts costs) => Value(costs).ToString(Format);

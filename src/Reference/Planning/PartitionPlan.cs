@@ -18,17 +18,18 @@ public sealed record PartitionPlan(double Wanted, ImmutableArray<Throughput> Tri
 
     private const int MostPerBroker = 32;
 
-    /// <summary>The wanted throughput divided by the throughput of one partition, rounded up.</summary>
+    /// <summary>A lower bound on the number of partitions needed: the target throughput divided by the throughput of
+    /// one partition, rounded up.</summary>
     public long AtLeast => (long)Math.Ceiling(Wanted / Trials[0].Carried);
 
-    /// <summary>The measured topic that has carried the most.</summary>
+    /// <summary>The measurement with the highest throughput.</summary>
     public Throughput Best => Trials.MaxBy(trial => trial.Carried)!;
 
-    /// <summary>Whether a measured topic has carried the wanted throughput.</summary>
+    /// <summary>Whether any of the measured topics reached the target throughput.</summary>
     public bool IsReached => Best.Carried >= Wanted;
 
-    /// <summary>Measures topics with more and more partitions, until a topic is 10 % faster than wanted. The search
-    /// also ends when more partitions no longer help.</summary>
+    /// <summary>Measures a topic's throughput with an increasing number of partitions. Stops when the throughput
+    /// exceeds <c>wanted</c> by 10 %, or when adding partitions no longer raises it.</summary>
     /// <remarks>The formula max(t/p, t/c) gives the first number to try. The formula can promise too much, because
     /// partitions share processors, disks and networks.</remarks>
     public static async Task<PartitionPlan> FindAsync(double wanted, int brokers, Func<int, Task<Throughput>> measure)

@@ -36,8 +36,8 @@ public sealed partial record TopicsCall(
     public TopicsCall End(TopicResult result) =>
         this with { Done = Done.SetItem(result.Topic, result), Waiting = Waiting.Remove(result.Topic) };
 
-    /// <summary>Adds a topic that the controller must finish creating, extending or deleting before it responds to the
-    /// client.</summary>
+    /// <summary>Adds a topic that this client request waits for. The controller responds only after it has finished
+    /// creating, extending or deleting the topic.</summary>
     public TopicsCall Await(string topic, int partitions) => this with { Waiting = Waiting.SetItem(topic, partitions) };
 }
 

@@ -57,8 +57,8 @@ public static class ClusterInvariants
         && (older.LeaderEpoch < newer.LeaderEpoch
             || (older.LeaderEpoch == newer.LeaderEpoch && older.Leader == newer.Leader));
 
-    /// <summary>Returns whether the controller knows exactly the stored registrations. The controller doesn't have to
-    /// know a registration that was overwritten by mistake (CTRL-REBOOT-4).</summary>
+    /// <summary>Returns whether the controller's list of brokers matches the registrations in ZooKeeper. The list may
+    /// omit a broker whose registration was accidentally overwritten (CTRL-REBOOT-4).</summary>
     private static bool KnowsBrokers(ControllerState controller, MetadataStore store) =>
         controller.Brokers.Values.All(b => store.Read(MetadataKey.Broker(b.Id)).Node?.Czxid == b.Epoch.Value)
         && store.Entries.Where(e => e.Key.Kind == MetadataKind.Broker && !e.Value.IsOverwrittenRegistration())

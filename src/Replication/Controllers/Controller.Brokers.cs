@@ -97,13 +97,14 @@ public partial class Controller
         s.Brokers.Values.Where(b => MustLeave(b) && IsSettled(s, b.Id)).Aggregate(
         Done(s), (step, b) => step.Then(s => Commit(s, new SettleTail(b.Id, b.Epoch), [ClearReport(b)])));
 
-    /// <summary>Returns the write that removes the report of lost records from a broker's registration.</summary>
+    /// <summary>Returns the ZooKeeper write that updates a broker's registration, so that it no longer says that the
+    /// broker may have lost records.</summary>
     [Rule("CTRL-REBOOT-4")]
     protected virtual SetEntry ClearReport(RegisteredBroker broker) =>
         new(MetadataKey.Broker(broker.Id), Cleared(broker), broker.Version);
 
-    /// <summary>Returns a broker's registration without the report of lost records. The result names the broker epoch,
-    /// so that readers notice if it has replaced a newer registration.</summary>
+    /// <summary>Returns a copy of a broker's registration that no longer reports any lost records. The copy includes
+    /// the broker epoch, so readers can tell if it was accidentally written over a newer registration.</summary>
     protected static BrokerRegistration Cleared(RegisteredBroker broker) =>
         broker.Registration with { TailKept = true, Lost = LostLogs.None, ClearedFor = broker.Epoch };
 
@@ -113,8 +114,9 @@ public partial class Controller
         !s.Writes.Any(w => w is SettleTail m && m.Broker == id)
             && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.Known && !v.Busy));
 
-    /// <summary>The controller's write to a broker's registration has succeeded. If the broker has registered again
-    /// meanwhile, the controller forgets the new registration, because the write has overwritten it.</summary>
+    /// <summary>Handles the controller's successful update of a broker's registration znode. If the broker registered
+    /// again in the meantime, the update has overwritten the new registration. In that case, the controller treats the
+    /// broker as unregistered.</summary>
     [Rule("CTRL-REBOOT-4")]
     private Step OnTailSettled(ControllerState s, SettleTail m)
     {

@@ -76,8 +76,8 @@ public partial class Controller
     [Rule("CTRL-SEAT-5")]
     protected virtual bool IsSeatOfTheDead(ControllerState s, BrokerId holder) => s.Doubted.Contains(holder);
 
-    /// <summary>Deletes the znode <c>/controller</c> if it belongs to a dead broker, or to an earlier session of this
-    /// broker. The write fails if another controller has been elected since this broker read the znode.</summary>
+    /// <summary>Deletes the znode <c>/controller</c> that a dead broker, or an earlier session of this broker, has left
+    /// behind. The deletion fails if another controller has been elected in the meantime.</summary>
     [Rule("CTRL-SEAT-2")]
     protected virtual Step ClearSeatOf(ControllerState s, MetadataNode? term)
     {

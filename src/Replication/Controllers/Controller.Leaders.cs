@@ -59,8 +59,8 @@ public partial class Controller
         view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
 
     /// <summary>Returns the first state of a new partition, or null if none of its brokers is live. The log is still
-    /// empty, so all live replicas are in sync. However, a broker that is being removed from all ISRs after a power
-    /// failure joins the new ISR only if it is needed as the leader.</summary>
+    /// empty, so the live replicas form the ISR. A broker that must leave all ISRs after a power failure is included
+    /// only if no other broker can lead.</summary>
     [Rule("CTRL-LEAD-2")]
     protected virtual PartitionState? FirstState(ControllerState s, PartitionView view)
     {
@@ -210,8 +210,8 @@ public partial class Controller
         return Read(again, m.Changes.Skip(culprit).Take(1).Select(c => MetadataKey.Partition(c.Partition)));
     }
 
-    /// <summary>Returns whether a write would give a partition another leader. If such a write fails, the old leader
-    /// needs a new leader epoch, because the controller may have withheld a command from the old leader.</summary>
+    /// <summary>Returns whether a change replaces a partition's leader. The controller may withhold commands from a
+    /// leader that is being replaced, so it must start a new leader epoch even if the change fails.</summary>
     [Rule("CTRL-BROKER-4")]
     private static bool ReplacesLeader(Change change, PartitionView view) =>
         view.State is { } old && old.Leader != change.State.Leader;
@@ -245,8 +245,8 @@ public partial class Controller
         return Done(Want(s, partitions.IsEmpty ? s.Partitions.Keys : partitions));
     }
 
-    /// <summary>Each broker should lead the partitions for which it is the preferred replica. If other brokers lead too
-    /// many of these partitions, the controller makes the preferred replicas the leaders again.</summary>
+    /// <summary>The controller balances leadership among the brokers. If a broker leads too few of the partitions for
+    /// which it is the preferred replica, the controller hands those partitions back to it.</summary>
     [Rule("CTRL-LEAD-8")]
     protected virtual Step OnRebalance(ControllerState s)
     {

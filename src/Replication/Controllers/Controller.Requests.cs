@@ -67,8 +67,8 @@ public partial class Controller
         return outbox;
     }
 
-    /// <summary>Returns whether the broker is the partition's leader in a leader epoch that is about to end. If so, the
-    /// controller waits for the next leader epoch before it sends this broker a command about the partition.</summary>
+    /// <summary>Returns whether the broker leads the partition, but the partition is about to get a new leader epoch.
+    /// Until the new epoch begins, the controller sends this broker no command about the partition.</summary>
     [Rule("CTRL-BROKER-4")]
     protected virtual bool WasElectedBefore(RegisteredBroker broker, PartitionView view) =>
         view.State!.Leader == broker.Id && (view.Refresh || view.Busy);
@@ -147,8 +147,8 @@ public partial class Controller
             new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values]),
     };
 
-    /// <summary>Returns whether the controller must still send its first metadata to the broker. The controller sends
-    /// this metadata before any command.</summary>
+    /// <summary>Returns whether the controller has yet to send the broker any cluster metadata. A broker must get the
+    /// metadata before its first command.</summary>
     [Rule("CTRL-META-2")]
     protected virtual bool KnowsFirst(Outbox outbox) => outbox.IsUntold;
 
@@ -197,8 +197,8 @@ public partial class Controller
     private static Step OnRetryBroker(ControllerState s, BrokerId broker) =>
         Done(Post(s, broker, outbox => outbox with { Resting = false }));
 
-    /// <summary>A broker has reported that it can't use the log of a replica. The controller removes this replica from
-    /// the ISR and from the eligible leader replicas, unless both sets would then be empty.</summary>
+    /// <summary>Handles a broker's report that a replica's log is unusable. The controller removes the replica from the
+    /// ISR and from the set of eligible leader replicas, unless this would leave both sets empty.</summary>
     [Rule("CTRL-REBOOT-3")]
     protected virtual ControllerState OnServed(ControllerState s, Answered m)
     {

@@ -39,8 +39,8 @@ public partial class Controller
         return step.Then(s => Read(s, unread));
     }
 
-    /// <summary>The controller has read a topic's znode, and starts to manage the partitions that it didn't know yet.
-    /// They may have been created by this controller, an earlier controller or an admin tool.</summary>
+    /// <summary>The controller has read a topic's znode, and starts to manage any new partitions that the znode lists.
+    /// The partitions may have been created by this controller, an earlier controller or an admin tool.</summary>
     [Rule("CTRL-TOPIC-3")]
     protected virtual Step OnTopicRead(ControllerState s, string name, MetadataNode? node)
     {
@@ -246,8 +246,8 @@ public partial class Controller
             : Done(s with { Calls = s.Calls.SetItem(id, call) });
     }
 
-    /// <summary>Returns whether a created topic is ready. All its partitions must have a stored state, and all
-    /// responsive brokers must have confirmed the topic's metadata.</summary>
+    /// <summary>Returns whether a new topic is ready for use. ZooKeeper must hold a state for each of the topic's
+    /// partitions, and all reachable brokers must have acknowledged the topic's metadata.</summary>
     [Rule("CTRL-TOPIC-5")]
     protected virtual bool IsPresent(ControllerState s, string topic, int partitions)
     {

@@ -20,9 +20,9 @@ public sealed partial record ControllerSeen(int ControllerEpoch, int Correlation
 /// <remarks>The host first checks the whole request, and then the command for each partition.</remarks>
 public class ControllerFence
 {
-    /// <summary>Checks whether a broker must obey a request from a controller. The first result is an error, or
-    /// <see cref="ErrorCode.None"/> if the broker must obey. The second result identifies the last request that the
-    /// broker has obeyed.</summary>
+    /// <summary>Checks whether a broker must obey a controller's request. The returned <c>Error</c> is
+    /// <see cref="ErrorCode.None"/> if the broker must obey. The returned <c>Seen</c> identifies the last request that
+    /// the broker has obeyed.</summary>
     /// <param name="seen">The broker's memory of earlier requests.</param>
     /// <param name="request">The request.</param>
     /// <param name="correlation">The correlation id in the request's header.</param>
@@ -41,8 +41,8 @@ public class ControllerFence
             ? obeyed with { ToldInTerm = request.ControllerEpoch, ToldInLife = request.BrokerEpoch } : obeyed);
     }
 
-    /// <summary>Returns whether an UpdateMetadata request replaces all metadata that the broker has. Only the first
-    /// such request after a controller election or a new registration replaces everything.</summary>
+    /// <summary>Returns whether an UpdateMetadata request replaces all of the broker's metadata. This is true only for
+    /// the first request after a new controller is elected or the broker registers.</summary>
     /// <param name="seen">The broker's memory of earlier requests, from before this request.</param>
     /// <param name="request">A request that the broker obeys.</param>
     [Rule("CTRL-SEND-3")]
@@ -64,8 +64,8 @@ public class ControllerFence
     [Rule("CTRL-FENCE-6")]
     public virtual bool IsNeverGranted(int controllerEpoch, int granted) => controllerEpoch > granted;
 
-    /// <summary>Returns whether a request isn't meant for the broker's current registration. A broker that isn't
-    /// registered refuses every request.</summary>
+    /// <summary>Returns whether a request's broker epoch differs from this broker's current one. Always true while this
+    /// broker isn't registered.</summary>
     [Rule("CTRL-FENCE-5")]
     protected virtual bool IsForOtherLife(BrokerEpoch named, BrokerEpoch mine) =>
         mine == BrokerEpoch.Unknown || named != mine;

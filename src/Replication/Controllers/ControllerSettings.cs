@@ -38,9 +38,9 @@ public sealed record ControllerSettings(BrokerId Me)
     /// partitions (<c>leader.imbalance.check.interval.seconds</c>).</summary>
     public int LeaderImbalanceCheckMs { get; init; } = 300_000;
 
-    /// <summary>A broker should lead the partitions for which it is the preferred leader. If more than this percentage
-    /// of them have another leader, the controller moves their leadership back
-    /// (<c>leader.imbalance.per.broker.percentage</c>).</summary>
+    /// <summary>The percentage of a broker's preferred partitions that other brokers may lead
+    /// (<c>leader.imbalance.per.broker.percentage</c>). Above this limit, the controller moves the leadership back to
+    /// the preferred leader.</summary>
     public int LeaderImbalancePercent { get; init; } = 10;
 
     /// <summary>How long the controller waits before it sends a failed request again, in milliseconds.</summary>

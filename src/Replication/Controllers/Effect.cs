@@ -49,8 +49,8 @@ public sealed partial record Send(BrokerId To, ControllerRequest Request) : Effe
     public override string ToString() => $"→{To} {Request}";
 }
 
-/// <summary>A broker has registered, so the controller can now send requests to this broker. The controller closes any
-/// connection from before the registration.</summary>
+/// <summary>Connects the controller to a newly registered broker. Any older connection to this broker is
+/// closed.</summary>
 public sealed partial record Reach(RegisteredBroker Broker) : Effect
 {
     /// <inheritdoc/>
@@ -145,16 +145,16 @@ public sealed partial record Refuse(string Why) : Effect
     public override string ToString() => $"can't register: {Why}";
 }
 
-/// <summary>This broker's data folder now belongs to a cluster. The broker writes the cluster id to the file
-/// <c>meta.properties</c>, and continues when the file is on disk.</summary>
+/// <summary>The broker writes the cluster id to the file <c>meta.properties</c>, which ties its data folder to that
+/// cluster. The broker waits until the file is on disk.</summary>
 public sealed partial record JoinCluster(string Id) : Effect
 {
     /// <inheritdoc/>
     public override string ToString() => $"join cluster {Id}";
 }
 
-/// <summary>The broker saves the machine's boot id in its data folder. If the boot id is still the same after a crash
-/// of the broker, the machine hasn't restarted, so no unflushed records are lost (CTRL-REBOOT-2).</summary>
+/// <summary>Tells the broker to save the machine's boot id in the data folder. After a broker crash, an unchanged boot
+/// id proves that the machine kept running, so unflushed records have survived (CTRL-REBOOT-2).</summary>
 public sealed partial record MarkTailKept : Effect
 {
     /// <inheritdoc/>

@@ -43,8 +43,8 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
         return (after, new(after.Zxid), changed.ToImmutable());
     }
 
-    /// <summary>Returns a znode's parent if the parent is a folder that the controller lists, such as the folder of all
-    /// topics. Otherwise, returns null.</summary>
+    /// <summary>Returns the parent of a znode that represents a broker, a topic, a deletion request or an ISR change.
+    /// Returns null for all other znodes.</summary>
     public static MetadataKey? FolderOf(MetadataKey key) => key.Kind switch
     {
         MetadataKind.Broker => MetadataKey.Brokers,

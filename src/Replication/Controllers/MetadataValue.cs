@@ -58,13 +58,14 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores the list in the extra key <c>lost</c>.</remarks>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
-    /// <summary>The broker epoch of the registration in which the controller meant to clear a report of lost records.
-    /// The value is <see cref="BrokerEpoch.Unknown"/> if the broker wrote this content itself.</summary>
+    /// <summary>The controller sets this value when it removes a data-loss warning from a broker's registration. It is
+    /// the broker epoch of the registration that the controller intended to change. Brokers themselves leave it at
+    /// <see cref="BrokerEpoch.Unknown"/>.</summary>
     /// <remarks>The znode stores this epoch in the extra key <c>cleared_for</c>.</remarks>
     public BrokerEpoch ClearedFor { get; init; } = BrokerEpoch.Unknown;
 
-    /// <summary>Whether the broker is allowed to lead and follow partitions. A broker that has lost records isn't
-    /// allowed to do so until it has left every ISR.</summary>
+    /// <summary>Whether the broker may lead and follow partitions. False if the broker has reported a possible loss of
+    /// records, and the controller hasn't yet removed it from the affected ISRs.</summary>
     public bool IsSettled => TailKept && Lost.IsNone;
 
     /// <inheritdoc/>
@@ -95,8 +96,8 @@ public sealed partial record TopicOverrides(ImmutableSortedDictionary<string, st
     public override string ToString() => $"settings {{{string.Join(", ", Values.Select(v => $"{v.Key}={v.Value}"))}}}";
 }
 
-/// <summary>The content of a partition's <c>state</c> znode. <paramref name="State"/> also has a version number, which
-/// isn't written into the znode's data.</summary>
+/// <summary>The content of a partition's <c>state</c> znode. The znode's data doesn't include the version number of
+/// <paramref name="State"/>.</summary>
 public sealed partial record PartitionEntry(PartitionState State) : MetadataValue
 {
     /// <inheritdoc/>
@@ -129,8 +130,8 @@ public sealed partial record EmptyEntry : MetadataValue
 public sealed partial record MetadataNode(MetadataValue Value, int Version, long Czxid, long Owner, long Mzxid = 0)
     : IFingerprinted
 {
-    /// <summary>Returns whether this znode is a broker's registration that the controller has overwritten by mistake.
-    /// This happens if the broker registers again while a write to its earlier registration is in flight.</summary>
+    /// <summary>Returns whether the controller has overwritten this broker registration by mistake. That happens if a
+    /// broker registers again while the controller is still writing to the old registration.</summary>
     [Rule("CTRL-REBOOT-4")]
     public bool IsOverwrittenRegistration() =>
         Value is BrokerRegistration { ClearedFor: var epoch } && epoch != BrokerEpoch.Unknown && epoch.Value != Czxid;

@@ -30,8 +30,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     /// <summary>The request to which the broker hasn't responded yet, or null if there is none.</summary>
     public ControllerRequest? UnderWay { get; init; }
 
-    /// <summary>Whether the last request to the broker has failed. The controller then waits for a timer before it
-    /// sends another request to this broker.</summary>
+    /// <summary>Whether the controller is pausing its requests to this broker because the last request failed. A timer
+    /// ends the pause.</summary>
     public bool Resting { get; init; }
 
     /// <summary>Adds a command to stop a replica. This command replaces an unsent command to lead or follow the same
@@ -75,7 +75,7 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
         _ => this,
     };
 
-    /// <summary>Returns whether the broker still has to receive or answer a request about the given topic.</summary>
+    /// <summary>Returns whether this outbox has an unsent or unanswered request about the given topic.</summary>
     public bool Concerns(string topic) =>
         Stops.Keys.Any(p => p.Topic == topic) || Orders.Keys.Any(p => p.Topic == topic)
             || Metadata.Keys.Any(p => p.Topic == topic) || UnderWay switch
@@ -86,8 +86,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
             _ => false,
         };
 
-    /// <summary>Prepares a command that may replace an unsent command for the same partition. If <c>IsNew</c> is set in
-    /// the unsent command, it is also set in the returned command.</summary>
+    /// <summary>Returns the command to queue for a partition. The new command inherits the <c>IsNew</c> flag from any
+    /// unsent command that it replaces.</summary>
     private PartitionOrder Newer(PartitionOrder order) =>
         Orders.TryGetValue(order.Partition, out var older) && older.IsNew ? order with { IsNew = true } : order;
 }

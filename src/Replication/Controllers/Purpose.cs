@@ -7,12 +7,12 @@ public abstract partial record Purpose : IFingerprinted;
 /// <summary>A write to ZooKeeper that makes this broker the controller and raises the controller epoch.</summary>
 public sealed partial record TakeSeat(int Epoch, int EpochVersion) : Purpose;
 
-/// <summary>This write deletes the znode <c>/controller</c>, which belongs to a dead broker or to an earlier session of
-/// this broker.</summary>
+/// <summary>A write to ZooKeeper that deletes a stale <c>/controller</c> znode. The znode is stale if it belongs to a
+/// dead broker or to an earlier session of this broker.</summary>
 public sealed partial record ClearSeat : Purpose;
 
-/// <summary>A new partition state that the controller writes to ZooKeeper, together with the reasons for the change. If
-/// the write fails, the controller needs these reasons to decide again.</summary>
+/// <summary>A new partition state that the controller writes to ZooKeeper, together with the reasons for the change.
+/// The reasons are kept so that the controller can recompute the state if the write fails.</summary>
 public readonly partial record struct Change(PartitionId Partition, PartitionState State, bool Refresh,
     bool WantsPreferred,
     BrokerSet Doubtful, BrokerSet Lost) : IFingerprinted;
@@ -27,8 +27,8 @@ public sealed partial record CreateTopic(CallId Call, string Topic, TopicAssignm
 /// <summary>Marks a write to ZooKeeper that adds partitions to a topic.</summary>
 public sealed partial record GrowTopic(CallId Call, string Topic) : Purpose;
 
-/// <summary>Marks a write to ZooKeeper that requests the deletion of a topic. The write creates a znode, to which the
-/// controller then reacts.</summary>
+/// <summary>A write to ZooKeeper that creates a znode to request the deletion of a topic. The controller starts the
+/// deletion when it sees the new znode.</summary>
 public sealed partial record WishDeletion(CallId Call, string Topic) : Purpose;
 
 /// <summary>A write to ZooKeeper that deletes the znodes of a topic. The controller sends it after all replicas have
@@ -41,8 +41,8 @@ public sealed partial record RemoveTopic(string Topic, ImmutableArray<MetadataKe
 /// controller has processed them. If the write fails, the controller reads these znodes again.</summary>
 public sealed partial record TakeDown(MetadataKey From) : Purpose;
 
-/// <summary>A broker reported in its registration that it may have lost records, and has since left every ISR. This
-/// write deletes the report, so that the broker can lead and follow partitions again.</summary>
+/// <summary>Marks a write that removes the data-loss warning from a broker's registration, once the broker has left
+/// every ISR. Afterwards, the broker can lead and follow partitions again.</summary>
 public sealed partial record SettleTail(BrokerId Broker, BrokerEpoch Epoch) : Purpose;
 
 /// <summary>Marks a write that this broker sent before it stopped being the controller. The broker ignores the

@@ -98,8 +98,8 @@ public class Registrar(RegistrarSettings settings)
     [Rule("CTRL-REG-2")]
     protected virtual bool IsOwn(RegistrarState s, MetadataNode node) => node.Owner == s.Session;
 
-    /// <summary>Returns whether this broker created the given registration in an earlier session. The broker recognizes
-    /// such a registration because it names the broker's own data folder.</summary>
+    /// <summary>Returns whether this broker created the given registration in an earlier session. This is the case if
+    /// the registration names this broker's data folder.</summary>
     [Rule("CTRL-REG-3")]
     protected virtual bool IsFormer(BrokerRegistration registration) =>
         settings.Directory.Length > 0 && registration.Directory == settings.Directory;
@@ -166,8 +166,8 @@ public class Registrar(RegistrarSettings settings)
         return new Step(created, [new Registered(epoch)]).Then(Look);
     }
 
-    /// <summary>The broker has found its own registration. The broker adopts the content of the registration, because
-    /// the controller may have changed it.</summary>
+    /// <summary>Called when the broker finds its own registration in ZooKeeper. The broker updates its state from that
+    /// znode, because the controller may have changed the znode.</summary>
     private Step OnStanding(RegistrarState s, BrokerEpoch epoch, BrokerRegistration registration)
     {
         var standing = s

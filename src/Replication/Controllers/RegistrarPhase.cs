@@ -14,7 +14,8 @@ public enum RegistrarPhase
     /// <summary>The broker creates the cluster id.</summary>
     Founding,
 
-    /// <summary>The broker deletes its registration, which is from an earlier session or was overwritten.</summary>
+    /// <summary>The broker is deleting its outdated registration. A registration is outdated if it belongs to an
+    /// earlier session, or if the controller has overwritten it by mistake.</summary>
     Clearing,
 
     /// <summary>The broker waits until another registration with the same broker id disappears.</summary>

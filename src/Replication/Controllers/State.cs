@@ -27,8 +27,8 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// <summary>Whether the partition needs a new leader epoch, because its leader may have restarted.</summary>
     public bool Refresh { get; init; }
 
-    /// <summary>The zxid of the transaction that last wrote the partition's state. The controller needs this value only
-    /// while it loads the metadata. Afterwards, the value is 0.</summary>
+    /// <summary>The zxid of the transaction that last wrote the partition's state. A new controller needs this value
+    /// only while it loads the cluster's metadata, and then sets it to 0.</summary>
     public long WrittenIn { get; init; }
 
     /// <summary>Whether the controller should make the preferred replica the leader as soon as this replica can
@@ -84,8 +84,8 @@ public sealed partial record ControllerState : IFingerprinted
     /// <summary>The brokers that are about to stop.</summary>
     public BrokerSet Leaving { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The registered brokers that refuse connections from this broker. A broker that isn't the controller
-    /// tracks only whether the controller refuses connections.</summary>
+    /// <summary>The registered brokers that refuse connections from this broker. The controller tracks all brokers
+    /// here, but other brokers track only the controller.</summary>
     public BrokerSet Doubted { get; init; } = BrokerSet.Empty;
 
     public ImmutableSortedDictionary<string, TopicView> Topics { get; init; } =

@@ -44,8 +44,8 @@ public partial class Coordinator
         return MustBeToldItsId(i) ? TellId(s, group, i) : Admit(s, group, i.NewMember, i);
     }
 
-    /// <summary>Returns whether a new member must first get an id, and then join again with this id. Without an id,
-    /// each retry of the member would add another member to the group.</summary>
+    /// <summary>Returns whether a new member must first get an id, and then join again with this id. The id keeps a
+    /// retried JoinGroup request from adding a duplicate member.</summary>
     [Rule("GROUP-JOIN-3")]
     protected virtual bool MustBeToldItsId(JoinRequested i) => i.MustKnowId && i.Instance is null;
 
@@ -81,8 +81,8 @@ public partial class Coordinator
             : PutInPlace(s, group, former, i, i.NowMs)
                 .Then(after => PrepareRebalance(after, after.Groups[group.Name], i.NowMs));
 
-    /// <summary>Returns the log record that stores a group with the new id of a restarted static member. Each record
-    /// replaces the group's earlier records, so it also includes the new ids of other restarting members.</summary>
+    /// <summary>Returns a log record of the group in which a restarted static member has its new member id. The record
+    /// replaces all earlier ones, so it also includes other members' new ids that are still being written.</summary>
     private static GenerationRecord WithNewIds(CoordinatorState s, Group group, JoinRequested i)
     {
         var earlier = s.Appends.Values.OfType<StoreReplacement>().Where(p => p.Group == i.Group).Select(p => p.Join);
@@ -113,8 +113,9 @@ public partial class Coordinator
             [.. Dismiss(former, GroupError.FencedInstanceId),
                 new SetSessionAlarm(group.Name, i.NewMember, nowMs + i.SessionTimeoutMs)]);
 
-    /// <summary>The new id of a restarted static member is committed, so the coordinator responds to the member. If the
-    /// group has changed since the member's request, the coordinator processes this request again.</summary>
+    /// <summary>The coordinator has stored a new id for a restarted static member, and now answers the member's
+    /// JoinGroup request. If the group has changed in the meantime, the coordinator processes the request
+    /// again.</summary>
     [Rule("GROUP-STATIC-1")]
     protected virtual Step OnReplacementStored(CoordinatorState s, Group? group, StoreReplacement p, long nowMs) =>
         group is { Phase: GroupPhase.Stable } && group.Generation == p.Generation

@@ -27,8 +27,8 @@ public partial class Coordinator
             .Then(after => TryComplete(after, group.Name, nowMs));
     }
 
-    /// <summary>Returns whether the next generation can start. The coordinator first waits for all members, including
-    /// new members that have an id but haven't joined with this id yet.</summary>
+    /// <summary>Returns whether all members have joined, so that the group's next generation can start. The coordinator
+    /// also waits for new members that have received a member id but haven't used it yet.</summary>
     [Rule("GROUP-REBALANCE-2")]
     protected virtual bool HasAllJoined(Group group) =>
         group.InitialUntilMs is null && group.Pending.IsEmpty && group.Members.Values.All(m => m.Join is not null);
@@ -93,8 +93,8 @@ public partial class Coordinator
         return SaveEmpty(s, empty);
     }
 
-    /// <summary>Tries again to write to the log that a group is empty. While the group is being deleted, the write is
-    /// postponed, because it would bring the group back.</summary>
+    /// <summary>Retries writing the log record that marks a group as empty. If the group is being deleted, the retry is
+    /// postponed, because the record would recreate the group.</summary>
     private Step SaveEmptyAgain(CoordinatorState s, Group empty, long nowMs) => empty.Deleting
         ? new(s, [new SetRebalanceAlarm(empty.Name, nowMs + settings.StoreRetryMs)]) : SaveEmpty(s, empty);
 

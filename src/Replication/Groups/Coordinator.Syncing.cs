@@ -119,8 +119,8 @@ public partial class Coordinator
                 Ignored: "the session was extended");
     }
 
-    /// <summary>A new member has got an id, but hasn't joined with this id in time. The coordinator no longer waits for
-    /// this member.</summary>
+    /// <summary>Removes a new member that received a member id but didn't use the id to join the group in
+    /// time.</summary>
     [Rule("GROUP-JOIN-6")]
     protected virtual Step OnPendingDue(CoordinatorState s, Group group, SessionDue i, long until) => i.NowMs < until
         ? new(s, [new SetSessionAlarm(group.Name, i.Member, until)], Ignored: "the timer fired too early")

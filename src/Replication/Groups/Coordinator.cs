@@ -77,8 +77,8 @@ public partial class Coordinator(GroupSettings settings)
             [new Append(number, records)]);
     }
 
-    /// <summary>A change is now committed in the coordinator's log. The change takes effect, and the client gets a
-    /// response.</summary>
+    /// <summary>Handles the commit of a change in the coordinator's log. The coordinator applies the change, and
+    /// responds to the client that requested it.</summary>
     [Rule("GROUP-APPEND-1")]
     protected virtual Step OnAppended(CoordinatorState s, Appended i)
     {

@@ -8,8 +8,8 @@ public static class GroupProgress
         new("GROUP-LIVE-1", "the coordinator removes a dead member from its group, even after a change of coordinator",
             p => p.Group is not { } group || !group.Members.Keys.Concat(group.Pending.Keys).Except(p.Alive).Any());
 
-    /// <summary>The running members of a group eventually read all partitions. <c>Shares</c> contains the number of
-    /// partitions of each running member, or null for a member that is still joining the current generation.</summary>
+    /// <summary>Requires that a group's running members eventually read all partitions. <c>Shares</c> says how many
+    /// partitions each running member owns. An entry is null while its member is still joining the group.</summary>
     [Rule("GROUP-LIVE-2")]
     public static readonly ProgressProperty<(IReadOnlyList<int?> Shares, int Partitions)> PartitionsGetOwners =
         new("GROUP-LIVE-2", "all members that keep polling join the same generation, and together read all partitions",

@@ -3,7 +3,8 @@ namespace Reference.Replication.Groups;
 /// <summary>An event for a coordinator, such as a request that has arrived.</summary>
 public abstract record GroupInput;
 
-/// <summary>This broker now leads the partition with the coordinator's log, so it becomes the coordinator.</summary>
+/// <summary>This broker has become a group coordinator, because it now leads the partition of <c>__consumer_offsets</c>
+/// that stores the groups.</summary>
 public sealed record Elected(int Epoch) : GroupInput;
 
 /// <summary>This broker no longer leads the partition with the coordinator's log, so it stops being the

@@ -85,12 +85,12 @@ public abstract partial record Purpose(string Group) : IFingerprinted;
 public sealed partial record StoreAssignment(
     string Group, int Generation, ImmutableSortedDictionary<string, Opaque> Assignments) : Purpose(Group);
 
-/// <summary>The coordinator is writing to its log that a restarted static member has a new id. The member's JoinGroup
-/// request waits until the new id is committed.</summary>
+/// <summary>A pending write to the coordinator's log that stores the new id of a restarted static member. The member's
+/// JoinGroup request waits until the write is committed.</summary>
 public sealed partial record StoreReplacement(string Group, int Generation, string Former, JoinRequested Join)
     : Purpose(Group);
 
-/// <summary>The coordinator is writing to its log that the last member has left the group.</summary>
+/// <summary>A pending write to the coordinator's log, which records that a group's last member has left.</summary>
 public sealed partial record StoreEmpty(string Group) : Purpose(Group);
 
 /// <summary>The coordinator is writing offsets to its log. The client that committed these offsets waits for the
@@ -102,7 +102,7 @@ public sealed partial record StoreOffsets(
 /// for the response.</summary>
 public sealed partial record StoreDeletion(string Group, long Token) : Purpose(Group);
 
-/// <summary>The coordinator is writing to its log that some offsets have expired. If the group has no other offsets,
+/// <summary>A pending write to the coordinator's log, which removes a group's expired offsets. If no offsets remain,
 /// the group is deleted too.</summary>
 public sealed partial record StoreExpiry(string Group, ImmutableArray<TopicPartition> Offsets) : Purpose(Group);
 

@@ -63,8 +63,8 @@ public sealed partial record ProduceExpired(long Token) : ReplicaInput
     public override string ToString() => $"PRODUCE #{Token} expired";
 }
 
-/// <summary>A flush has finished, so all records below <paramref name="Offset"/> are on disk. The broker doesn't report
-/// a flush during which the log was truncated.</summary>
+/// <summary>A flush has finished, so all records below <paramref name="Offset"/> are on disk. The replica doesn't get
+/// this input if the log was truncated during the flush.</summary>
 public sealed partial record Flushed(long Offset) : ReplicaInput
 {
     /// <inheritdoc/>

@@ -37,8 +37,8 @@ public sealed partial record Promise(long Offset, HistoryRecord Record, LeaderEp
     public override string ToString() => $"{Record} at {Offset}, promised in epoch {Epoch}, {Copies} copies";
 }
 
-/// <summary>All replicas of a simulated partition, together with past events that the replicas no longer know. The
-/// invariants need this information.</summary>
+/// <summary>The data that the invariant checks need for a simulated partition: the state of all replicas, and a record
+/// of past events.</summary>
 /// <param name="Replicas">The replicas, ordered by broker.</param>
 /// <param name="Stored">The partition state in the metadata store.</param>
 /// <param name="Leaders">The brokers that have led the partition, for each leader epoch.</param>
@@ -133,8 +133,8 @@ public sealed partial record PartitionHistory(
             .Any()),
     ];
 
-    /// <summary>Returns whether a record that must not be lost is still in the logs of all later leaders. A record that
-    /// retention has deleted doesn't count as lost.</summary>
+    /// <summary>Returns whether a record that must not be lost is in the log of every leader from <c>promise.Epoch</c>
+    /// onwards. Records deleted by retention count as kept.</summary>
     private bool IsKept(Promise promise) => Replicas.All(r =>
         !r.IsUp || r.State.Lead is null || r.State.Partition!.LeaderEpoch < promise.Epoch
             || promise.Offset < r.State.Log.Start || r.At(promise.Offset) == promise.Record);

@@ -22,8 +22,8 @@ public readonly partial record struct ProducerBatch(long ProducerId, short Epoch
         $"producer {ProducerId} epoch {Epoch} sequence {FirstSequence}..{LastSequence}";
 }
 
-/// <summary>The latest producer epoch of one producer in a partition's log, and the producer's last batches in this
-/// epoch.</summary>
+/// <summary>What a partition's log says about one idempotent producer: its latest producer epoch, and its most recent
+/// batches in that epoch.</summary>
 public sealed partial record ProducerState(short Epoch, ImmutableArray<ProducerBatch> Batches) : IFingerprinted
 {
     /// <summary>The number of batches that a leader remembers for each producer. A producer never has more batches in

@@ -116,8 +116,8 @@ public partial class Replica
         return Receive(s, i.Batches).Then(next => Learn(next, i.HighWatermark, i.LogStart)).Then(FetchNext);
     }
 
-    /// <summary>After a DeleteRecords request, the leader's log can start inside a batch. A follower can append only
-    /// whole batches, so it starts a new log at the first offset of this batch.</summary>
+    /// <summary>Starts the follower's log anew at the first offset of a fetched batch. This is needed because followers
+    /// append only whole batches, while DeleteRecords can make the leader's log start in the middle of one.</summary>
     [Rule("REPL-TRUNC-4")]
     private Step BeginAtBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
         BeginAnew(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
@@ -151,9 +151,9 @@ public partial class Replica
         return true;
     }
 
-    /// <summary>Appends fetched batches to the follower's log. If a batch has a new leader epoch, the follower records
-    /// the end of the previous batch as the epoch's start offset. The new batch's own offset could be too high, because
-    /// compaction may have removed the epoch's first records.</summary>
+    /// <summary>Appends fetched batches to the follower's log. Each new leader epoch is recorded as starting where the
+    /// previous batch ends. The epoch's first fetched batch may start later, because compaction can remove
+    /// records.</summary>
     private static Step Receive(ReplicaState s, ImmutableArray<Batch> batches)
     {
         if (batches.IsEmpty) return new(s, []);

@@ -37,7 +37,8 @@ public partial class Replica
         return step.Then(new SetAlarm(ReplicaAlarm.LagCheck));
     }
 
-    /// <summary>Returns whether the follower has lacked records for longer than replica.lag.time.max.ms.</summary>
+    /// <summary>Returns whether the follower has been behind the leader for longer than
+    /// <c>replica.lag.time.max.ms</c>.</summary>
     [Rule("REPL-ISR-3")]
     protected virtual bool IsLagging(ReplicaState s, Follower follower, long nowMs) =>
         follower.EndOffset != s.Log.End && nowMs - follower.CaughtUpMs > lagTimeMaxMs;

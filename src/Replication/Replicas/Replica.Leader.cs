@@ -65,8 +65,8 @@ public partial class Replica
             ? step.Then(next => ChangeIsr(next, next.Partition!.Isr.Add(i.Replica), after)) : step;
     }
 
-    /// <summary>Returns whether the fetch names the current registration of the follower's broker. Without this check,
-    /// any client could send a fetch in the follower's name.</summary>
+    /// <summary>Returns whether a fetch request contains the follower's current broker epoch. Without this check, any
+    /// client could pretend to be the follower.</summary>
     [Rule("REPL-FENCE-4")]
     protected virtual bool IsFromThatBroker(FetchReceived i) =>
         i.BrokerEpoch != BrokerEpoch.Unknown && i.BrokerEpoch == i.Registered;
@@ -83,8 +83,8 @@ public partial class Replica
         return i.Offset >= before.LeaderEndAtFetch ? Math.Max(before.CaughtUpMs, before.FetchedMs) : before.CaughtUpMs;
     }
 
-    /// <summary>The leader's state has changed. The leader therefore commits the records that it can now commit, and
-    /// responds to producers that no longer have to wait.</summary>
+    /// <summary>Commits as many records as possible, and responds to producers whose requests have succeeded or failed.
+    /// The leader calls this method after its state changes.</summary>
     protected Step Advance(ReplicaState s)
     {
         var step = Commit(s);

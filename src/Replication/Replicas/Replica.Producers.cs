@@ -12,14 +12,14 @@ public partial class Replica
     /// <param name="log">The batches of idempotent producers, in the order of the log.</param>
     public Producers ProducersIn(IEnumerable<ProducerBatch> log) => producers.Of(log);
 
-    /// <summary>The broker has rebuilt the state of the idempotent producers by reading the log. The leader can now
-    /// accept or refuse the batch that was waiting for this state.</summary>
+    /// <summary>Resumes a produce request that had to wait while the broker read the state of the idempotent producers
+    /// from the log.</summary>
     [Rule("REPL-IDEM-6")]
     protected virtual Step OnProducersRead(ReplicaState s, ProducersRead i) =>
         OnProduceReceived(s with { Lead = s.Lead! with { Producers = i.Producers } }, i.Waiting);
 
-    /// <summary>The leader appends the batch of an idempotent producer, refuses it, or recognises it as a duplicate. If
-    /// the leader doesn't know the idempotent producers yet, the broker first reads them from the log.</summary>
+    /// <summary>Handles a batch from an idempotent producer. The leader appends the batch, refuses it, or recognises it
+    /// as a duplicate. If necessary, the broker first loads the producers' sequence numbers from the log.</summary>
     private Step TakeNumbered(ReplicaState s, ProduceReceived i, ProducerBatch batch)
     {
         if (s.Lead!.Producers is not { } known) return new(s, [new ReadProducers(i)]);
@@ -34,8 +34,8 @@ public partial class Replica
     protected virtual ReplicaState Remember(ReplicaState s, ProducerBatch batch) =>
         s with { Lead = s.Lead! with { Producers = s.Lead.Producers!.With(batch with { BaseOffset = s.Log.End }) } };
 
-    /// <summary>The log already has the batch, so the leader doesn't append it again. The producer gets the offset of
-    /// the first copy.</summary>
+    /// <summary>Handles a duplicate of a batch that is already in the log. The leader appends nothing, and responds
+    /// with the offset of the original batch.</summary>
     /// <remarks>The response waits until the first copy meets the producer's acks setting. So it promises as much as
     /// the first response.</remarks>
     [Rule("REPL-IDEM-2")]

@@ -44,8 +44,8 @@ public partial class Replica
         return new(error, ReadableUpTo(s), s.HighWatermark, s.Log.Start);
     }
 
-    /// <summary>Returns which records a debugging client can fetch. Unlike a normal consumer, such a client can read
-    /// committed records from any replica, not only from the leader.</summary>
+    /// <summary>Returns which records a diagnostic tool can fetch from this replica. Such tools may read committed
+    /// records from any replica, whereas normal consumers read only from the leader.</summary>
     [Rule("REPL-READ-5")]
     public virtual Fetchable Inspectable(ReplicaState s, LeaderEpoch epoch, long offset)
     {
@@ -63,8 +63,8 @@ public partial class Replica
     [Rule("REPL-READ-3")]
     public virtual long DeletableUpTo(ReplicaState s) => s.HighWatermark;
 
-    /// <summary>Returns where the committed records end, for a client's ListOffsets request. A new leader returns an
-    /// error until it is sure about this offset.</summary>
+    /// <summary>Returns the end offset of the committed records, for a client's ListOffsets request. A new leader
+    /// returns an error until its high watermark has reached the start of its leader epoch.</summary>
     public OffsetAnswer LatestOffset(ReplicaState s, LeaderEpoch epoch)
     {
         var error = EpochError(s, epoch);
@@ -100,8 +100,8 @@ public partial class Replica
     protected virtual ReplicaError FetchEpochError(ReplicaState s, LeaderEpoch epoch) =>
         epoch == LeaderEpoch.None ? ReplicaError.FencedLeaderEpoch : EpochError(s, epoch);
 
-    /// <summary>A follower asks where an epoch ends in the leader's log. Returns an error if the follower and the
-    /// leader aren't in the same leader epoch.</summary>
+    /// <summary>Checks a follower's request for the end offset of an epoch. Returns an error unless this replica is the
+    /// leader and has the same leader epoch as the follower.</summary>
     [Rule("REPL-FENCE-2")]
     protected virtual ReplicaError QuestionEpochError(ReplicaState s, LeaderEpoch epoch) => EpochError(s, epoch);
 

@@ -77,8 +77,8 @@ public partial class Replica
     private static Step RefuseProduce(ReplicaState s, ProduceReceived i, ReplicaError error) =>
         new(s, i.Acks == Acks.None ? [] : [new AnswerProduce(i.Token, error, -1)], Ignored: $"refused: {error}");
 
-    /// <summary>Responds to the first <paramref name="count"/> producers that wait for a response. The parameter
-    /// <paramref name="rest"/> is the leader's state without these producers.</summary>
+    /// <summary>Responds to the first <paramref name="count"/> waiting produce requests. <paramref name="rest"/> is the
+    /// leader's new state, from which the caller has already removed those requests.</summary>
     private static Step Respond(Step step, Sequence<Waiter> waiting, int count, ReplicaError error, Leadership rest)
     {
         var before = step.Effects.Length;
@@ -90,8 +90,8 @@ public partial class Replica
         return new(step.State with { Lead = rest }, ImmutableCollectionsMarshal.AsImmutableArray(effects));
     }
 
-    /// <summary>Adds a producer to the list of producers that wait for a response. The list is sorted by the offsets of
-    /// their batches. The producer goes to the end, unless it has resent an earlier batch.</summary>
+    /// <summary>Inserts a produce request into the list of waiting requests, which is sorted by offset. The request
+    /// belongs at the end, unless it repeats an earlier batch.</summary>
     private static Sequence<Waiter> InOrder(Sequence<Waiter> waiters, Waiter waiter) =>
         waiters.IsEmpty || waiters[^1].RequiredOffset <= waiter.RequiredOffset ? waiters.Add(waiter)
             : [.. waiters.Append(waiter).OrderBy(w => w.RequiredOffset)];

@@ -139,8 +139,8 @@ public partial class Replica
     private static Step Refuse(ReplicaState s, ReplicaError error, string why) =>
         new(s, [new RefuseOrder(error, why)], Ignored: why);
 
-    /// <summary>Returns what the leader knows about each follower. A new leader treats the members of the ISR as up to
-    /// date, so that they have time to fetch.</summary>
+    /// <summary>Returns what the leader knows about each follower. A new leader initially treats all ISR members as
+    /// caught up, so that they have time to send their first fetch request.</summary>
     private ImmutableArray<Follower> FollowersOf(ReplicaState s, long nowMs, ImmutableArray<Follower> known) =>
     [
         .. from broker in s.Replicas

@@ -21,7 +21,8 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
     /// <summary>The id of the broker that stores the replica.</summary>
     public BrokerId Me => me;
 
-    /// <summary>How long a follower can lack records before it must leave the ISR, in milliseconds.</summary>
+    /// <summary>How long a follower can stay behind the leader before it is removed from the ISR, in
+    /// milliseconds.</summary>
     public long LagTimeMaxMs => lagTimeMaxMs;
 
     /// <summary>Returns the state of a replica whose broker has just started. The controller then decides whether the
@@ -71,8 +72,8 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
     protected virtual long AcknowledgedEnd(ReplicaState s) =>
         s.Settings.Acknowledges == AcknowledgementPoint.Flushed ? s.Log.Flushed : s.Log.End;
 
-    /// <summary>More records of the log are now on disk. The leader can now respond to more producers, and a follower
-    /// can send its next fetch.</summary>
+    /// <summary>Handles a finished flush of the log. A leader responds to producers that were waiting for the flush. A
+    /// follower that was waiting for it sends its next fetch.</summary>
     [Rule("REPL-ACK-4")]
     protected virtual Step OnFlushed(ReplicaState s, Flushed i)
     {

@@ -28,8 +28,8 @@ public enum Acks
 /// <summary>Says at which moment a replica reports a record as stored.</summary>
 public enum AcknowledgementPoint
 {
-    /// <summary>A replica reports a record as stored as soon as the record is in the log, as in Kafka by default. A
-    /// power failure can still destroy this record.</summary>
+    /// <summary>A replica reports a record as stored as soon as it has appended the record, even though a power failure
+    /// could still destroy it. This is Kafka's default.</summary>
     Appended,
 
     /// <summary>A replica reports a record as stored only when the record is on disk. The setting flush.messages=1

@@ -46,7 +46,8 @@ public sealed partial record Follower(BrokerId Broker, BrokerEpoch BrokerEpoch, 
 /// <param name="RequiredOffset">The offset after the last record.</param>
 public readonly partial record struct Waiter(long Token, long BaseOffset, long RequiredOffset) : IFingerprinted;
 
-/// <summary>A change of the ISR whose result the leader doesn't know yet.</summary>
+/// <summary>An ISR change that the leader has requested. The leader doesn't know yet whether the change has
+/// succeeded.</summary>
 /// <param name="Isr">The new ISR.</param>
 /// <param name="Elr">The new eligible leader replicas.</param>
 /// <param name="IsUnknown">Whether the write has failed or may have failed, so that the leader is reading the partition

@@ -14,8 +14,8 @@ internal sealed partial class ControllerModel
     private ImmutableArray<KnownBroker> _brokers = [];
     private BrokerSet _unreachable = [];
 
-    /// <summary>For each broker, the broker epoch in which the controller last tried to clear the broker's report of
-    /// lost records.</summary>
+    /// <summary>For each broker, the broker epoch at the controller's last attempt to remove a data-loss report from
+    /// the broker's registration.</summary>
     private ImmutableDictionary<BrokerId, BrokerEpoch> _clearedIn = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
 
     private KnownBroker? Find(BrokerId id)
@@ -67,8 +67,8 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Requires the controller to send all metadata and commands to a newly registered broker. The broker must
-    /// not be told to lead in a leader epoch that is about to end.</summary>
+    /// <summary>Expects the controller to send all metadata and commands to a newly registered broker. The controller
+    /// must not tell the broker to lead a partition whose leader epoch is about to change.</summary>
     private void Welcome(RegisteredBroker broker)
     {
         _duties.Add(Connections, new Reach(broker));

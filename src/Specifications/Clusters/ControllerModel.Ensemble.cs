@@ -45,7 +45,8 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Requires a write that fails if a newer controller exists (CTRL-FENCE-1).</summary>
+    /// <summary>Expects the controller to write the given operations to ZooKeeper. The write must be conditional, so
+    /// that it fails if a newer controller has been elected (CTRL-FENCE-1).</summary>
     private Write RequireWrite(Requirement requirement, params IEnumerable<MetadataOperation> operations)
     {
         var write = new Write([new CheckVersion(Znodes.ControllerEpoch, _epochVersion), .. operations]);

@@ -52,8 +52,8 @@ internal sealed partial class ControllerModel
             : election.Next(p.State, p.Reasons, p.Preferred);
     }
 
-    /// <summary>Returns whether the controller has put off shrinking a new partition's ISR. This delay is allowed only
-    /// if all brokers in the ISR are about to stop (CTRL-LEAD-2).</summary>
+    /// <summary>Returns whether the controller is delaying the removal of stopping brokers from a new partition's ISR.
+    /// It may do so only if every broker in the ISR is stopping (CTRL-LEAD-2).</summary>
     private bool IsPostponed(KnownPartition p) =>
         p.State is { Version: 0, Isr.Count: > 1 } first && first.Isr.IsSubsetOf(_stopping)
         && !_actual.OfType<Write>().Any(write => write.Operations.Any(o => o.Key == Znodes.State(p.Id)));

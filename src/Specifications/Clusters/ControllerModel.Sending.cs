@@ -94,8 +94,8 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>A replica with an unusable log loses its right to lead, unless no other replica has this right
-    /// (CTRL-REBOOT-3).</summary>
+    /// <summary>Makes a replica with an unusable log ineligible to become leader, unless it is the only eligible
+    /// replica (CTRL-REBOOT-3).</summary>
     private void LearnOfUnusableLog(KnownPartition p, BrokerId id)
     {
         if (p.State is null) return;

@@ -25,8 +25,8 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Requires a response to a stopping broker once the new states of the broker's partitions are stored. The
-    /// controller is allowed to respond later if it is still reading a partition that is new or is being
+    /// <summary>Requires the controller to answer a broker's shutdown request once it has stored the new states of that
+    /// broker's partitions. The controller may delay its answer while it reads a partition that is being created or
     /// deleted.</summary>
     private void RequireShutdownAnswers()
     {

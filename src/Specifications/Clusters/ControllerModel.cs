@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>The specification of one broker's controller code. The model records what the inputs have told the
-/// controller, and derives from these facts which effects the controller must return.</summary>
+/// <summary>Specifies how a controller must behave. From the inputs that the controller has received so far, this model
+/// computes the effects that the controller must return.</summary>
 internal sealed partial class ControllerModel(ControllerSettings settings)
 {
     private static readonly Requirement Status = new("CTRL-PHASE-1",
@@ -20,7 +20,8 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
 
     public bool IsActive => Phase == ControllerPhase.Active;
 
-    /// <summary>Returns the model after an input, and a failure if the controller's step breaks a rule.</summary>
+    /// <summary>Applies an input to a copy of this model, and returns the copy. Also returns a failure if the
+    /// controller's reaction to the input breaks a rule.</summary>
     public (ControllerModel Model, Broken? Broken) After(Input input, Step<ControllerState, Effect> step)
     {
         var next = (ControllerModel)MemberwiseClone();
@@ -55,7 +56,7 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
         }
     }
 
-    /// <summary>Lists the effects that the controller must return now for its unfinished work, such as elections,
+    /// <summary>Records which effects the controller must now return in order to continue its pending elections,
     /// deletions and responses.</summary>
     private void RequireOpenWork()
     {

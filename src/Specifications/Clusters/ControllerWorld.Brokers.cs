@@ -9,13 +9,14 @@ public sealed partial class ControllerWorld
     private static readonly Requirement ReportsArrive = new("CTRL-REBOOT-4",
         "when the controller first accepts a registration, the broker's report of lost records is unchanged");
 
-    /// <summary>The original content of each broker registration that the controller has never accepted.</summary>
+    /// <summary>The registrations that brokers have written to ZooKeeper, but that the controller hasn't added to its
+    /// state yet. Each value is the content that the broker originally wrote.</summary>
     private ImmutableDictionary<BrokerEpoch, BrokerRegistration> _unseen =
         ImmutableDictionary<BrokerEpoch, BrokerRegistration>.Empty;
 
     private ImmutableArray<SimulatedBroker> _brokers = [.. RandomTopics.Brokers.Select(_ => new SimulatedBroker())];
 
-    /// <summary>For each broker, the registration that the broker remembers, or null before its first start.</summary>
+    /// <summary>Each broker's own copy of its registration. An entry is null if the broker has never started.</summary>
     private ImmutableArray<BrokerRegistration?> _remembered =
         [.. new BrokerRegistration?[RandomTopics.Brokers.Length]];
 
@@ -49,8 +50,8 @@ public sealed partial class ControllerWorld
         Remove(Znodes.Broker(id));
     }
 
-    /// <summary>A broker registers again, after a restart or after the end of its session. The broker repeats a report
-    /// of lost records until a controller has cleared this report.</summary>
+    /// <summary>Registers a broker again, after a restart or after its session has ended. If the old registration still
+    /// warned of lost records, the new one repeats the warning.</summary>
     private void Register(BrokerId id)
     {
         Unregister(id);

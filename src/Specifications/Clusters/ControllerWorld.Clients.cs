@@ -3,7 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Makes up the requests that clients and stopping brokers send to the controller.</summary>
+/// <summary>Generates random requests to the controller, from clients and from brokers that are shutting
+/// down.</summary>
 public sealed partial class ControllerWorld
 {
     private ImmutableArray<CallId> _waiting = [];
@@ -28,8 +29,8 @@ public sealed partial class ControllerWorld
         if (Dice.OneIn(4)) AskWhetherAllTopicsCanGrow();
     }
 
-    /// <summary>Asks the controller whether all topics could grow to the maximum size. Together, the new partitions
-    /// often exceed the number that one request can create.</summary>
+    /// <summary>Sends a validate-only request that would give every topic the maximum number of partitions. This often
+    /// exceeds the controller's limit on new partitions per request.</summary>
     private void AskWhetherAllTopicsCanGrow()
     {
         var limit = _controller.Settings.MaxPartitions;
@@ -52,8 +53,8 @@ public sealed partial class ControllerWorld
         });
     }
 
-    /// <summary>Gives the controller several inputs while it waits for the ensemble. The controller's next decision
-    /// about a partition must take all these inputs into account.</summary>
+    /// <summary>Gives the controller several inputs while it waits for a response from ZooKeeper. The controller's next
+    /// decision about a partition must take all these inputs into account.</summary>
     private void OvertakeEnsemble()
     {
         for (var rounds = Dice.AnyOf(0, 0, 3); rounds > 0; rounds--)
@@ -62,8 +63,8 @@ public sealed partial class ControllerWorld
         foreach (var id in Random.Replicas(Dice.Below(3))) Give(new ConnectionRefused(id, EpochOf(id)));
     }
 
-    /// <summary>Sends client requests to a broker that may not be the controller. Then delivers a broker's response for
-    /// which no controller is waiting.</summary>
+    /// <summary>Tests how a broker handles unexpected input. The broker gets requests for the controller even if it
+    /// isn't the controller, and then a response that it isn't waiting for.</summary>
     private void SendUnexpectedInput()
     {
         AskAboutTopics();

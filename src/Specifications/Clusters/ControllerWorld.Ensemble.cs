@@ -92,8 +92,8 @@ public sealed partial class ControllerWorld
         Give(expires ? new Expired() : new Disconnected());
     }
 
-    /// <summary>The znode <c>/controller</c> disappears. Sometimes another session then wins the election, and sends
-    /// metadata to some brokers.</summary>
+    /// <summary>Deletes the znode <c>/controller</c>. Sometimes this method also simulates a rival controller, which
+    /// wins the election and sends metadata to some brokers.</summary>
     private void ChangeController()
     {
         Remove(Znodes.Controller);

@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Stops all faults, and checks the progress properties against the ensemble's znodes and the simulated
-/// brokers. These checks don't use <see cref="ControllerModel"/>.</summary>
+/// <summary>Stops all faults, and checks that the znodes and the simulated brokers eventually reach the required state.
+/// The checks are independent of <see cref="ControllerModel"/>.</summary>
 public sealed partial class ControllerWorld
 {
     private const int RepliesPerRound = 8;
@@ -18,8 +18,9 @@ public sealed partial class ControllerWorld
 
     private bool IsAtRest => _ensemble.IsIdle && _sent.IsEmpty && !_timers.Any(timer => timer is RetryBroker);
 
-    /// <summary>Runs one round without faults: the ensemble replies, retry timers fire, and brokers respond. A broker
-    /// whose registration was overwritten registers again.</summary>
+    /// <summary>Lets the simulated cluster work briefly without faults: ZooKeeper replies, retry timers fire, and
+    /// brokers respond to the controller. Any broker whose registration znode was overwritten registers
+    /// again.</summary>
     private void CatchUp()
     {
         Exchange(RepliesPerRound);

@@ -8,11 +8,12 @@ public sealed partial class ControllerWorld
 {
     private const int MostPartitionsFromTools = 3;
 
-    /// <summary>How rarely a tool creates a partition without replicas. The value 20 means one in twenty.</summary>
+    /// <summary>A simulated admin tool sometimes creates a partition without replicas. The probability is 1 divided by
+    /// this number.</summary>
     private const int EmptyPartitionRarity = 20;
 
-    /// <summary>The topics whose znodes an operator has deleted. Tools don't create these topics again, and brokers
-    /// are allowed to keep them in their metadata.</summary>
+    /// <summary>The topics whose znodes an operator has deleted by hand. The simulated admin tools never recreate these
+    /// topics. Brokers may still list the topics in their metadata.</summary>
     private ImmutableArray<string> _removedByHand = [];
 
     private TopicAssignment? AssignmentOf(string topic) => (TopicAssignment?)_ensemble[Znodes.Topic(topic)]?.Value;
@@ -30,7 +31,8 @@ public sealed partial class ControllerWorld
             () => RemoveByHand(topic))();
     }
 
-    /// <summary>Another program changes a znode just before the controller's write of this znode arrives.</summary>
+    /// <summary>Simulates a race: another program changes a znode while the controller's write to the same znode is in
+    /// flight.</summary>
     private void Interfere()
     {
         var writes = _ensemble.Requests.OfType<Write>().SelectMany(write => write.Operations.Skip(1)).ToList();
@@ -62,8 +64,8 @@ public sealed partial class ControllerWorld
         if (_deletesTopics) Put(Znodes.Deletion(topic), new EmptyEntry());
     }
 
-    /// <summary>Adds a partition to a topic, or creates the topic. A tool that restores a backup also writes the
-    /// partition's state.</summary>
+    /// <summary>Simulates an admin tool that creates a topic or adds a partition. Sometimes the tool also writes the
+    /// new partition's state, as if it were restoring a backup.</summary>
     private void WriteTopic(string name)
     {
         var old = AssignmentOf(name)?.Partitions ?? [];

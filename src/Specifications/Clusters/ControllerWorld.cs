@@ -8,7 +8,8 @@ namespace Reference.Specifications.Clusters;
 /// is compared with <see cref="ControllerModel"/>.</summary>
 public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<ControllerWorld>, IWorld<ControllerWorld>
 {
-    /// <summary>How rare unusual or invalid values are in a client's request. The value 10 means one in ten.</summary>
+    /// <summary>A generated client request gets an unusual or invalid value with a probability of 1 in
+    /// <c>Oddity</c>.</summary>
     private const int Oddity = 10;
 
     private static readonly BrokerId Me = new(1);

@@ -16,7 +16,8 @@ internal sealed class Duties
 
     public void Add(Requirement requirement, Effect effect) => _required.Add((requirement, effect));
 
-    /// <summary>Returns a failure if a required effect is missing, or if an effect isn't required.</summary>
+    /// <summary>Compares the given effects with those that the specification requires. Returns a failure if an effect
+    /// is missing or unexpected.</summary>
     public Broken? Compare(ImmutableArray<Effect> effects)
     {
         var unmatched = effects.SelectMany(Essentials).ToList();

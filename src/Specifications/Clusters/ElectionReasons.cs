@@ -3,7 +3,7 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>The events that the controller must consider in its next decision about a partition.</summary>
+/// <summary>The reasons why the controller may have to change a partition's leader or ISR.</summary>
 /// <param name="Suspects">The replicas that may lack acknowledged records.</param>
 /// <param name="Damaged">The replicas whose logs are damaged or unusable.</param>
 /// <param name="LeaderLeft">Whether the registration under which the leader was elected has ended.</param>

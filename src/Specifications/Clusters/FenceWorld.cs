@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Sends controller requests to one broker. A request can be current, late, repeated or forged. The list of
-/// requests that the broker has obeyed so far determines whether it must obey the next one.</summary>
+/// <summary>Tests which controller requests a broker obeys. The simulation sends current, late, repeated and forged
+/// requests. It predicts each decision from the requests that the broker has already obeyed.</summary>
 public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<FenceWorld>
 {
     private const string Replaces = "metadata replaces the cache", Deposed = "an old controller's metadata is refused";

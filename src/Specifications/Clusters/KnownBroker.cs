@@ -11,7 +11,7 @@ internal sealed record KnownBroker(RegisteredBroker Znode)
 
     public bool ReportsLoss => Znode.Registration.ReportsLoss();
 
-    /// <summary>The information that the broker hasn't acknowledged yet, whether it was sent or not.</summary>
+    /// <summary>The controller's updates, sent or unsent, that the broker hasn't acknowledged yet.</summary>
     public ImmutableArray<News> Owed { get; private init; } = [];
 
     /// <summary>The contents of the request to which the broker hasn't responded yet.</summary>

@@ -13,14 +13,14 @@ internal sealed record KnownTopic(MetadataNode? Znode = null, TopicOverrides? Se
 /// <summary>The controller's view of a partition.</summary>
 internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> Replicas)
 {
-    /// <summary>The last state that the controller has read or successfully written, or null.</summary>
+    /// <summary>The partition state that the controller last read from ZooKeeper or successfully wrote there, or
+    /// null.</summary>
     public PartitionState? State { get; init; }
 
     /// <summary>Whether the controller must read the partition's state before it decides anything.</summary>
     public bool NeedsRead { get; init; } = true;
 
-    /// <summary>The zxid of the transaction that had last changed the partition's state when the controller read this
-    /// state.</summary>
+    /// <summary>The mzxid of the partition's state znode at the time when the controller read it.</summary>
     public long ChangedIn { get; init; }
 
     public ElectionReasons Reasons { get; init; } = ElectionReasons.None;

@@ -16,8 +16,8 @@ internal enum NewsKind
     Metadata,
 }
 
-/// <summary>One piece of information that a broker must receive from the controller. An object without a partition
-/// stands for the list of all brokers.</summary>
+/// <summary>An update that the controller must send to a broker. The update concerns one partition or, if
+/// <c>Partition</c> is null, the list of brokers.</summary>
 internal sealed class News(NewsKind kind, PartitionOrder? order = null, StopOrder? stop = null)
 {
     public NewsKind Kind => kind;
@@ -25,7 +25,8 @@ internal sealed class News(NewsKind kind, PartitionOrder? order = null, StopOrde
     public StopOrder? Stop => stop;
     public PartitionId? Partition => order?.Partition ?? stop?.Partition;
 
-    /// <summary>Returns whether this information makes it unnecessary to send the older information.</summary>
+    /// <summary>Returns whether this update for a broker supersedes <c>older</c>, so that the controller no longer
+    /// needs to send <c>older</c>.</summary>
     public bool Replaces(News older) =>
         Partition == older.Partition && (kind == older.Kind || (kind, older.Kind) is (NewsKind.Stop, NewsKind.Role));
 }

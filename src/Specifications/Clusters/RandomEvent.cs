@@ -7,8 +7,8 @@ namespace Reference.Specifications.Clusters;
 /// <param name="CanHappen">Returns whether the event is possible now. Null means that it is always possible.</param>
 internal sealed record RandomEvent<TWorld>(string Name, Action<TWorld> Happen, Func<TWorld, bool>? CanHappen = null);
 
-/// <summary>Turns a table of events into the moves of a simulation. The events are numbered from 1, because the number
-/// 0 stands for the start of a run.</summary>
+/// <summary>Converts a table of events into <c>Move</c> values for a simulation. The events are numbered from 1,
+/// because 0 stands for the start of a run.</summary>
 internal static class RandomEvents
 {
     public static IReadOnlyList<string> Kinds<T>(this ImmutableArray<RandomEvent<T>> events) =>

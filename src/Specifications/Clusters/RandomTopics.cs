@@ -72,7 +72,7 @@ internal sealed class RandomTopics(Dice dice, int oddity)
         return new(dice.SomeOf(all).ToImmutableSortedDictionary(StringComparer.Ordinal));
     }
 
-    /// <summary>Returns a partition state that an earlier controller could have written.</summary>
+    /// <summary>Generates a random but plausible state for a partition with the given replicas.</summary>
     public PartitionState State(ImmutableArray<BrokerId> replicas)
     {
         BrokerSet isr = [.. replicas.Where(_ => !dice.OneIn(3))];

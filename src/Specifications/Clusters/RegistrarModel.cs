@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>The specification of a broker's registration (CTRL-REG). After each read, the broker must take the next
-/// step towards a registration that its own session owns.</summary>
+/// <summary>Specifies how a broker registers in ZooKeeper (CTRL-REG). Each time the broker reads from ZooKeeper, it
+/// must make progress towards registering with its current session.</summary>
 /// <param name="cluster">The cluster id in the broker's data folder, or null for a new folder.</param>
 /// <param name="report">The registration that the broker must create.</param>
 internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster, BrokerRegistration report)
@@ -32,14 +32,16 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
     private bool _hasMarked;
     private bool _hasDeadline;
 
-    /// <summary>Whether the last read showed another broker's registration, and nothing has changed since.</summary>
+    /// <summary>Whether this broker has read from ZooKeeper that another broker uses its id, and has seen no change
+    /// since.</summary>
     private bool _isIdTaken;
 
     public bool HasGivenUp { get; private set; }
 
     private MetadataKey Own => Znodes.Broker(settings.Me);
 
-    /// <summary>Returns the model after an input, and a failure if the broker's step breaks a rule.</summary>
+    /// <summary>Applies an input to this model, and compares the result with the broker's actual step. Returns the
+    /// updated model and the violated requirement, if any.</summary>
     public (RegistrarModel Model, Broken? Broken) After(Input input, Step<RegistrarState, Effect> step)
     {
         var next = (RegistrarModel)MemberwiseClone();

@@ -125,8 +125,9 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
         Give(new AlarmRang(new RegistrationDue()));
     }
 
-    /// <summary>The controller clears a report of lost records, the registration disappears, or another broker
-    /// registers with the same id. Sometimes the controller's write was meant for an earlier registration.</summary>
+    /// <summary>Randomly changes the broker's registration znode. The znode may be deleted, or created by another
+    /// broker with the same id. The controller may also clear the znode's warning about lost records, sometimes with an
+    /// outdated broker epoch.</summary>
     private void ChangeRegistration()
     {
         if (_ensemble[Own] is { Value: BrokerRegistration old, Czxid: var epoch })

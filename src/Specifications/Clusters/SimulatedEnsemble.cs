@@ -23,7 +23,8 @@ internal sealed record SimulatedEnsemble
 
     private ImmutableArray<MetadataKey> Watches { get; init; } = [];
 
-    /// <summary>The znodes that the ensemble has already read for the client's oldest request.</summary>
+    /// <summary>The partial result of the client's oldest pending request: the znodes that have been read so
+    /// far.</summary>
     private ImmutableArray<MetadataEntry> PartlyRead { get; init; } = [];
 
     public MetadataNode? this[MetadataKey key] => Store.Read(key).Node;
@@ -47,8 +48,8 @@ internal sealed record SimulatedEnsemble
 
     public SimulatedEnsemble Deliver(out Input reply) => this with { Replies = Replies.Dequeue(out reply) };
 
-    /// <summary>Carries out the client's oldest request. If this request reads several znodes, the ensemble reads only
-    /// the next one.</summary>
+    /// <summary>Carries out the client's oldest request. If the request reads several znodes, each call of this method
+    /// reads only one of them.</summary>
     public SimulatedEnsemble Serve()
     {
         var served = this with { Requests = Requests.Dequeue(out var request), PartlyRead = [] };

@@ -17,10 +17,12 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
     /// <summary>The names of the existing topics.</summary>
     public List<string> Names { get; init; } = [];
 
-    /// <summary>The replicas of all existing and admitted partitions.</summary>
+    /// <summary>The replicas of each partition, including the new partitions that the current request has been allowed
+    /// to create.</summary>
     public List<ImmutableArray<BrokerId>> Partitions { get; init; } = [];
 
-    /// <summary>The number of partitions that the request has been allowed to create so far.</summary>
+    /// <summary>The total number of new partitions that have been accepted so far while checking one client
+    /// request.</summary>
     public long Admitted { get; set; }
 
     public ErrorCode Create(NewTopic topic, out TopicAssignment assignment)
@@ -88,8 +90,8 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
         return ErrorCode.None;
     }
 
-    /// <summary>The brokers take turns as a partition's first replica. After each pass through all brokers, the other
-    /// replicas move one broker further away from the first.</summary>
+    /// <summary>Assigns replicas to brokers in round-robin order. After each pass through the broker list, the gap
+    /// between a partition's first replica and its other replicas grows by one broker.</summary>
     private IEnumerable<ImmutableArray<BrokerId>> RoundRobin(int from, int to, int size, Spread spread)
     {
         for (var number = from; number < to; number++)

@@ -34,7 +34,8 @@ internal static class TopicSettingRules
             ["segment.bytes"] = (14, int.MaxValue),
         };
 
-    /// <summary>The settings that have a fixed list of allowed values, in the order of error messages.</summary>
+    /// <summary>The allowed values of each topic setting that has a fixed set of choices. Error messages must list the
+    /// values in the same order.</summary>
     public static readonly IReadOnlyDictionary<string, string[]> Choices = new Dictionary<string, string[]>
     {
         ["compression.type"] = ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"],

@@ -36,11 +36,13 @@ internal static class Znodes
     public static BrokerRegistration WithoutLoss(this BrokerRegistration registration) =>
         registration with { TailKept = true, Lost = new([]) };
 
-    /// <summary>Returns what the controller writes to clear a report of lost records in a broker epoch.</summary>
+    /// <summary>Returns a copy of a broker's registration that no longer says that the broker may have lost records.
+    /// The copy names the broker epoch for which the controller makes this change.</summary>
     public static BrokerRegistration ClearedIn(this BrokerRegistration registration, BrokerEpoch epoch) =>
         registration.WithoutLoss() with { ClearedFor = epoch };
 
-    /// <summary>Returns whether the content of a broker's znode was meant for an earlier registration.</summary>
+    /// <summary>Returns whether a broker's registration was accidentally overwritten with data from an earlier broker
+    /// epoch.</summary>
     public static bool IsOverwritten(this MetadataNode? node) =>
         node is { Value: BrokerRegistration { ClearedFor.Value: >= 0 and var epoch } } && epoch < node.Czxid;
 }

@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Simulates an ensemble of real ZAB servers. Each step of each server is compared with
-/// <see cref="ServerModel"/>, and all servers must apply the same log.</summary>
+/// <summary>Simulates an ensemble whose servers run the production ZAB code. Each step of a server is compared with its
+/// specification, <see cref="ServerModel"/>. All servers must apply the same log.</summary>
 internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWorld>, IWorld<EnsembleWorld>
 {
     private EnsembleSetup _setup = null!;

@@ -15,8 +15,8 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
     /// <summary>Returns a message of any kind, whatever the receiver's role is.</summary>
     public Message Any() => dice.AnyOf<Func<Message>>(Ballot, FromLeader, FromFollower, Heartbeat)();
 
-    /// <summary>Returns a random message that should cause the given reaction in its receiver. Returns a heartbeat if a
-    /// few attempts produce no such message.</summary>
+    /// <summary>Generates random messages until it finds one to which the receiving server should react in the given
+    /// way. After a few failed attempts, returns a heartbeat instead.</summary>
     public Message Causing(Reaction reaction) => Enumerable.Range(0, Attempts).Select(_ => ForRole())
         .FirstOrDefault(message => receiver.ReactionTo(sender, message) == reaction) ?? Heartbeat();
 
@@ -78,11 +78,12 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
         return new(!dice.OneIn(5), dice.NumberNear(receiver.Memory.CurrentEpoch), new(log.Last), log.EpochEnds);
     }
 
-    /// <summary>Returns a zxid from the receiver's log. Transactions that aren't applied yet are preferred.</summary>
+    /// <summary>Picks a random zxid from the log of the server that will receive the generated message. Usually picks a
+    /// transaction that this server hasn't applied yet.</summary>
     private Zxid RecentZxid() => dice.PointOf(dice.OneIn(4) ? Log : Log.After(receiver.Applied));
 
     private Zxid ZxidOfAnotherLog() => dice.PointOf(dice.Log(AcceptedEpoch));
 
-    /// <summary>Returns a zxid that can directly follow the end of the receiver's log.</summary>
+    /// <summary>Returns a zxid that could come next in the log of the server under test.</summary>
     private long NextZxid() => Zxids.Next(Log.Last, Math.Max(1, AcceptedEpoch - dice.Below(2)));
 }

@@ -6,7 +6,8 @@ namespace Reference.Specifications.Ensembles;
 /// single step of a server.</summary>
 internal static class ServerGoals
 {
-    /// <summary>The coverage goals that are often reached in a simulated ensemble of real servers.</summary>
+    /// <summary>The situations that random simulations of a whole ensemble often reach, such as "a leader
+    /// commits".</summary>
     public static ImmutableArray<Reachable<Taken>> Common { get; } =
     [
         new("a candidate waits for more votes", step => step.Step.State.Settling),

@@ -48,7 +48,8 @@ internal sealed partial class ServerModel
     private bool IsEligible(int server) =>
         server == self || (Links.Contains(server) && Ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
 
-    /// <summary>Returns whether a vote credits this server with writes that it doesn't have (ZAB-ELECT-7).</summary>
+    /// <summary>Returns whether a vote for this server claims a more recent history than this server really has
+    /// (ZAB-ELECT-7).</summary>
     private bool ClaimsLostWrites(Notification ballot) =>
         ballot.Round >= Round && ballot.Vote.Candidate.Value == self && Rank(ballot.Vote).CompareTo(Rank(OwnVote)) > 0;
 

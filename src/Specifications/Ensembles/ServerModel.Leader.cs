@@ -52,8 +52,8 @@ internal sealed partial class ServerModel
         if (message is AckEpoch && IsEpochRefused()) EndTerm();
     }
 
-    /// <summary>Returns whether the leader's new epoch has failed: a quorum has responded to NEWEPOCH, but the epoch
-    /// can no longer win enough support (ZAB-DISC-9).</summary>
+    /// <summary>Returns whether the leader's proposed epoch has failed (ZAB-DISC-9). An epoch fails when a quorum has
+    /// responded to NEWEPOCH, but too few servers have newly accepted the epoch or still might.</summary>
     private bool IsEpochRefused()
     {
         var voters = Followers(MayVote).ToLookup(follower => DialogWith(follower).Has<AckEpoch>());

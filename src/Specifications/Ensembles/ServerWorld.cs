@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Simulates one real ZAB server, and generates the messages of all other servers. Each step of the real
-/// server is compared with <see cref="ServerModel"/>.</summary>
+/// <summary>Tests one ZAB server's state machine by sending it generated messages. Each step of the state machine is
+/// compared with its specification, <see cref="ServerModel"/>.</summary>
 internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld<ServerWorld>
 {
     private CheckedServer _server = null!;
@@ -62,8 +62,8 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
         if ((Kind)move.Kind is Kind.ValidMessage or Kind.Disk) TryFatalMessage();
     }
 
-    /// <summary>Tests on a copy of the server that a fatal message makes the server stop leading or following. If the
-    /// copy reacts correctly, the run continues with the original server, which can then reach later phases.</summary>
+    /// <summary>Tests the server with a message that must make it stop leading or following. The test uses a copy of
+    /// the server, so that the original can go on to later phases of ZAB.</summary>
     private void TryFatalMessage()
     {
         if (Broken is not null || Model.Links.IsEmpty || Model.Phase is Phase.Election or Phase.Broadcast) return;

@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Records what has happened since a server began to lead, or to follow its present leader.</summary>
 internal sealed record Term
 {
-    /// <summary>The empty term of a server that is neither a leader nor a follower.</summary>
+    /// <summary>The value for a server that is neither a leader nor a follower.</summary>
     public static Term None { get; } = new();
 
     public int? Leader { get; init; }
@@ -27,7 +27,8 @@ internal sealed record Term
     /// <summary>The accepted epochs that followers have reported to the leader.</summary>
     public ImmutableArray<int> ReportedEpochs { get; init; } = [];
 
-    /// <summary>The followers that have promised to join the leader's epoch, even if their links broke later.</summary>
+    /// <summary>The voting followers whose ACKEPOCH message says that they have newly accepted the leader's epoch. A
+    /// follower stays in this list even if its connection breaks.</summary>
     public ImmutableArray<int> Promised { get; init; } = [];
 
     /// <summary>The voting followers that have acknowledged NEWLEADER, even if their links broke later.</summary>
@@ -36,6 +37,7 @@ internal sealed record Term
     /// <summary>The followers from which the leader has accepted a message since it last checked its quorum.</summary>
     public ImmutableSortedSet<int> Live { get; init; } = [];
 
-    /// <summary>The zxid of the last transaction that the server has written to disk in this term, or 0.</summary>
+    /// <summary>The zxid of the last transaction that the server has written to disk since it began to lead or follow.
+    /// The value is 0 if there is none.</summary>
     public long LastAppended => FinishedWrites.Latest<Append>()?.Zxid.Value ?? 0;
 }

@@ -4,12 +4,12 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Checks that a real follower always ends up with its leader's log. During a run, leaders delete old records,
-/// and replicas with outdated logs become leaders.</summary>
+/// <summary>Checks that the follower code always ends up with a copy of the leader's log. This must hold even if
+/// leaders delete old records, or if outdated replicas become leaders.</summary>
 internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, IWorld<CatchUpWorld>
 {
-    /// <summary>The number of extra requests that a follower may use to catch up, beyond one request for each leader
-    /// epoch in its log.</summary>
+    /// <summary>To catch up, a follower may send one request for each leader epoch in its log, plus this many extra
+    /// requests.</summary>
     private const int SpareRequests = 5;
 
     private const string InsideBatch = "the leader's log starts inside a batch that the follower needs",

@@ -8,8 +8,8 @@ namespace Reference.Specifications.Partitions;
 /// Each step of the simulation generates a new log.</summary>
 internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWorld>
 {
-    /// <summary>The upper bound of most random sizes, times and settings. With small numbers, a size or an age often
-    /// equals its limit exactly.</summary>
+    /// <summary>The upper bound for most randomly generated sizes, times and settings. A small bound makes boundary
+    /// cases common, such as a size that exactly equals its limit.</summary>
     private const int Small = 6;
 
     private const string Deleted = "a segment is deleted", Compacted = "a segment is compacted",

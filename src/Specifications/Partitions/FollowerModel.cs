@@ -21,8 +21,9 @@ internal sealed record FollowerModel(BrokerId Broker, long? TrustedAtMs,
     public bool WasCaughtUpSince(long timeMs) => TrustedAtMs >= timeMs
         || Enumerable.Range(0, Fetches.Length).Any(at => Fetches[at].Request.NowMs >= timeMs && WasCaughtUpAt(at));
 
-    /// <summary>Returns whether the follower counts as caught up at the time of fetch number <c>at</c>. The offset of
-    /// this fetch, or of the next one, must reach the log end that the leader had at that time.</summary>
+    /// <summary>Returns whether the follower was caught up at the fetch with index <c>at</c>. The target is the
+    /// leader's end offset at that moment. The follower must reach the target in the same fetch or the next
+    /// one.</summary>
     private bool WasCaughtUpAt(int at) =>
         Fetches.Skip(at).Take(2).Any(fetch => fetch.Request.Offset >= Fetches[at].LeaderEnd);
 }

@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Compares the data types for broker sets, ids and leader-epoch histories with plain collections and numbers.
-/// These types need their own check, because the real replica and its model share some of them.</summary>
+/// <summary>Checks that broker sets, ids and lists of leader epochs behave like plain collections and numbers.
+/// Comparing a replica with its model could miss bugs in these types, because both use some of them.</summary>
 internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<MetadataWorld>
 {
     private const int Brokers = 5;

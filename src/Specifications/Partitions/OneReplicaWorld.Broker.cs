@@ -43,8 +43,8 @@ internal sealed partial class OneReplicaWorld
         Give(new AlarmRang(timer, _nowMs));
     }
 
-    /// <summary>Begins a flush, or ends the running flush. A real broker also flushes without a request from the
-    /// replica, for example when a segment is full.</summary>
+    /// <summary>Begins a simulated flush, or finishes the one in progress. The replica needn't have requested the
+    /// flush, because real brokers also flush on their own, for example when a segment is full.</summary>
     private void ContinueFlush()
     {
         if (_host.FlushingTo is not { } offset)

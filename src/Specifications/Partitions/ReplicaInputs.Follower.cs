@@ -24,8 +24,8 @@ internal sealed partial class ReplicaInputs
         return new(Epoch(), Usually(Log.End, Offset()), error, highWatermark, start, [.. Batches(start)]);
     }
 
-    /// <summary>Returns batches that usually continue the follower's log. Some batches leave a gap, overlap, or have
-    /// an impossible leader epoch.</summary>
+    /// <summary>Generates random batches for a fetch response. Most batches start where the follower's log or the
+    /// previous batch ends. Some leave a gap, overlap, or have an impossible leader epoch.</summary>
     private IEnumerable<Batch> Batches(long leaderStart)
     {
         var epoch = Log.LastEpoch;

@@ -24,7 +24,8 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
     public StateTold Election() =>
         Command(AnyLeader(), new(model.Epoch.Value + dice.AnyOf(1, 1, 2)), AnyReplicas(), Version + 1);
 
-    /// <summary>Returns a command of the controller that usually names the replica's current leader epoch.</summary>
+    /// <summary>Returns a random command from the controller. In most cases, the command carries the replica's current
+    /// leader epoch.</summary>
     public StateTold Update()
     {
         var leader = Usually(model.Partition?.Leader ?? Me, AnyLeader());
@@ -46,7 +47,7 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
     /// <summary>Returns a leader epoch for a request. This is usually the replica's current epoch.</summary>
     public LeaderEpoch Epoch() => Usually(model.Epoch, AnyEpoch());
 
-    /// <summary>Returns a leader epoch that differs by at most 1 from an epoch in the log.</summary>
+    /// <summary>Picks a random leader epoch from the replica's log, and may add or subtract 1.</summary>
     public LeaderEpoch EpochInLog() =>
         Near(Log.Records.IsEmpty || dice.OneIn(4) ? Log.LastEpoch : dice.AnyIn(Log.Records));
 

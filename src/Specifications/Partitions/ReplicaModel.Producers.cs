@@ -2,8 +2,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>A producer's request that has no response yet. Its records reach from the offset <c>First</c> up to, but
-/// not including, <c>End</c>.</summary>
+/// <summary>A produce request that is waiting for its response. The request's records have the offsets from
+/// <c>First</c> (inclusive) to <c>End</c> (exclusive).</summary>
 internal sealed record WaitingProducer(long Token, Acks Acks, long First, long End);
 
 /// <summary>Specifies how a replica responds to producers (REPL-PRODUCE, REPL-ACK).</summary>

@@ -38,7 +38,8 @@ internal sealed partial record ReplicaModel
     /// <summary>Whether a disk failure has destroyed records of the log.</summary>
     public bool IsIncomplete { get; private set; }
 
-    /// <summary>Whether the replica may have lost acknowledged records, and hasn't left the ISR since.</summary>
+    /// <summary>Whether the replica may have lost acknowledged records, and has not been removed from the ISR since
+    /// that loss.</summary>
     public bool MayLackRecords { get; private set; }
 
     public ReplicaSettings Settings { get; private set; }
@@ -58,8 +59,8 @@ internal sealed partial record ReplicaModel
     public static bool IsJudgedByResult(ReplicaEffect effect) =>
         effect is WriteEpoch or AppendFetched or Truncate or TruncateFully or MoveLogStart or Flush or StopFetching;
 
-    /// <summary>Returns a copy of this model that has handled an input. The model uses <c>disk</c> only to look up the
-    /// batches of idempotent producers.</summary>
+    /// <summary>Applies an input to a copy of this model, and returns the copy. The model uses <c>disk</c> only to look
+    /// up the batches of idempotent producers.</summary>
     public ReplicaModel After(ReplicaInput input, ReplicaDisk disk)
     {
         var next = this with { Expected = [], RefusesBatch = false };

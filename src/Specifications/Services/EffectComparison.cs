@@ -4,8 +4,8 @@ using Barrier = Reference.Coordination.Barrier;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Compares the effects of a real server with the effects of its model. The order of two effects matters only
-/// if they have the same receiver.</summary>
+/// <summary>Compares the effects that a server returns with the effects that its specification predicts. The order of
+/// two effects matters only if they have the same receiver.</summary>
 internal static class EffectComparison
 {
     private static readonly Requirement ToClients = new("COORD-ORDER",
@@ -16,9 +16,8 @@ internal static class EffectComparison
 
     private enum Receiver { Client, Server, Timer, Zab }
 
-    /// <summary>Creates a simplified proposal that shows only whether a write succeeds, or why it fails. Every
-    /// successful write is replaced by the placeholder <c>Barrier</c>, because its changes to znodes are compared
-    /// separately.</summary>
+    /// <summary>Creates a simplified proposal that shows only whether a write succeeds, or why it fails. The no-op
+    /// <c>Barrier</c> stands for any successful write, because a separate check compares the changed znodes.</summary>
     public static Propose Proposal(Header header, Fail? refusal) =>
         new(new(header, (Operation?)refusal ?? new Barrier()));
 

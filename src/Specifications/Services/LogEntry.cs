@@ -33,8 +33,8 @@ internal sealed record LogEntry(long Zxid, Header Header, Specification.Written 
     /// transaction changes nothing.</summary>
     public bool IsEmpty => Zxid > 0 && Header == default;
 
-    /// <summary>The operation that the leader must propose for a refused write, or null if the write
-    /// succeeds.</summary>
+    /// <summary>If the write must be refused, the <c>Fail</c> operation that the leader must propose in its place. Null
+    /// if the write succeeds.</summary>
     public Fail? Refusal => Written.Result switch
     {
         ErrorResult r => new(r.Error, NotInMulti),

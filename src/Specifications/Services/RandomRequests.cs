@@ -63,8 +63,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         Mode: dice.OneIn(4) ? CreateMode.Container : Any<CreateMode>(),
         WantsStat: dice.OneIn(2));
 
-    /// <summary>Creates a write request that is often invalid in several ways at once. The error in the response shows
-    /// which condition the leader checks first.</summary>
+    /// <summary>Generates a write request that often has several mistakes at once. Such a request tests the order in
+    /// which the leader checks for errors.</summary>
     private WriteRequest WriteWithSeveralMistakes()
     {
         var path = dice.AnyOf(Path(), dice.OddPath(), Misspelled(ChildPath()));
@@ -108,8 +108,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     private Request DataOrChildren() => dice.OneIn(2) ? new GetDataRequest(Path(), !dice.OneIn(3))
         : new GetChildrenRequest(Path(), !dice.OneIn(3), dice.OneIn(2));
 
-    /// <summary>Creates the request with which a reconnected client restores its watches. To test boundary cases, the
-    /// zxid in the request differs by at most 1 from the zxid of a znode's last change.</summary>
+    /// <summary>Creates a random request that restores a client's watches after it reconnects. To test boundary cases,
+    /// the request's zxid is within 1 of the zxid at which a random znode last changed.</summary>
     private SetWatchesRequest SetWatches()
     {
         var (path, znode) = dice.AnyIn(data.Znodes);

@@ -48,7 +48,8 @@ internal static class RandomValues
         return dice.OneIn(8) ? address + "%eth0" : address;
     }
 
-    /// <summary>Returns an ending such as <c>/16</c> for an IP network. The ending may be empty or invalid.</summary>
+    /// <summary>Returns a random prefix length, such as <c>/16</c>, to append to an IP address. The result may be empty
+    /// or invalid.</summary>
     public static string PrefixLength(this Dice dice) => dice.Below(6) switch
     {
         0 => "",

@@ -14,8 +14,9 @@ internal sealed partial class ServerModel
 
     private long NextZxid => Proposed.NextZxid(Activation!.Epoch);
 
-    /// <summary>Validates a client's write against the leader's newest state, including uncommitted proposals, and
-    /// proposes the result. The write fails if the client's session has moved to another server.</summary>
+    /// <summary>Validates a client's write, and proposes the resulting transaction. The validation takes the leader's
+    /// uncommitted proposals into account. The write fails if the client's session has moved to another
+    /// server.</summary>
     private void Decide(ServerId from, Forward m, Moment at)
     {
         var hasMoved = m.Request is not OpenSessionRequest && _serverOf.GetValueOrDefault(m.Session, from) != from;

@@ -11,8 +11,8 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     /// <summary>The sessions whose activity this server hasn't reported to the leader yet.</summary>
     private ImmutableArray<SessionId> _active = [];
 
-    /// <summary>This model's latest copy of the transaction log that all simulated servers share. The log includes
-    /// proposals that aren't committed.</summary>
+    /// <summary>The transaction log that all simulated servers share, as this server's model last saw it. The log
+    /// includes uncommitted proposals.</summary>
     public ImmutableArray<LogEntry> Log { get; private set; } = log;
 
     /// <summary>The index of the last log entry that this server has applied.</summary>
@@ -30,11 +30,11 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
 
     public ImmutableArray<ClientModel> Clients { get; private set; } = [];
 
-    /// <summary>The effects that the real server must have produced for its last input.</summary>
+    /// <summary>The effects that the server under test must produce for its latest input.</summary>
     public ImmutableArray<Effect> Effects { get; private set; } = [];
 
-    /// <summary>Returns a copy of this model that has handled an input. The model doesn't predict the id of a new
-    /// session or the order in which sessions expire, so it copies both from the real server.</summary>
+    /// <summary>Applies an input to a copy of this model, and returns the copy. The model can't predict new session ids
+    /// or the order in which sessions expire, so it takes both from the server under test.</summary>
     public ServerModel After(Input input, ImmutableArray<LogEntry> sharedLog, Step<ServerState, Effect> real)
     {
         var next = (ServerModel)MemberwiseClone();

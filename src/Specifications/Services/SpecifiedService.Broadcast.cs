@@ -14,7 +14,8 @@ internal sealed partial class SpecifiedService
 
     private ImmutableArray<LogEntry> _log = [];
 
-    /// <summary>The transactions that the real servers apply, one for each entry in the model's log.</summary>
+    /// <summary>The transactions that the servers under test apply, one for each entry in the specification's
+    /// log.</summary>
     private ImmutableArray<Transaction> _transactions = [Empty];
 
     /// <summary>The index of the last committed entry of the log.</summary>

@@ -45,8 +45,9 @@ internal sealed partial class SpecifiedService
         (_lastDraws, _lastNewSession) = (draws, id);
     }
 
-    /// <summary>Makes a client ask to resume an earlier session, which may have ended. Sometimes the server gets a
-    /// forged confirmation of the session before the leader's real response.</summary>
+    /// <summary>Makes a client try to resume an earlier session, which may have ended. Sometimes the simulation also
+    /// sends the server a forged <c>Revalidated</c> message, which confirms a session before the leader has
+    /// responded.</summary>
     private void ContinueSession(int node, ConnectRequested request, AnswerConnect old)
     {
         var isWrong = Dice.OneIn(4);

@@ -3,8 +3,8 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Compares a real server's state with its model. The comparison covers the server's znodes, sessions,
-/// connections and watches, and a leader's proposals and session deadlines.</summary>
+/// <summary>Compares a server's state with the state that its specification predicts. The comparison covers znodes,
+/// sessions, connections and watches. For a leader, it also covers proposals and session deadlines.</summary>
 internal static class StateComparison
 {
     private static readonly Requirement Data = new("COORD-APPLY-2",
@@ -45,8 +45,8 @@ internal static class StateComparison
             ?? (actual.Leadership is { } leadership ? CompareLeader(specified, leadership) : null);
     }
 
-    /// <summary>Checks the fields that a server keeps only so that invariants can be evaluated. If these fields were
-    /// wrong, the invariants could miss a bug.</summary>
+    /// <summary>Checks the server's fields that exist only for the invariants. A wrong value in one of these fields
+    /// could hide a bug.</summary>
     public static Broken? CheckFactsForInvariants(Input input, ServerState before, ServerState after) => input switch
     {
         ConnectRequested i when after.Connections.ContainsKey(i.Connection)

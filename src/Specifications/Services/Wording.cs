@@ -12,7 +12,8 @@ internal static class Wording
     public static Broken For(this Broken broken, string subject) =>
         broken with { Facts = $"for {subject}, {broken.Facts}" };
 
-    /// <summary>Describes an input as the rest of a sentence that begins with the server's name.</summary>
+    /// <summary>Describes a server's input as a phrase, such as "is told that it has no leader". The caller puts the
+    /// server's name before the phrase.</summary>
     public static string Of(Input input) => Printable(input switch
     {
         Activated i => $"enters epoch {i.Epoch}, whose leader is server {i.Leader}, at {i.At.NowMs} ms",

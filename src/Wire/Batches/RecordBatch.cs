@@ -167,8 +167,8 @@ public readonly ref struct RecordBatch(ReadOnlySpan<byte> bytes)
     public override string ToString() => $"batch {BaseOffset}..{LastOffset} epoch {LeaderEpoch} {Size} B {Compression}";
 }
 
-/// <summary>The codecs that can compress the records of a batch. The header of a batch contains the same
-/// numbers.</summary>
+/// <summary>The codecs that can compress the records of a batch. The values are the codec ids used in batch
+/// headers.</summary>
 public enum Compression : short
 {
     None = 0,

@@ -93,7 +93,8 @@ public ref struct RecordScanner : IDisposable
         return true;
     }
 
-    /// <summary>Reads the next varint. Nearly all numbers in a record have one or two bytes.</summary>
+    /// <summary>Reads the next varint. Varints of one or two bytes take a fast path, because nearly all varints in a
+    /// record are that short.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private long Next()
     {

@@ -29,8 +29,8 @@ public sealed class WireWriter : IDisposable
     /// buffer.</summary>
     public long Length => _length + _sliceBytes;
 
-    /// <summary>The number of bytes in the writer's own buffer. Records that aren't copied into this buffer don't
-    /// count.</summary>
+    /// <summary>The number of bytes in the writer's buffer. Large record batches aren't included, because the writer
+    /// doesn't copy them.</summary>
     public int Copied => _length;
 
     /// <summary>Begins a frame and leaves room for its length.</summary>

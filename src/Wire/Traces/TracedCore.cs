@@ -16,12 +16,12 @@ public sealed record TracedCore<TState, TInput, TEffect>(
     where TInput : class
     where TEffect : class
 {
-    /// <summary>Returns a hash of a state that is quick to compute. The hash may leave out the parts that grow without
+    /// <summary>Computes a quick hash of a state. The hash may leave out any part of the state that grows without
     /// limit.</summary>
     public Func<TState, ulong> Sketch { get; init; } = state => Fingerprint.Of(state);
 
-    /// <summary>Estimates the size of a state by counting the items, such as transactions or znodes, that the quick
-    /// hash <see cref="Sketch"/> leaves out.</summary>
+    /// <summary>Estimates the size of a state by counting items such as transactions or znodes. Only items that the
+    /// hash function <see cref="Sketch"/> skips are counted.</summary>
     public Func<TState, int> CountItems { get; init; } = _ => 0;
 
     /// <inheritdoc/>

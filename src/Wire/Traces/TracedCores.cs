@@ -45,8 +45,8 @@ public static class TracedCores
         CountItems = s => s.Lead?.Producers?.States.Count ?? 0,
     };
 
-    /// <summary>The state machine of the controller. A trace stores the state machine's
-    /// <see cref="ControllerSettings"/> for the replay.</summary>
+    /// <summary>Describes how to trace and replay the controller's state machine. A trace stores the
+    /// <see cref="ControllerSettings"/>.</summary>
     public static readonly TracedCore<ControllerState, Replication.Controllers.Input,
         Replication.Controllers.Effect> OneController = new("controller",
         header => (ControllerState.Initial, new Controller((ControllerSettings)header[0]).Take),

@@ -9,14 +9,14 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>The results of exploring the same incorrect protocol code twice: once with simplifications that save time,
-/// and once without them.</summary>
+/// <summary>The results of two searches for the same injected bug. One search uses simplifications that save time, and
+/// the other doesn't.</summary>
 /// <remarks><paramref name="Difference"/> names an invariant that only one of the two explorations breaks. It is null
 /// if the results agree.</remarks>
 public sealed record Comparison(string World, string Mutant, Exploration Reduced, Exploration Whole, string? Difference)
 {
-    /// <summary>Explores a deliberately incorrect state machine twice: once with the explorer's time-saving
-    /// simplifications, and once without them. The two explorations must find the same broken invariants.</summary>
+    /// <summary>Explores a state machine with an injected bug twice, with and without state-space reductions. Checks
+    /// that the same invariants are violated both times.</summary>
     /// <remarks>An exploration ends at the first broken invariant, and simplifications may change which invariant is
     /// first. So an invariant that only one exploration breaks is then evaluated alone in the other
     /// exploration.</remarks>
@@ -32,8 +32,7 @@ public sealed record Comparison(string World, string Mutant, Exploration Reduced
             invariant is not null && invariant != own && mutant.Explore([invariant], reduced, bounds).Fixpoint;
     }
 
-    /// <summary>Describes in one line what the explorer found with its time-saving simplifications, and what it found
-    /// without them.</summary>
+    /// <summary>Returns one line that compares the explorer's results with and without state-space reduction.</summary>
     public override string ToString() =>
         $"{World} {Mutant}: {Verdict(Reduced)} with reductions, {Verdict(Whole)} without"
         + (Difference is null ? "" : $": DIFFERENT, {Difference}");
@@ -63,8 +62,8 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
         select new ComparedMutant(world.Name, form.Id, (judged, reduced, bounds) =>
             Begun(() => world.Explore(Rules.True.With(form.Player), judged, reduced, bounds)));
 
-    /// <summary>Returns whether a rule is about leader election. The small simulations that this class compares have no
-    /// elections, so they never apply such a rule.</summary>
+    /// <summary>Returns whether an injected bug changes a rule of ZAB's leader election. Such a bug has no effect here,
+    /// because this class runs only simulations that skip elections.</summary>
     private static bool IsReplacedByOracle(NaiveForm form) =>
         form.Rule.StartsWith("ZAB-ELECT-", StringComparison.Ordinal);
 
@@ -92,8 +91,8 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
 public sealed record ComparedWorld(
     string Name, ImmutableArray<Type> Cores, Func<Rules, ImmutableArray<string>, bool, Bounds, Exploration> Explore)
 {
-    /// <summary>The small simulations that test the explorer's time-saving simplifications. For each deliberately wrong
-    /// rule, a simulation is explored once with the simplifications and once without them.</summary>
+    /// <summary>Small simulations that test whether the explorer's state-space reductions hide bugs. Each simulation is
+    /// explored with injected bugs, both with and without the reductions.</summary>
     /// <remarks>Together, these simulations use every simplification.</remarks>
     public static ImmutableArray<ComparedWorld> All { get; } =
     [

@@ -2,12 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>The protocol rules that the command <c>break</c> can make wrong without finding an error in any simulated
-/// run. For each rule, the page <c>spec/gaps.md</c> explains why no error shows.</summary>
+/// <summary>Lists the protocol rules for which the command <c>break</c> finds no failure, even when the rule is
+/// violated on purpose. The page <c>spec/gaps.md</c> gives the reason for each rule.</summary>
 public static partial class Gaps
 {
     /// <summary>Parses the table in <c>spec/gaps.md</c>, whose rows have the form <c>| RULE | reason |</c>. Each row
-    /// says why no simulated run shows an error when the rule is broken.</summary>
+    /// explains why violating one protocol rule causes no failure in the simulations.</summary>
     public static ImmutableSortedDictionary<string, string> Read(IEnumerable<string> lines) => lines
         .Select(line => Row().Match(line)).Where(match => match.Success)
         .ToImmutableSortedDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value,

@@ -5,20 +5,19 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>Finds simulations and wrong rules by their names, so that a saved run can be repeated.</summary>
+/// <summary>Looks up simulations and deliberately injected bugs by name, so that a saved run can be replayed.</summary>
 public static class Mutants
 {
-    /// <summary>Returns the simulation in which a saved run broke an invariant, with the same rules as in this
-    /// run.</summary>
+    /// <summary>Recreates the simulation that produced a counterexample, including any injected bug.</summary>
     /// <exception cref="InvalidDataException">The simulation or the wrong rule no longer exists.</exception>
     public static Stage Stage(this Counterexample of) =>
         Stage(of.World, of.Mutant, of.Invariant)
         ?? throw new InvalidDataException(
             $"there is no world {of.World}{(of.Mutant is null ? "" : $" with the mutant {of.Mutant}")}");
 
-    /// <summary>Returns the simulation with the given name. The parameter <c>mutant</c> names a bug to insert, or is
-    /// null for the correct code. A known bug can have different simulations for <c>zoo</c> and <c>zoo --by-harm</c>,
-    /// and <c>invariant</c> chooses between them.</summary>
+    /// <summary>Returns the simulation named <c>world</c>, with the bug named <c>mutant</c> injected. If <c>mutant</c>
+    /// is null, no bug is injected. If the commands <c>zoo</c> and <c>zoo --by-harm</c> simulate the bug differently,
+    /// <c>invariant</c> selects one of the two simulations.</summary>
     /// <remarks>Returns null if a name is unknown.</remarks>
     public static Stage? Stage(string world, string? mutant, string? invariant = null)
     {

@@ -23,8 +23,8 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     /// <summary>The state machine class that contains the correct version of the rule.</summary>
     public Type Core => Method.ReflectedType!;
 
-    /// <summary>A generated subclass of the correct state machine. The subclass replaces one protocol rule with this
-    /// deliberately wrong version.</summary>
+    /// <summary>A generated subclass of the correct state machine, in which one protocol rule is deliberately wrong in
+    /// the way that this object describes.</summary>
     public Type Player => Over(Core);
 
     /// <summary>The name that identifies this deliberately wrong rule in saved runs, such as

@@ -14,11 +14,11 @@ namespace Reference.Worlds.Breaking;
 /// <param name="LostGoal">A situation that runs no longer reach, if no invariant was broken. Otherwise null.</param>
 public sealed record Noticed(string Broken, string World, Counterexample? Kept, string? LostGoal);
 
-/// <summary>Shows why each rule is needed: replaces the rule by a wrong one, and looks for a broken
-/// invariant.</summary>
+/// <summary>Shows why each protocol rule is needed, by simulating a faulty version of the rule and searching for an
+/// invariant violation.</summary>
 public static partial class RuleBreaking
 {
-    /// <summary>The numbers of all rules that the checks can replace by wrong rules.</summary>
+    /// <summary>The numbers of all protocol rules into which a simulation can inject a deliberate bug.</summary>
     /// <remarks>The rules are in the order of their state machines and numbers.</remarks>
     public static ImmutableArray<string> Breakable { get; } =
         [.. NaiveForm.Cores.SelectMany(core => RuleRecorder.RuleMethods(core).SelectMany(m => m.Rules).Distinct()
@@ -123,8 +123,8 @@ public static partial class RuleBreaking
         new(NaiveForm.Named(stage.Mutant!)!.About, stage.World, Counterexample.Of(stage, stage.Shrink(found), "break"),
             null);
 
-    /// <summary>Returns a situation that often occurs in runs with the correct rules, but never in runs with a
-    /// deliberately wrong rule. Returns null if there is no such situation.</summary>
+    /// <summary>Returns a coverage goal that the correct protocol reaches often, but the deliberately broken protocol
+    /// never reaches. Returns null if there is none.</summary>
     private static string? Lost(SimulationResult broken, SimulationResult right) =>
         right.Reached.FirstOrDefault(g => g.Value >= 15 && broken.Reached[g.Key] == 0).Key;
 

@@ -29,8 +29,8 @@ public static class LivenessWorlds
     public static HealWorld Start(Func<PeerSettings, Peer> rules, ImmutableArray<string> judged) =>
         new(EnsembleWorlds.Zab(rules, crashes: 0, breaks: 0, proposals: 0, snapshots: 0, judged: judged), Schedules: 2);
 
-    /// <summary>Creates the simulation <c>restart</c>, in which up to two crashes happen. If no other fault happens,
-    /// all three servers must soon serve clients again.</summary>
+    /// <summary>Creates the simulation <c>restart</c>, which has three servers and up to two crashes. Once the crashes
+    /// stop, all servers must soon serve clients again.</summary>
     public static HealWorld Restart(Func<PeerSettings, Peer> rules, ImmutableArray<string> judged) =>
         new(StandingEnsemble.Of(3, crashes: 2, breaks: 0, proposals: 0, 0, 0, rules, judged).Ensemble, Schedules: 2);
 

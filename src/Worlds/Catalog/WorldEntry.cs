@@ -18,24 +18,23 @@ public static class Areas
         Producers = "Producers", Controllers = "Controllers", Groups = "Consumer groups";
 }
 
-/// <summary>Says what a search has proved when it has explored a simulation to the end without finding an invariant
-/// violation.</summary>
+/// <summary>Says what is proved if an exhaustive search of a simulation finds no invariant violation.</summary>
 public enum Proof
 {
-    /// <summary>The search proves nothing, because it may mistake two states with different histories for the same
-    /// state. Such a simulation is meant for random runs.</summary>
+    /// <summary>An exhaustive search of this simulation proves nothing, because the search may treat states with
+    /// different histories as equal. The simulation is meant for random runs.</summary>
     Nothing,
 
-    /// <summary>The search proves that no run violates an invariant, although it skips states that can't affect any
-    /// invariant.</summary>
+    /// <summary>The search proves that no run violates an invariant. It skips only states that are irrelevant to the
+    /// invariants.</summary>
     Invariants,
 
     /// <summary>The search has visited every reachable state of the simulation.</summary>
     AllStates,
 }
 
-/// <summary>A named simulation that can run with correct or wrong rules. Commands and files refer to the simulation by
-/// its name.</summary>
+/// <summary>A simulation that can run with or without injected bugs. Commands and files refer to the simulation by its
+/// name.</summary>
 /// <param name="Name">The name of the simulation in commands and files.</param>
 /// <param name="Area">The protocol that is simulated, as one of the names in <see cref="Areas"/>.</param>
 /// <param name="Cores">The types of the state machines that run in the simulation. Their rules can be replaced by wrong
@@ -55,8 +54,8 @@ public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type>
     /// ensembles. The property is null if this simulation can't use that model.</summary>
     public Func<Variant, ZabSetup>? Packed { get; init; }
 
-    /// <summary>Creates the catalog entry for a simulation. The parameter <c>nodes</c> is the number of nodes in the
-    /// diagram of a run.</summary>
+    /// <summary>Creates an entry for the catalog of simulations. <c>nodes</c> is the number of nodes that the
+    /// simulation's diagrams show.</summary>
     public static WorldEntry Of<TWorld>(string name, string area, Func<string> about, int nodes,
         Func<Variant, TWorld> start, params ImmutableArray<Type> cores) where TWorld : class, IWorld<TWorld> =>
         new Typed<TWorld>(name, area, cores, about, nodes, start);

@@ -6,8 +6,8 @@ using Step =
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>This part of the cluster simulation reduces the number of states that the explorer must visit. An event
-/// happens immediately if its exact time makes no difference to any server.</summary>
+/// <summary>Reduces the number of states that the explorer must visit in the cluster simulation. If no server is
+/// affected by the timing of an event, the simulation executes that event immediately.</summary>
 /// <remarks>See spec/exploration.md.</remarks>
 public sealed partial record ClusterWorld
 {

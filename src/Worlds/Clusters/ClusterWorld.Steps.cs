@@ -79,8 +79,8 @@ public sealed partial record ClusterWorld
         return (this with { _trail = Line(line) }).Stores(Stored.End(session) with { Zxid = Stored.Zxid }, gone);
     }
 
-    /// <summary>The ensemble carries out a controller's oldest request. If this request sets a watch and the next
-    /// request reads a watched znode, the ensemble carries out both requests.</summary>
+    /// <summary>Makes the simulated ensemble execute a controller's oldest pending request. If a request to set a watch
+    /// is followed by a read of a watched znode, both run in one step.</summary>
     private ClusterWorld Serves(int i)
     {
         var broker = Broker(i);
@@ -365,8 +365,8 @@ public sealed partial record ClusterWorld
         return (ErrorCode)refused;
     }
 
-    /// <summary>Removes requests that can't change anything: no controller waits for their responses, and the brokers
-    /// would refuse them.</summary>
+    /// <summary>Removes in-flight requests that can have no effect, because the receiving broker would refuse them and
+    /// no controller awaits a response.</summary>
     /// <remarks>The other requests get small numbers.</remarks>
     private ClusterWorld WithoutVainRequests()
     {

@@ -179,7 +179,8 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         return true;
     }
 
-    /// <summary>Returns whether one broker can notice now that another broker refuses connections.</summary>
+    /// <summary>Returns whether broker <c>i</c> can now discover that broker <c>b</c> is refusing
+    /// connections.</summary>
     /// <remarks>Only a controller, or a broker that may become controller, can notice this.</remarks>
     private bool CanBeRefused(int i, int b) =>
         _setup.Refuses && i != b && !IsUp(b) && HasSession(i) && Broker(i).Control switch
@@ -268,8 +269,8 @@ public sealed record StoreView(
     [NotInFingerprint("only the mzxid of a partition's state becomes an epoch", Part = "Entries.Value.Mzxid")]
     MetadataStore Store) : IFingerprinted
 {
-    /// <summary>Adds the simulated ensemble's data to a fingerprint. The zxids of znodes are left out, unless they
-    /// serve as epochs.</summary>
+    /// <summary>Adds the simulated ensemble's znodes to a fingerprint. Zxids are included only for broker registrations
+    /// and partition states.</summary>
     public void AddTo(ref Fingerprint f)
     {
         foreach (var (key, node) in Store.Entries)

@@ -43,8 +43,8 @@ internal sealed class Deviation(NodeState before, Step wrong, Step right)
             ? $"becomes {wrong.State}; a correct server becomes {right.State}" : Brief();
     }
 
-    /// <summary>Describes the main difference between the buggy server's step and a correct server's step. The result
-    /// is a phrase to display after the server's name.</summary>
+    /// <summary>Returns a short phrase, such as "acknowledges from memory", that says how a buggy server's step differs
+    /// from a correct one. The phrase is displayed after the server's name.</summary>
     public string Brief()
     {
         if (EarlyAck is not null) return "acknowledges from memory";

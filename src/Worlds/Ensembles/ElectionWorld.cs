@@ -36,8 +36,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
     public static ProgressProperty<ElectionWorld> Ends { get; } =
         Liveness.ElectionsEnd.Of<ElectionWorld>(w => w.Servers.Select(s => s.State).OfType<NodeState>());
 
-    /// <summary>Whether server 3 fails without closing its connections, like a machine that loses power. Only one
-    /// server that votes for server 3 notices the failure.</summary>
+    /// <summary>Whether server 3 fails without closing its connections, like a machine that loses power. Of the servers
+    /// that voted for server 3, only one notices the failure.</summary>
     [NotInFingerprint("the same in every state of a run")]
     public bool FailsSilently { get; init; }
 
@@ -83,8 +83,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         return f.Value;
     }
 
-    /// <summary>Carries out an event, and then delivers every message that the method <see cref="Urgent"/> selects.
-    /// Returns each event with the state after it.</summary>
+    /// <summary>Simulates an event, and then delivers all urgent messages (see <see cref="Urgent"/>). Returns the event
+    /// and the deliveries, each with the resulting state.</summary>
     /// <remarks>The event and the deliveries form one simulation step. As separate steps, the deliveries would briefly
     /// disable all other events, so a run that postpones those events forever would count as fair.</remarks>
     private IEnumerable<(Move Move, ElectionWorld After)> WithUrgentDeliveries(Move first)
@@ -109,8 +109,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         _ => Crashed(move.Owner, LocalMove.Lose).Do(move.Owner, LocalMove.Start),
     };
 
-    /// <summary>Returns an event that delivers an urgent message, or null if no message is urgent. A message is urgent
-    /// if a later message waits in the same queue, or if its receiver has no right to vote.</summary>
+    /// <summary>Returns a message delivery that must not be delayed, or null if there is none. A message must not be
+    /// delayed if another is queued behind it, or if the receiving server isn't allowed to vote.</summary>
     private Move? Urgent()
     {
         for (var to = 0; to < Size; to++)

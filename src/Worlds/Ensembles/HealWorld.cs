@@ -34,8 +34,8 @@ public sealed partial record HealWorld(
     [NotInFingerprint("it is for people")]
     public int Rounds { get; private init; }
 
-    /// <summary>The result of the ensemble's failed attempt to recover, and the random seed that ordered the attempt's
-    /// events. Null unless such an attempt failed in the last step.</summary>
+    /// <summary>The result and the random seed of the recovery that failed in the simulation's last step. Null if no
+    /// recovery failed in that step.</summary>
     [NotInFingerprint("a search ends when a recovery fails")]
     private (Healed Recovery, ulong? Seed)? Failure { get; init; }
 

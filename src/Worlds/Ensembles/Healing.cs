@@ -67,8 +67,8 @@ public static class Healing
     public static Healed Heal(ZabWorld world, ulong? seed = null, bool tell = false) =>
         new Cure(world, seed, tell).Run(Limit, int.MaxValue);
 
-    /// <summary>Simulates an ensemble's recovery with a time limit that exceeds the servers' longest timeout. The
-    /// result shows how long a slow recovery takes.</summary>
+    /// <summary>Measures how long a simulated ensemble takes to recover. The time limit exceeds the servers' longest
+    /// timeout, so that even a slow recovery can finish.</summary>
     internal static Healed HealLate(ZabWorld world, ulong? seed) =>
         new Cure(world, seed, tell: false).Run(2 * Lengths.Max() * RoundsATimeout, mostEvents: 3000);
 
@@ -108,8 +108,8 @@ public static class Healing
         /// speed of the given server's clock.</summary>
         private int RoundsOf(int server, int alarm) => Lengths[alarm] * _pace[server];
 
-        /// <summary>Chooses a random time at which an alarm rings. This method is for alarms that were already set when
-        /// the simulation stopped injecting faults.</summary>
+        /// <summary>Chooses a random remaining time for an alarm that is already set when the simulated recovery
+        /// begins.</summary>
         /// <remarks>Half of the long alarms ring during the recovery, where they do most harm.</remarks>
         private int LeftOver(int server, int alarm)
         {
@@ -150,8 +150,8 @@ public static class Healing
             return Math.Max(next, _now + 1);
         }
 
-        /// <summary>Returns the events for the next round of the simulation. A round finishes all messages and writes
-        /// that are in flight when it begins.</summary>
+        /// <summary>Returns the events of the simulation's next round. A round delivers the messages and completes the
+        /// disk writes that were pending at its start.</summary>
         private List<Move> Round()
         {
             _round.Clear();

@@ -2,8 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>A deliberate bug: a server that receives a vote of a later election round keeps its old vote, instead of
-/// first voting for itself. A vote for a dead server can then survive every new round.</summary>
+/// <summary>A deliberate bug: a server keeps its old vote when it joins a later election round, instead of voting for
+/// itself. As a result, servers can keep voting for a dead server forever.</summary>
 public sealed class KeepsOldVote(PeerSettings settings) : Peer(settings)
 {
     private readonly PeerSettings _settings = settings;

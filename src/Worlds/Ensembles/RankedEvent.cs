@@ -11,8 +11,8 @@ internal enum Importance
     Medium,
     High,
 
-    /// <summary>Diagrams always show the event, because the event either starts a simulation step or violates a
-    /// protocol rule.</summary>
+    /// <summary>An event that diagrams always show: the first event of a simulation step, or a violation of a protocol
+    /// rule.</summary>
     Essential,
 }
 
@@ -36,8 +36,8 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
             e.Event with { Move = number, Brief = shown.Contains(at) ? e.Event.Brief : null });
     }
 
-    /// <summary>Returns a copy of the list without the second and later events of the kind <c>Difference</c>. Such an
-    /// event reports that a server violated a protocol rule.</summary>
+    /// <summary>Returns a copy of the list that keeps only the first report of a violated protocol rule (an event of
+    /// kind <c>Difference</c>). All other kinds of events are kept.</summary>
     public static List<RankedEvent> WithOneDifference(List<RankedEvent> events)
     {
         var first = events.FindIndex(e => e.Event.Kind == RunEventKind.Difference);

@@ -32,8 +32,8 @@ public sealed record StandingEnsemble(ZabWorld Ensemble, int TimeOuts, int Rings
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail => Ensemble.Trail;
 
-    /// <summary>Creates an ensemble in which all servers follow one leader and have delivered one transaction. The
-    /// parameters limit the events that may happen after that.</summary>
+    /// <summary>Creates a simulated ensemble that already has a leader, and in which every server has applied one
+    /// transaction. The parameters limit the number of later crashes, proposals and other events.</summary>
     public static StandingEnsemble Of(int servers, int crashes, int breaks, int proposals, int timeOuts, int rings,
         Func<PeerSettings, Peer>? rules = null, ImmutableArray<string> judged = default)
     {

@@ -37,13 +37,13 @@ public sealed record TimedSetup(int InitLimit, int SyncLimit, int MessageTicks, 
     /// quorum.</remarks>
     public int LeaderPeriod => 2 * TicksOf(Alarm.QuorumCheck) + MessageTicks + 1;
 
-    /// <summary>The longest time for which a follower that serves clients may stay with a dead leader, in ticks
-    /// (ZAB-TIME-3).</summary>
+    /// <summary>The time limit, in ticks, for a follower to stop following a dead leader (ZAB-TIME-3). This limit
+    /// applies once the follower serves clients.</summary>
     /// <remarks>The dead leader's last message arrives, and then the leader is silent.</remarks>
     public int ServingPeriod => MessageTicks + 1 + TicksOf(Alarm.LeaderSilent);
 
-    /// <summary>How many ticks a follower may take to give up on a dead leader, if the follower doesn't serve clients
-    /// yet (ZAB-TIME-3).</summary>
+    /// <summary>The time limit, in ticks, for a follower to stop following a dead leader (ZAB-TIME-3). This limit
+    /// applies before the follower begins to serve clients.</summary>
     /// <remarks>Votes settle on the dead server, and its last message is a new epoch.</remarks>
     public int JoiningPeriod => MessageTicks + 1 + TicksOf(Alarm.ElectionSettles) + TicksOf(Alarm.Discovery) + DiskTicks
         + 1 + TicksOf(Alarm.Synchronization);

@@ -91,8 +91,8 @@ public sealed partial record TimedZab
         return null;
     }
 
-    /// <summary>Returns the leader that server <c>i</c> follows, and how long that leader has been gone. Returns null
-    /// if server <c>i</c> isn't a running follower.</summary>
+    /// <summary>Returns the leader that server <c>i</c> follows, and how long that leader has been unavailable. Returns
+    /// null if server <c>i</c> isn't a running follower.</summary>
     private (int Leader, Spell Spell)? WaitOf(int i)
     {
         if (!IsUp(i) || Ensemble.Servers[i].State is not { Following: { } term } follower) return null;

@@ -41,8 +41,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     private sealed record Local(int Next, (int Peer, int Letter)[] Links, LocalStep Step, Broken? Broken, ulong Reached,
         int Sight);
 
-    /// <summary>Selects the parts of a server's step that matter for the recorded history of a simulated run. Some
-    /// invariants are checked against this history.</summary>
+    /// <summary>The parts of a server's step that the simulation records in order to check invariants about the whole
+    /// run.</summary>
     /// <remarks>If a new invariant looks at another field, add that field here.</remarks>
     private sealed class Sight(
         int node,
@@ -370,8 +370,9 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             return local;
         }
 
-        /// <summary>Returns whether a server's step can change the <c>EnsembleHistory</c>, which records what has
-        /// happened in the run. Only such a step can break an invariant about several servers.</summary>
+        /// <summary>Returns whether a server's step can change the recorded history of the run
+        /// (<c>EnsembleHistory</c>). Other steps can't violate the invariants that compare servers with each
+        /// other.</summary>
         private static bool IsNoted(LocalStep step) => step.Core is var (before, input, taken)
             && (input is not Received || taken.Ignored is null)
             && (input is Started or Persisted or SnapshotTaken or AlarmRang

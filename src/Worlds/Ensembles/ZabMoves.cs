@@ -49,8 +49,8 @@ public interface IZabFrame
     /// <summary>Delivers the next packet from one server to another.</summary>
     void Deliver(int to, int from);
 
-    /// <summary>Returns whether a server will do nothing but write to disk when it receives the next packet. No other
-    /// server notices such a step.</summary>
+    /// <summary>Returns whether a server's only reaction to the next packet will be a disk write, which other servers
+    /// can't observe.</summary>
     bool OnlyWrites(int to, int from);
 
     /// <summary>Carries out an event that concerns only one server.</summary>
@@ -171,8 +171,8 @@ public static class ZabMoves
         }
     }
 
-    /// <summary>Returns whether the simulation runs without elections and skips redundant events. For example, such a
-    /// simulation never breaks a connection, because a timeout has the same effect.</summary>
+    /// <summary>Returns whether the simulation skips both elections and redundant events. For example, breaking a
+    /// connection is redundant, because a timeout has the same effect.</summary>
     private static bool IsOracle(ZabSetup setup) => setup is { Grain: Grain.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)
@@ -341,8 +341,8 @@ public static class ZabMoves
         return true;
     }
 
-    /// <summary>Carries out all events whose exact time makes no difference, so that the explorer has fewer states to
-    /// visit.</summary>
+    /// <summary>Immediately executes all events whose timing can't affect the outcome of a run. This leaves the
+    /// explorer fewer states to visit.</summary>
     /// <remarks>No run that ends with other disks is lost (spec/exploration.md). Without elections, connections open,
     /// both ends notice a closed connection, and messages to a leader arrive, and so does a DIFF. With elections, a
     /// server notices the end of a connection that it has closed itself.</remarks>

@@ -69,8 +69,8 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
     int Alarms, Sequence<Entry> Service, (Zxid Zxid, Sequence<Entry> Content)? Snapshot, bool Joined = false)
     : IFingerprinted
 {
-    /// <summary>The transactions that would remain on the disk after a loss of power. Null if all data that the server
-    /// read at its start has been synced to disk.</summary>
+    /// <summary>The transactions that would survive a power failure. This value is set only while some data that the
+    /// server read at startup hasn't been synced to disk.</summary>
     /// <remarks>Data that the server read from the page cache may not be on the disk yet.</remarks>
     public History? Synced { get; init; }
 
@@ -204,8 +204,8 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
             new(vote, State.Round, from == vote.Candidate ? Standing.Leading : Standing.Looking);
     }
 
-    /// <summary>Tells a server which server leads. Simulations without elections use this method for servers that
-    /// aren't allowed to vote.</summary>
+    /// <summary>Tells a server without the right to vote who the leader is. Simulations use this method when they skip
+    /// elections.</summary>
     /// <remarks>All other servers say that they have a leader.</remarks>
     private NodeState Joining(ZabSetup setup, int i, int leader) => State! with
     {

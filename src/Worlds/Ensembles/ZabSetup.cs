@@ -8,12 +8,12 @@ namespace Reference.Worlds.Ensembles;
 /// <remarks>The page spec/exploration.md says why each simplification is safe.</remarks>
 public enum Grain
 {
-    /// <summary>The simulation runs complete servers. Every heartbeat and every alarm is a separate event.</summary>
+    /// <summary>The simulation runs all phases of ZAB. Every heartbeat and every timeout is a separate event.</summary>
     /// <remarks>This is for random runs.</remarks>
     Whole,
 
-    /// <summary>The simulation runs complete servers with elections, but stays small enough for a search of its states.
-    /// Servers never resend their votes, and <see cref="ZabSetup.TimeOuts"/> limits the number of timeouts.</summary>
+    /// <summary>The simulation runs all phases of ZAB, including elections. To keep the state space small, servers
+    /// never resend their votes, and <see cref="ZabSetup.TimeOuts"/> limits the number of timeouts.</summary>
     /// <remarks>A crashed server restarts at once.</remarks>
     Full,
 
@@ -76,16 +76,16 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// <remarks>See spec/exploration.md.</remarks>
     public bool Reduced { get; init; } = true;
 
-    /// <summary>The greatest number that a transaction may have in an epoch. A small value shows what happens when an
-    /// epoch has no numbers left.</summary>
+    /// <summary>The largest allowed value of a zxid's counter. A small limit lets a simulation test what happens when
+    /// an epoch runs out of zxids.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
     /// <summary>Whether a server can follow a leader that has been replaced but hasn't stepped down yet. This setting
     /// has an effect only in simulations without elections.</summary>
     public bool AnyLeader { get; init; }
 
-    /// <summary>Whether the simulation always appoints server 1 as the first leader. If all servers start in the same
-    /// state, another first leader would give the same runs with the server ids swapped.</summary>
+    /// <summary>Whether server 1 is always the first leader. If all servers start in the same state, trying other first
+    /// leaders would only repeat the same runs with different server ids.</summary>
     public bool FirstLeaderIsFixed { get; init; }
 
     /// <summary>Returns whether the invariant with the given number is checked.</summary>

@@ -182,7 +182,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         return new(text, "A server applied it earlier in this run, so clients rely on it.");
     }
 
-    /// <summary>Builds the explanation that fewer than a majority of the servers have both the current epoch and the
+    /// <summary>Builds the text that explains a missing quorum: too few servers have both the current epoch and the
     /// given transaction on disk.</summary>
     private Evidence TooFewDisks(Zxid zxid)
     {
@@ -195,8 +195,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
             $"So far, {holders} saved this data. {Majority}", other.Value, Has(disk, zxid) ? epoch : $"{zxid}");
     }
 
-    /// <summary>Creates one statement for the explanation of an invariant violation. The statement refers to the server
-    /// that caused the violation.</summary>
+    /// <summary>Creates a statement about the server that violated an invariant, for use in the explanation of the
+    /// violation.</summary>
     private Evidence Here(string text, string detail = "", string? block = null) =>
         new(text, detail, Node.Value, block);
 

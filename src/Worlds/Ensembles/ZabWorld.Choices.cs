@@ -82,8 +82,8 @@ public sealed partial record ZabWorld
         }
     }
 
-    /// <summary>Returns the sort key of an event in the user's list of choices. The events that continue the run most
-    /// naturally come first.</summary>
+    /// <summary>Returns the sort key of an event in the list from which a user chooses the next step. Routine events,
+    /// such as message deliveries, come before faults.</summary>
     private int Rank(Move move) => move.Kind switch
     {
         ZabMoves.Deliver when move.Detail == UntilIdle => 2,
@@ -115,8 +115,8 @@ public sealed partial record ZabWorld
         _ => ChoiceKind.Act,
     };
 
-    /// <summary>Says in a few words what a server does in an event. Returns null if the event happens between two
-    /// servers.</summary>
+    /// <summary>Describes in a few words what a server does in the given event. Returns null if the event belongs to a
+    /// pair of servers rather than to one.</summary>
     private string? ActionOf(Move move) => move.Kind switch
     {
         ZabMoves.Deliver when move.Detail == UntilPromised => "answers its new leader",

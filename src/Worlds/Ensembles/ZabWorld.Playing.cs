@@ -7,13 +7,13 @@ namespace Reference.Worlds.Ensembles;
 /// crashes.</summary>
 public sealed partial record ZabWorld : IPlayable<ZabWorld>
 {
-    /// <summary>Values of <c>Move.Other</c> for crashes that a user causes. The server stays down until the user
-    /// restarts it.</summary>
+    /// <summary>The kinds of server crash that a user can trigger, as values of <c>Move.Other</c>. A crashed server
+    /// stays down until the user restarts it.</summary>
     internal const int Killed = 3, PowerCut = 4, Wiped = 5;
 
-    /// <summary>Values of <c>Move.Detail</c> that combine several message deliveries and disk writes of two servers
-    /// into one step. The step ends when both servers are idle (<c>UntilIdle</c>), or when the follower has accepted
-    /// its leader's epoch (<c>UntilPromised</c>).</summary>
+    /// <summary>Values of <c>Move.Detail</c> that let two servers exchange several messages and write to disk within
+    /// one step. <c>UntilIdle</c> continues until both servers are idle. <c>UntilPromised</c> continues until the
+    /// follower has accepted its leader's epoch.</summary>
     private const int UntilIdle = 1, UntilPromised = 2;
 
     /// <summary>The maximum number of message deliveries and disk writes that are combined into one step. Without a
@@ -128,8 +128,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// every server that lost its disk earlier must have recovered.</summary>
     private bool SurvivesEmptyDisk => Servers.Length > 2 && Servers.All(server => server.Disk.HasVote);
 
-    /// <summary>Returns how many of a server's pending disk writes survive a crash. A result greater than the number of
-    /// pending writes is a special value: the server loses all pending writes and its page cache.</summary>
+    /// <summary>Returns how many of a server's pending disk writes survive a crash. If the crash loses all pending
+    /// writes and the page cache too, returns a special value: the number of pending writes plus one.</summary>
     private int KeptWrites(Move crash) => crash.Other switch
     {
         Killed => Servers[crash.Owner].Pending.Count,

@@ -92,7 +92,8 @@ public sealed partial record ZabWorld
         }
     }
 
-    /// <summary>Describes the step of a server's state machine that is recorded in <c>Seen[at]</c>.</summary>
+    /// <summary>Describes one recorded step of a server's state machine. The parameter <c>at</c> is the step's index in
+    /// the list <c>Seen</c>.</summary>
     private IEnumerable<RankedEvent> InServer(int at, Move move)
     {
         var (id, state, input, step) = Seen[at].Latest!.Value;
@@ -117,8 +118,8 @@ public sealed partial record ZabWorld
     private static string Lacking(EnsembleHistory seen, NodeState leader) =>
         ZabVerdicts.LostBy(leader, seen).Select(entry => $" without {entry.Zxid}").FirstOrDefault("");
 
-    /// <summary>Describes the input that a server handles in a step. Returns null if the description would only repeat
-    /// another event's description.</summary>
+    /// <summary>Describes the input that a server handles in a simulation step. Returns null if another event already
+    /// describes this input.</summary>
     private RankedEvent? OfInput(int at, Move move)
     {
         var (id, state, input, step) = Seen[at].Latest!.Value;
@@ -143,8 +144,8 @@ public sealed partial record ZabWorld
         RankedEvent Noted(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
     }
 
-    /// <summary>Describes how a server violated a protocol rule. If the server sent an acknowledgement too early, and
-    /// that message arrives in the same step, the diagram shows the violation as a message arrow.</summary>
+    /// <summary>Creates the diagram event for a server's violation of a protocol rule. A premature acknowledgement is
+    /// drawn as a message arrow if it is sent and received in the same step.</summary>
     private RankedEvent OfDeviation(Deviation deviation, int at)
     {
         var (node, text) = (Seen[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.InFull()}");

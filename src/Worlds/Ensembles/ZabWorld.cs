@@ -30,8 +30,8 @@ public sealed partial record ZabWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>A copy of the run's history for each server step that the last simulated event caused. These copies are
-    /// used only to describe the event in words.</summary>
+    /// <summary>Snapshots of the run's history, one for each server step during the last event. They are used only to
+    /// describe that event to the user.</summary>
     [NotInFingerprint("it is for people")]
     public ImmutableArray<EnsembleHistory> Seen { get; private init; } = [];
 
@@ -48,8 +48,8 @@ public sealed partial record ZabWorld(
     /// <inheritdoc/>
     public bool IsPassing => Turn >= 0;
 
-    /// <summary>Creates a simulated ensemble. In simulations for the explorer, the servers are already running, except
-    /// those that start late.</summary>
+    /// <summary>Creates a simulated ensemble. If the simulation is meant for exhaustive search, also starts all servers
+    /// except those in <c>setup.Late</c>.</summary>
     public static ZabWorld Start(ZabSetup setup)
     {
         var world = new ZabWorld(setup,
@@ -127,7 +127,7 @@ public sealed partial record ZabWorld(
         return null;
     }
 
-    /// <summary>Returns the situations that the run has reached so far. Bit i is set if the run has reached
+    /// <summary>Returns a bit mask of the coverage goals that a simulated run has reached so far. Bit i stands for
     /// <c>Goals[i]</c>.</summary>
     public static ulong GoalsOf(EnsembleHistory observed, ulong reached = 0)
     {

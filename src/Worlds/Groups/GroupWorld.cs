@@ -455,8 +455,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         return world with { _log = Timeless(Coordinate(world._log, new RecordsRead(0, append.Records)).State) };
     }
 
-    /// <summary>Another broker becomes the coordinator. The argument <c>kept</c> says how many of the old coordinator's
-    /// unfinished writes reach the new coordinator's log, oldest first.</summary>
+    /// <summary>Makes another broker the coordinator. Of the old coordinator's unfinished writes, only the first
+    /// <c>kept</c> survive in the log.</summary>
     private GroupWorld FailsOver(int kept)
     {
         var world = this
@@ -497,8 +497,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
                 ? (state.Generation, state.Owned) : (-1, []);
     }
 
-    /// <summary>Checks that the offsets that a group member fetches are at least as recent as the acknowledged offset
-    /// commits.</summary>
+    /// <summary>Checks that a group member never fetches an offset that is older than an acknowledged offset
+    /// commit.</summary>
     private GroupWorld JudgedOffsets(int m, OffsetsAnswer answer)
     {
         foreach (var (partition, offset) in answer.Offsets)

@@ -8,8 +8,8 @@ namespace Reference.Worlds.Groups;
 /// <summary>Checks that a consumer group works again after its faults have stopped.</summary>
 public sealed partial record TimedGroup
 {
-    /// <summary>How many clock ticks the group may take for each stage of its recovery. The limit equals two rebalance
-    /// timeouts plus one session timeout.</summary>
+    /// <summary>The time limit, in clock ticks, for each stage of a consumer group's recovery from faults. It equals
+    /// two rebalance timeouts plus one session timeout.</summary>
     private const int RecoveryRounds =
         (2 * TimedGroupSetup.MaxPollMs + TimedGroupSetup.SessionMs) / TimedGroupSetup.TickMs;
 
@@ -27,9 +27,8 @@ public sealed partial record TimedGroup
 
     private IEnumerable<ConsumerState> Running => RunningExcept(stalled: null);
 
-    /// <summary>Returns a simulation that also checks that the consumer group recovers after faults. The coordinator
-    /// must remove dead members, and the running members must get all partitions. One of the two tested scenarios
-    /// begins with a change of coordinator.</summary>
+    /// <summary>Returns a simulation that also checks that the consumer group recovers after faults, with or without a
+    /// change of coordinator. Dead members must be removed, and the running members must get all partitions.</summary>
     public Recovering<TimedGroup> WithRecovery() => new(this, Recover, variants: 2);
 
     /// <summary>Returns a simulation in which one member may stop polling for good. The other members must then get all

@@ -205,7 +205,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
         };
     }
 
-    /// <summary>Rings the oldest alarm, which is for a member's session or for the rebalance.</summary>
+    /// <summary>Fires the coordinator's oldest timer: either a member's session timeout or the group's rebalance
+    /// timeout.</summary>
     /// <remarks>An alarm without a member's id is for the rebalance.</remarks>
     private TimedGroup Rings()
     {

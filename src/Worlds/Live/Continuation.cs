@@ -63,8 +63,8 @@ public sealed class Continuation
 
     private LogPosition[] Reported(LogCopy copy) => [.. _kept.Where(e => copy.Has(e, _committed.Contains(e)))];
 
-    /// <summary>Returns the log entries that a server has reported, plus the entries that it must have according to the
-    /// other servers. Servers report at slightly different times, so a follower could otherwise seem to be ahead of its
+    /// <summary>Returns a server's reported log entries, completed with entries inferred from the other servers'
+    /// reports. Servers report at slightly different times, so the raw reports could show a follower ahead of its
     /// leader.</summary>
     private LogPosition[] Completed(LogCopy copy)
     {

@@ -13,7 +13,8 @@ public sealed class LiveEnsemble(ShortLog log)
 {
     private const int Proposals = 2, Elections = 2;
 
-    /// <summary>The servers that have entered the leader's epoch. The list is empty if no quorum has done so.</summary>
+    /// <summary>The servers that have entered the leader's epoch, or an empty list if they don't form a
+    /// quorum.</summary>
     private readonly int[] _members = MembersOf(log);
 
     private ZabWorld? _prepared;
@@ -84,8 +85,9 @@ public sealed class LiveEnsemble(ShortLog log)
         return world;
     }
 
-    /// <summary>Makes simulated server <c>i</c> match the real server. The simulated server crashes if the real one is
-    /// down, and leaves its leader if the real one is waiting for a leader.</summary>
+    /// <summary>Gives simulated server <c>i</c> the same role as its counterpart in the real ensemble. If the real
+    /// server is down, the simulated one crashes. If the real server has no leader, the simulated one times
+    /// out.</summary>
     private ZabWorld TakeRole(ZabWorld world, int i) => log.Copies[i] switch
     {
         { Runs: false } => Try(world with { Crashes = 1 }, new(ZabMoves.Crash, i, 0, world.Servers[i].Pending.Count)),
@@ -94,8 +96,8 @@ public sealed class LiveEnsemble(ShortLog log)
         _ => world,
     };
 
-    /// <summary>Checks that no simulated server is ahead of the corresponding real server, in memory or on disk. Only
-    /// transactions of the current epoch count.</summary>
+    /// <summary>Checks that no simulated server has more transactions, in memory or on disk, than the real server that
+    /// it imitates. Histories that end before the current epoch aren't compared.</summary>
     private bool IsWithinRealLogs(ZabWorld world)
     {
         return _members.All(i => world.Servers[i] is not { State: { } state } server

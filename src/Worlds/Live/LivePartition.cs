@@ -5,13 +5,14 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Live;
 
-/// <summary>Creates a simulated partition that starts in the state of a real partition.</summary>
+/// <summary>Creates a simulated partition whose initial state is copied from a partition in a running
+/// cluster.</summary>
 public sealed class LivePartition(ShortLog log)
 {
     private const int Records = 2, Elections = 2;
 
-    /// <summary>The positions of the records on all replicas, without duplicates. A position identifies a record by its
-    /// epoch and its offset.</summary>
+    /// <summary>The epoch and offset of every record that at least one replica has. Each record is listed
+    /// once.</summary>
     private readonly List<LogPosition> _records = [.. log.Copies.SelectMany(PositionsOf).Distinct().Order()];
 
     public static string Limits => $"at most {Elections} more leader epochs, {Records} more records and 1 crash";
@@ -53,8 +54,8 @@ public sealed class LivePartition(ShortLog log)
             copy.Runs ? [stored] : [], [], [], [], null, null);
     }
 
-    /// <summary>Builds a history in which every committed record was already acknowledged and consumed. The invariant
-    /// checks can then detect the loss of such a record.</summary>
+    /// <summary>Builds the simulation's initial history, which marks every committed record as acknowledged and
+    /// consumed. This lets the invariant checks detect the loss of a committed record.</summary>
     private IsrHistory Past()
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;

@@ -56,9 +56,9 @@ public sealed record LogCopy(int Id, CopyRole Role, int Epoch, LogPosition[] End
     /// <summary>Returns an empty placeholder for a server that hasn't reported the state of its log.</summary>
     public static LogCopy Unknown(int id) => new(id, CopyRole.Waits, -1, [], LogPosition.None, LogPosition.None);
 
-    /// <summary>Returns whether this copy of the log contains the given entry. A committed entry from before the copy's
-    /// oldest epoch also counts, because the server had that entry until a snapshot or log retention removed
-    /// it.</summary>
+    /// <summary>Returns whether this copy of the log contains the given entry. Also returns true for a committed entry
+    /// that is older than every epoch in the copy. A snapshot or log retention must have removed such an
+    /// entry.</summary>
     public bool Has(LogPosition entry, bool isCommitted) =>
         Ends.Any(end => end.Epoch == entry.Epoch && end.Number >= entry.Number)
         || (isCommitted && Ends is [var first, ..] && entry.Epoch < first.Epoch);

@@ -2,7 +2,8 @@ using System.Globalization;
 
 namespace Reference.Worlds.Live;
 
-/// <summary>A real log that was shortened to a few entries, so that a simulation can start with it.</summary>
+/// <summary>A shortened copy of a log from a running cluster. The copy has only a few entries, and serves as the
+/// initial state of a simulation.</summary>
 /// <param name="Leader">The leader's index in <c>Copies</c>, or −1 if there is no leader. A partition's leader may be a
 /// broker that is down.</param>
 /// <param name="MinInSync">The partition's min.insync.replicas setting, or 0 if the log belongs to the ZAB
@@ -24,8 +25,8 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
         $"-{(int)c.Role}.{(int)c.Trust}.{c.Epoch}.{c.Synced}.{c.Committed}"
         + string.Concat(c.Entries.Select(epoch => $".{epoch}"))));
 
-    /// <summary>Decodes the log that is encoded in a simulation's name. Returns null if the name isn't a valid encoding
-    /// of a log.</summary>
+    /// <summary>Parses a simulation name that encodes the log with which the simulation starts. Returns null if the
+    /// name doesn't encode a valid log.</summary>
     public static ShortLog? Parse(string name)
     {
         if (!name.StartsWith(Prefix, StringComparison.Ordinal)) return null;
@@ -45,7 +46,7 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
         && copy.Entries.SequenceEqual(copy.Entries.Order());
 }
 
-/// <summary>One server's copy of a shortened log.</summary>
+/// <summary>One server's copy of a real log, reduced to a few entries so that a simulation can start from it.</summary>
 /// <param name="Role">The server's role in replicating the log, such as leader or follower.</param>
 /// <param name="Trust">Whether a broker may become the partition's leader.</param>
 /// <param name="Epoch">The last epoch that the server has entered.</param>

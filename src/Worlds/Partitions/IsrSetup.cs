@@ -63,8 +63,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     public BrokerSet All { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
 }
 
-/// <summary>Replaces the controller in simple simulations. This class decides whether a restarted broker that may lack
-/// records stays in the ISR.</summary>
+/// <summary>Stands in for the controller in simple simulations. When a broker may have lost records in a restart, this
+/// class decides whether the broker stays in the ISR.</summary>
 public class Oracle
 {
     /// <summary>Removes a broker that may lack records from the in-sync replicas (ISR) and from the eligible leader

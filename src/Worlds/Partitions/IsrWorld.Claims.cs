@@ -12,8 +12,8 @@ namespace Reference.Worlds.Partitions;
 public sealed partial record IsrHistory(Sequence<Promise> Acknowledged, Sequence<Promise> Consumed, long FarthestEnd)
     : IFingerprinted;
 
-/// <summary>The caches of one exploration. They store equal states only once, and remember the results of steps and
-/// checks.</summary>
+/// <summary>The caches that speed up a search of a partition's states. They hold one copy of each distinct state, and
+/// the results of earlier steps and checks.</summary>
 public sealed class IsrMemory(int brokers, ulong seed)
 {
     /// <summary>All possible ways to number the brokers.</summary>

@@ -59,7 +59,7 @@ public sealed partial record IsrWorld
         }, "");
     }
 
-    /// <summary>Records that the controller no longer suspects a restarted broker of having lost records.</summary>
+    /// <summary>Records that the controller has cleared a restarted broker's data-loss warning.</summary>
     /// <remarks>A kill then leaves the log as it is.</remarks>
     internal IsrWorld WithTailKept(int i) => Broker(i).KeptTail
         ? this : With(i, Broker(i) with { KeptTail = true }, "");
@@ -83,8 +83,8 @@ public sealed partial record IsrWorld
     /// <summary>Checks all invariants after a change. The parameter is the simulation before the change.</summary>
     internal IsrWorld JudgedSince(IsrWorld before) => ReferenceEquals(before, this) ? this : Judged(before);
 
-    /// <summary>Returns a copy of this state from which a new run can start. The copy doesn't remember which situations
-    /// in <c>Goals</c> have occurred.</summary>
+    /// <summary>Returns a copy of this state from which a new run can start. In the copy, no coverage goal is marked as
+    /// reached.</summary>
     internal IsrWorld Anew() => this with { Reached = 0, Trail = [] };
 
     /// <summary>Creates a simulation whose partition doesn't exist yet. No broker has a replica, and no message is in

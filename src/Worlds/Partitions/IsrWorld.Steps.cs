@@ -91,8 +91,8 @@ public sealed partial record IsrWorld
         return world;
     }
 
-    /// <summary>Returns whether a step would add a replica to the ISR, although the simulation allows no more such
-    /// additions in this run.</summary>
+    /// <summary>Returns whether a step would exceed the simulation's limit on the number of ISR expansions in one
+    /// run.</summary>
     private bool IsOneTooMany(int i, IsrStep step) =>
         Expands == 0 && step.Write is { } write && write.Isr.Count > Broker(i).State.Partition!.Isr.Count;
 
@@ -182,8 +182,8 @@ public sealed partial record IsrWorld
             .Applied(i, Remember(IsrStep.Of(Setup, i, broker with { Given = null }, input, records)), $"→{i + 1}");
     }
 
-    /// <summary>Delivers a fetch request that a follower sent in an earlier leader epoch. The follower would ignore the
-    /// response.</summary>
+    /// <summary>Delivers a delayed fetch request from an earlier leader epoch. No response is delivered, because the
+    /// follower would ignore it.</summary>
     private IsrWorld LateArrives(int i, IsrBroker broker, int late)
     {
         var (to, fetch) = broker.Late[late];
@@ -306,8 +306,8 @@ public sealed partial record IsrWorld
 
     private bool NeedsEpoch(IsrBroker broker) => !broker.KeptTail || Stored.Leader == Id(broker.Place);
 
-    /// <summary>Returns whether a restarted broker can register. It can't if its registration needs a new leader epoch
-    /// and the simulation has reached its limit of leader epochs.</summary>
+    /// <summary>Returns whether a restarted broker can register without exceeding the simulation's limit on the number
+    /// of leader epochs.</summary>
     private bool CanRegister(int i) => HasEpochs || !NeedsEpoch(Broker(i));
 
     /// <summary>Starts the process of a broker that was down.</summary>

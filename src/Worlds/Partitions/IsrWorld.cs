@@ -5,8 +5,8 @@ using Reference.Worlds.Ensembles;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>A small simulation of a partition, whose states the explorer can visit. The replicas run the real code, and
-/// the simulation chooses the leaders itself.</summary>
+/// <summary>A simulation of one partition that is small enough to explore exhaustively. The replicas run the production
+/// code, but the simulation chooses the leaders in place of a controller.</summary>
 /// <remarks>This simulation has no clocks, unlike <see cref="ReplicaWorld"/>. So the simulation decides which followers
 /// lag, and a follower may repeat a request at any time. The page spec/exploration.md lists all simplifications. The
 /// simulation stores equal parts only once, and remembers the steps of single brokers. So most events cost only a few
@@ -143,8 +143,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         if (given.Answer.Error == ReplicaError.None) moves.Add(new(Fetch, i, 0, 1));
     }
 
-    /// <summary>Lists the possible events between a follower and its leader when the explorer's simplifications are
-    /// turned off. A request and its response then arrive in separate events.</summary>
+    /// <summary>Lists the possible events between a follower and its leader, treating the arrival of a request and of
+    /// its response as separate events. This method is used when state-space reduction is off.</summary>
     private void StepwiseMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader)) return;

@@ -90,8 +90,8 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
         return f.Value;
     }
 
-    /// <summary>Whether the clock can advance. If the follower's last fetch was too long ago, the follower must fetch
-    /// before the next tick.</summary>
+    /// <summary>Whether the simulated clock can advance. The clock stops while the follower's next fetch request is
+    /// overdue.</summary>
     private bool CanTick => _ticks > 0 && _now - _fetched < LagTicks / 2;
 
     private LoadWorld Takes(ReplicaInput input)

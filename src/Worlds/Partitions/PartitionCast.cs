@@ -4,9 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Numbers the nodes in the diagram of a partition, starting at 1: first the brokers, then the ZooKeeper
-/// ensemble, then one client. This type also describes the events that are common to all partition
-/// simulations.</summary>
+/// <summary>Numbers the nodes and describes the common events in diagrams of a simulated partition. The brokers are
+/// numbered from 1, followed by the ZooKeeper ensemble and one client.</summary>
 internal readonly partial record struct PartitionCast(int Brokers)
 {
     public int Ensemble => Brokers + 1;

@@ -236,8 +236,8 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
             Trail = [$"a new producer replaces the present one, with epoch {_epoch + 1}"],
     };
 
-    /// <summary>The follower becomes leader, and knows only the producers in its own log. Batches in flight to the old
-    /// leader are lost.</summary>
+    /// <summary>Simulates a failover to the follower. The new leader rebuilds the state of the idempotent producers
+    /// from its own log. Batches in flight to the old leader are lost.</summary>
     private ProducerWorld FailsOver() => (this with
     {
         _failovers = _failovers - 1, _log = _log[.._copied], _known = _setup.Rules.Of(_log[.._copied]), _late = [],

@@ -34,8 +34,8 @@ public sealed class Renaming(ImmutableArray<int> to)
 
     private BrokerSet Of(BrokerSet set) => BrokerSet.Of(set.Select(Of));
 
-    /// <summary>Returns the value that a broker epoch has after the brokers are renumbered. Each broker's first epoch
-    /// equals the broker's number, so this epoch is renumbered too.</summary>
+    /// <summary>Converts a broker epoch when the simulated brokers are renumbered. A broker's first epoch equals its
+    /// id, so that epoch must change along with the id.</summary>
     private long Of(long life) => life >= 1 && life <= to.Length ? to[(int)life - 1] + 1 : life;
 
     private ReplicaState Of(ReplicaState s) => s with

@@ -59,8 +59,8 @@ public sealed partial record ReplicaWorld
         _ => "saves its high watermark",
     };
 
-    /// <summary>Describes a broken connection between two brokers. If bit 0 of <c>kept</c> is set, the messages in
-    /// flight from broker <c>a</c> still arrive. Bit 1 means the same for broker <c>b</c>.</summary>
+    /// <summary>Describes a broken connection between brokers <c>a</c> and <c>b</c>. The bit mask <c>kept</c> says
+    /// whose messages are still delivered: bit 0 stands for <c>a</c>, and bit 1 for <c>b</c>.</summary>
     private Cause BreakBetween(int a, int b, int kept)
     {
         if (kept is 0 or 3)

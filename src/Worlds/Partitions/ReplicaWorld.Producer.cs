@@ -34,8 +34,8 @@ public sealed partial record ReplicaWorld
         return false;
     }
 
-    /// <summary>Notes whether an acknowledged batch is a repetition. A repeated batch was acknowledged before, or was
-    /// appended by another leader.</summary>
+    /// <summary>Records a coverage goal if an acknowledged batch is a producer's retry. A batch counts as a retry if it
+    /// was acknowledged before, or if another leader appended it.</summary>
     private ReplicaWorld NoteRepetition(int leader, HistoryRecord record)
     {
         if (!Leaders.GetValueOrDefault(record.Epoch, BrokerSet.Empty).Contains(Id(leader)))

@@ -26,8 +26,8 @@ public sealed partial record ReplicaWorld
     /// record.</summary>
     public Recovering<ReplicaWorld> WithRecovery() => new(this, Recover, variants: Brokers.Length);
 
-    /// <summary>Returns a simulation that also checks that the partition works under load after faults. When all
-    /// replicas have caught up, the leader gets a record in every time step, and must acknowledge them all.</summary>
+    /// <summary>Returns a copy of this simulation that runs a load test after the faults stop. Once all replicas have
+    /// caught up, the leader receives one record per time step and must acknowledge every record.</summary>
     public Recovering<ReplicaWorld> WithLoadAfterRecovery() => new(this, WriteConstantly, variants: 1);
 
     private static void Recover(RecoveryRun<ReplicaWorld> run)

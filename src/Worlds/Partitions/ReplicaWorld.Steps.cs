@@ -246,8 +246,8 @@ public sealed partial record ReplicaWorld
         Trail = [$"controller {what}: {state}"],
     };
 
-    /// <summary>Registers a restarted broker. If the broker may lack records, it is first removed from the ISR, unless
-    /// no other broker is eligible to lead.</summary>
+    /// <summary>Registers a restarted broker. A broker that may have lost records is first removed from the ISR, unless
+    /// it is the only broker that is eligible to lead.</summary>
     /// <remarks>Such a broker leaves the ISR and the ELR. A returning leader needs a new epoch.</remarks>
     private ReplicaWorld RegisterOf(int i, ReplicaBroker broker)
     {

@@ -6,8 +6,8 @@ using Reference.Worlds.Ensembles;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>The limits of a simulated partition for random runs. They say how many records, elections and faults may
-/// happen in one run.</summary>
+/// <summary>The settings for random simulations of a partition. They limit the number of records, elections and faults
+/// in one run.</summary>
 /// <remarks><paramref name="Rules"/> creates the state machine of a broker's replica. This may be a version with one
 /// wrong rule.</remarks>
 public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int PowerLosses, int Expiries, int Elections,
@@ -39,8 +39,8 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
         [.. replicas.Select(replica => new Replica(replica.Me, replica.LagTimeMaxMs))];
 }
 
-/// <summary>A simulated broker with its replica, and with everything that is in flight between this broker, the
-/// controller and the ensemble.</summary>
+/// <summary>A simulated broker. It includes the broker's replica, and the messages in flight to and from the controller
+/// and the ensemble.</summary>
 /// <param name="State">The state of the broker's replica. While the broker is down, this is its last state.</param>
 /// <param name="Records">The records in the broker's log.</param>
 /// <param name="IsUp">Whether the broker is running.</param>
@@ -321,8 +321,8 @@ public sealed partial record ReplicaWorld(
         return f.Value;
     }
 
-    /// <summary>Returns whether a record was sent with <c>acks=all</c>. The simulation gives these records even tokens,
-    /// and all other records odd tokens.</summary>
+    /// <summary>Returns whether a record was sent with <c>acks=all</c>. The simulation identifies each record by a
+    /// number, <c>token</c>, which is even only for <c>acks=all</c>.</summary>
     private static bool WaitsForAll(int token) => token % 2 == 0;
 
     private static BrokerId Id(int index) => new(index + 1);

@@ -31,8 +31,8 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
     /// same value.</summary>
     public static int ValueOf(int epoch, int sequence) => (epoch + 1) * ValuesPerEpoch + 2 * sequence;
 
-    /// <summary>Returns the simulated producer's batch for a value that <c>ValueOf</c> has computed. The batch's offset
-    /// isn't known, and is set to −1.</summary>
+    /// <summary>Decodes a number from <c>ValueOf</c> into the batch that the number identifies. The batch's offset is
+    /// unknown, and is set to −1.</summary>
     public static ProducerBatch BatchOf(int value) =>
         new(1, (short)(value / ValuesPerEpoch - 1), value % ValuesPerEpoch / 2, 1, -1);
 
@@ -41,8 +41,8 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
         log.Select((record, offset) => (record.Value, Offset: offset)).Where(r => r.Value >= ValuesPerEpoch)
             .Select(r => BatchOf(r.Value) with { BaseOffset = r.Offset });
 
-    /// <summary>Returns the numbers that identify the batches that could reach a leader now. These are the batches in
-    /// flight, and a delayed duplicate of the last acknowledged batch.</summary>
+    /// <summary>Returns the ids of the producer's batches that could arrive at a leader now: the batches in flight, and
+    /// a late duplicate of the last acknowledged batch.</summary>
     /// <param name="isAcknowledged">Returns whether a batch is acknowledged.</param>
     public IEnumerable<int> OnTheWay(Func<int, bool> isAcknowledged)
     {

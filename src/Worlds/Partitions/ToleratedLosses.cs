@@ -11,8 +11,8 @@ internal static class ToleratedLosses
     public static bool IsComplete(this PartitionHistory partition) =>
         partition.Stored.Isr.Count == partition.Replicas.Length && !partition.Replicas.Any(r => r.State.MayLackRecords);
 
-    /// <summary>Returns how many records must survive a power failure. With <c>min.insync.replicas=1</c>, the protocol
-    /// tolerates no loss at all.</summary>
+    /// <summary>Returns how many of a replica's records must survive a power failure. Only flushed records must
+    /// survive, except with <c>min.insync.replicas=1</c>, where all records must.</summary>
     public static int MustKeep(this ReplicaState state) =>
         (int)(state.Settings.MinInSync > 1 ? state.Log.Flushed : state.Log.End);
 }

@@ -6,8 +6,8 @@ namespace Reference.Worlds.Playground;
 /// simulation should reach.</summary>
 internal static class GoalTexts
 {
-    /// <summary>Describes a coverage goal as a phrase to display after the words "a run where". If the goal's name is
-    /// already a suitable phrase, the method returns that name.</summary>
+    /// <summary>Returns the display text for a coverage goal, such as "a record is committed". The text completes the
+    /// phrase "a run where". For a goal without a text of its own, returns the goal's name.</summary>
     public static string Of(string goal, string area) => goal switch
     {
         "committed" when area == Areas.Zab => "a transaction is committed",

@@ -35,16 +35,15 @@ public sealed record Scenario(string World, string Off = "")
     /// <summary>The conditions that a user can combine in a search for a run.</summary>
     public IReadOnlyList<Condition> Conditions => Condition.In(Entry);
 
-    /// <summary>The known bug that this simulation is designed to reproduce. Null unless that bug is the only injected
-    /// bug.</summary>
+    /// <summary>The known bug that this simulation is designed to reproduce, if exactly that one bug is injected.
+    /// Otherwise null.</summary>
     public ZooBug? Bug => Versions is [var only] && WrongVersions.BugOf(only) is { } bug && bug.World == World
         ? bug : null;
 
     internal WorldEntry Entry => ZooBugs.Each.FirstOrDefault(bug => bug.World == World)?.Home ?? OtherEntry();
 
-    /// <summary>The protocol rules to run and the invariants to check. A simulation that reproduces a known bug checks
-    /// only the invariants listed for that bug. Otherwise, an incidental violation could end the run too
-    /// early.</summary>
+    /// <summary>The protocol rules to run and the invariants to check. When a known bug is reproduced, only the
+    /// invariants listed for that bug are checked, so that other violations don't end the run early.</summary>
     internal Variant Variant => new(WrongVersions.Combine(Versions, Entry), Bug?.Invariants ?? []);
 
     private string[] Versions => Off.Split(',', StringSplitOptions.RemoveEmptyEntries);
@@ -92,8 +91,8 @@ public sealed record Scenario(string World, string Off = "")
     private Scenario? Without(string rule) => WrongVersions.Of(rule, Entry)
         .Select(version => With([.. Versions, version])).FirstOrDefault(scenario => scenario.CanStart());
 
-    /// <summary>Looks up a simulation that doesn't belong to a known bug. The method isn't inlined, so that the browser
-    /// builds the catalog of simulations only on demand.</summary>
+    /// <summary>Looks up a general-purpose simulation, as opposed to one that reproduces a known bug. Inlining is
+    /// disabled so that the browser builds the catalog of simulations only on demand.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WorldEntry OtherEntry() => LiveWorlds.Find(World) ?? WorldCatalog.Find(World)
         ?? throw new InvalidDataException($"there is no simulation with the name {World}");

@@ -6,8 +6,9 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>Finds and combines deliberately wrong versions of protocol rules. A wrong version is either a known bug,
-/// such as <c>B2</c>, or a generated <see cref="NaiveForm"/>, such as <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
+/// <summary>Finds and combines deliberately faulty versions of protocol rules. Each version is either a known bug, with
+/// an id like <c>B2</c>, or an automatically generated bug (<see cref="NaiveForm"/>), with an id like
+/// <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
 internal static class WrongVersions
 {
     public static ZooBug Bug(string id) =>
@@ -36,13 +37,13 @@ internal static class WrongVersions
         foreach (var version in Generated(rule, world)) yield return version;
     }
 
-    /// <summary>Given the id of a known bug, returns the name of an automatically generated bug in the same protocol
-    /// rule. Returns <c>version</c> unchanged if there is no such replacement.</summary>
+    /// <summary>Maps a hand-written bug to an automatically generated bug in the same protocol rule. Returns the
+    /// generated bug's name, or the argument <c>version</c> if there is none.</summary>
     public static string AsGenerated(string version, WorldEntry world) =>
         IsGenerated(version) ? version : Generated(RuleOf(version), world).FirstOrDefault(version);
 
-    /// <summary>Returns the protocol rules with all given bugs injected. Each state machine can contain at most one
-    /// hand-written bug and any number of generated bugs. Each generated bug adds one level of subclassing.</summary>
+    /// <summary>Returns the protocol rules with all given bugs injected. A state machine can have at most one
+    /// hand-written bug. It can have any number of generated bugs, because each is added as another subclass.</summary>
     public static Rules Combine(string[] versions, WorldEntry world)
     {
         var rules = Rules.True;

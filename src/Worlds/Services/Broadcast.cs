@@ -67,8 +67,8 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
         return this with { Queues = queues.MoveToImmutable() };
     }
 
-    /// <summary>Begins a new epoch. The oldest uncommitted transactions become committed, and the others are lost. The
-    /// parameter <c>kept</c> says how many of them become committed.</summary>
+    /// <summary>Begins a new epoch. Commits as many of the oldest uncommitted transactions as <c>kept</c> specifies,
+    /// and discards the rest.</summary>
     public Broadcast Begin(int leader, int kept) =>
         this
             with { Log = Log.RemoveLast(Tail - kept), Committed = Committed + kept, Epoch = Epoch + 1,

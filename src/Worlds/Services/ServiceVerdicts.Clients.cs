@@ -103,16 +103,16 @@ internal sealed partial class ServiceVerdicts
     private Evidence AtClient(ConnectionId connection, string predicate, string detail = "", string? block = null) =>
         new($"{Words.Capital(View.ClientName(connection))} {predicate}", detail, View.NodeOf(connection), block);
 
-    /// <summary>Finds the response that breaks an invariant, and the clients' history before this response.</summary>
+    /// <summary>Returns the first response that breaks the given invariant, together with what the clients had seen
+    /// before that response.</summary>
     private (Reply Reply, ClientHistory Before) FirstWrongReply(string invariant)
     {
         var (reply, index) = FirstWrongReply(count => ClientHistoryAfter(count).Wrong.ContainsKey(invariant));
         return (reply, ClientHistoryAfter(index));
     }
 
-    /// <summary>Finds the first response in a server's step that violates an invariant. The call
-    /// <c>isBrokenAfter(n)</c> must return whether the invariant is violated after the server's first n
-    /// outputs.</summary>
+    /// <summary>Finds the first invalid response among the outputs of a server's step. The callback
+    /// <c>isBrokenAfter(n)</c> must return whether the first n outputs violate an invariant.</summary>
     private (Reply Reply, int Index) FirstWrongReply(Func<int, bool> isBrokenAfter)
     {
         var (index, effect) = seen.Step.Effects.Index().First(e => isBrokenAfter(e.Index + 1));

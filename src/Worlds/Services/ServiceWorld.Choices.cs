@@ -131,8 +131,8 @@ public sealed partial record ServiceWorld
         },
     };
 
-    /// <summary>Returns true if a server's state violates the reported invariant, and that server has the same state in
-    /// <c>next</c>.</summary>
+    /// <summary>Returns whether the current invariant violation persists in <c>next</c>, because the offending server's
+    /// state hasn't changed.</summary>
     private bool IsStillBrokenIn(ServiceWorld next) =>
         Verdicts?.Server - 1 is { } i && ReferenceEquals(Servers[i], next.Servers[i])
         && Invariants.OfServers.Any(invariant => invariant.Rule == Broken!.Invariant && !invariant.Holds(Servers[i]));

@@ -7,8 +7,8 @@ namespace Reference.Worlds.Services;
 /// <summary>Checks that the coordination service works again after its faults have stopped.</summary>
 public sealed partial record ServiceWorld
 {
-    /// <summary>How many time steps the service may take for each stage of its recovery. In one time step, each
-    /// connection delivers one message.</summary>
+    /// <summary>The time limit, in simulated rounds, for each stage of the coordination service's recovery from faults.
+    /// In one round, each connection delivers one message.</summary>
     private const int RecoveryRounds = 100;
 
     /// <summary>Returns a simulation that also checks that the coordination service recovers after faults. Waiting
@@ -32,8 +32,8 @@ public sealed partial record ServiceWorld
         AwaitEndOfSessions(run);
     }
 
-    /// <summary>Connects a client to each server in turn, and lets the client write there. The writes test that the
-    /// next server accepts a client that has seen the latest zxid.</summary>
+    /// <summary>Connects a client to each server in turn, and sends a write through each one. This tests that servers
+    /// accept a client that has already seen the latest zxid.</summary>
     private static void UseEveryServer(RecoveryRun<ServiceWorld> run, int c)
     {
         var node = run.World.Servers.Length + c;

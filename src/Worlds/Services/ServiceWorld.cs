@@ -206,8 +206,8 @@ public sealed partial record ServiceWorld(
 
     private bool MayJoin(int i) => Servers[i].Role == Role.Inactive && Broadcast.Leader != i && Leads(Broadcast.Leader);
 
-    /// <summary>Returns whether a new epoch may begin without this server. The other servers must be a
-    /// quorum.</summary>
+    /// <summary>Returns whether the other servers may start a new epoch without server <c>i</c>. They can do so only if
+    /// they form a quorum.</summary>
     private bool MayBeLeft(int i) => Servers.Length > 2 && Servers[i].Role != Role.Inactive
         && !Enumerable.Range(0, Servers.Length).Any(j => j != i && IsStale(j));
 
@@ -215,8 +215,8 @@ public sealed partial record ServiceWorld(
     /// <remarks>A server that missed an epoch always may, and others a limited number of times.</remarks>
     private bool MayLose(int i) => IsStale(i) || Servers[i].Role == Role.Following && Spent.Losses < Setup.Losses;
 
-    /// <summary>Returns whether a server may restart now. If the leader restarts, a new epoch must begin, and the
-    /// number of epochs is limited.</summary>
+    /// <summary>Returns whether the run's limits allow a server to restart now. Restarting the leader also counts
+    /// against the limit on epochs.</summary>
     private bool MayRestart(int i) => Spent.Restarts < Setup.Restarts && (!Leads(i) || Spent.Epochs < Setup.Epochs);
 
     /// <summary>Counts the transactions that a server has already applied and still keeps in its log.</summary>

@@ -8,14 +8,14 @@ namespace Reference.Worlds.Services;
 /// runs.</remarks>
 public static class ServiceWorlds
 {
-    /// <summary>One server, and a client that doesn't wait for responses. This simulation tests outstanding writes,
+    /// <summary>A simulation with one server and one client that pipelines its requests. It tests uncommitted writes,
     /// sequential znodes and restarts.</summary>
     public static ServiceSetup One { get; } =
         new(1, 1, [Wish.SetFirst, Wish.Both, Wish.Create, Wish.Sequential, Wish.DeleteGiven, Wish.Passing,
             Wish.Get]) { Asks = 3, Pipelined = 2, Connects = 1, Epochs = 1, Restarts = 1 };
 
-    /// <summary>One server that restarts from a snapshot. Its log still contains transactions that are already in the
-    /// snapshot.</summary>
+    /// <summary>The settings of a simulation in which a single server restarts from a snapshot. Some transactions are
+    /// both in the snapshot and in the server's log.</summary>
     public static ServiceSetup OneRestarted { get; } =
         new(1, 1, [Wish.Passing, Wish.Set, Wish.Get]) { Asks = 3, Pipelined = 2, Connects = 2, Epochs = 2,
             Restarts = 2 };

@@ -22,8 +22,8 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// <summary>The question that asks the user to choose the tutorial's last step.</summary>
     public required string Question { get; init; }
 
-    /// <summary>The hint that appears when the user answers the tutorial's question with a step that causes no
-    /// failure.</summary>
+    /// <summary>The hint for a wrong answer to the tutorial's question. An answer is wrong if the step that the user
+    /// chooses causes no failure.</summary>
     public required string Hint { get; init; }
 
     /// <summary>The closing text, which explains how the correct protocol prevents the failure shown in the
@@ -35,8 +35,8 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// <summary>Returns the explanation of the given tutorial step. Step 0 is the initial state.</summary>
     public string TextAt(int step) => step == 0 ? Opening : Steps[step - 1].Text;
 
-    /// <summary>Returns whether the step that the user chose violates the same invariant as the tutorial's own last
-    /// step.</summary>
+    /// <summary>Returns whether the user has solved the tutorial's question. The chosen step must violate the same
+    /// invariant as the tutorial's solution.</summary>
     public bool IsAnsweredBy(Moment chosen) =>
         chosen.Broken is { } broken && broken.Invariant == chosen.Before!.After(Moves.Last())?.Broken?.Invariant;
 }

@@ -62,8 +62,8 @@ public class LeaderCountsItselfBeforeFsync(PeerSettings settings) : Peer(setting
     }
 }
 
-/// <summary>Bug C7: when a leader has used all transaction numbers of its epoch, it continues with numbers of the next
-/// epoch. But this epoch has no leader yet.</summary>
+/// <summary>Bug C7: when a leader has used up the zxids of its epoch, the counter overflows into the next epoch. No
+/// leader has been elected for that epoch.</summary>
 /// <remarks>Source: ZOOKEEPER-1277.</remarks>
 public class ZxidOverflow(PeerSettings settings) : Peer(settings)
 {

@@ -27,7 +27,8 @@ public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(se
     /// <inheritdoc/>
     protected override bool IsSameLife(RegisteredBroker known, RegisteredBroker found) => true;
 
-    /// <summary>This controller ignores broker epochs, so it doesn't write them into registrations either.</summary>
+    /// <summary>Omits the broker epoch when it updates a broker's registration, because this deliberately faulty
+    /// controller ignores broker epochs.</summary>
     protected override SetEntry ClearReport(RegisteredBroker broker) =>
         base.ClearReport(broker) with { Value = Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown } };
 }

@@ -11,7 +11,8 @@ namespace Reference.Worlds.Zoo;
 /// known bug. An invariant about the data or the responses that clients get isn't narrow. See spec/zoo.md.</remarks>
 public static class NarrowInvariants
 {
-    /// <summary>The ids of the invariants that were written to detect just one known bug.</summary>
+    /// <summary>The ids of the special-purpose invariants. Each of them was written to detect one particular known
+    /// bug.</summary>
     public static ImmutableArray<string> All { get; } =
     [
         "ZAB-INV-2", "ZAB-INV-8", "ZAB-INV-16", "ZAB-INV-17", "ZAB-INV-18", "ZAB-INV-19", "ZAB-INV-20",
@@ -21,12 +22,12 @@ public static class NarrowInvariants
         "GROUP-INV-8", "GROUP-INV-9", "GROUP-INV-10",
     ];
 
-    /// <summary>Returns whether the default search for a bug uses an invariant that was written for just one known
-    /// bug.</summary>
+    /// <summary>Returns whether the default search for the given bug uses a narrow invariant: one written to detect a
+    /// single known bug.</summary>
     public static bool UsesNarrowInvariant(this ZooBug bug) => bug.Invariants.Any(All.Contains);
 
-    /// <summary>Returns a copy of a known bug's entry that uses no invariant written for just one bug. The search must
-    /// then detect the harm that the bug does, such as lost data or a cluster that never recovers.</summary>
+    /// <summary>Returns a copy of a known bug that is checked only against general invariants, not ones tailored to a
+    /// single bug. A search must then find real harm, such as lost data or a cluster that never recovers.</summary>
     public static ZooBug ByHarm(this ZooBug bug) => bug.Id switch
     {
         "A6" => bug.In(FiveServers, BySimulation, "ZAB-LIVE-1"),

@@ -133,8 +133,8 @@ public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, l
             (stored.Isr, stored.Elr);
     }
 
-    /// <summary>Bug D14: the controller keeps a restarted broker as the only member of the ISR, although this broker
-    /// may have lost records. Another eligible replica would still have these records.</summary>
+    /// <summary>Bug D14: the controller never removes the last member of the ISR, even if that broker may have lost
+    /// records in a restart. The controller ignores other eligible replicas that still have the records.</summary>
     public sealed class LastReplicaStanding : Oracle
     {
         /// <inheritdoc/>
@@ -180,8 +180,8 @@ public class LagByLogEnd(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMa
         i.Offset >= s.Log.End ? i.NowMs : before.CaughtUpMs;
 }
 
-/// <summary>Bug D19: a leader accepts a fetch request from any client that uses a follower's id. So the leader counts
-/// copies of records that the follower never had.</summary>
+/// <summary>Bug D19: a leader accepts a fetch request from any client that uses a follower's id. So the leader can
+/// wrongly believe that the follower has copied a record.</summary>
 /// <remarks>Source: Kafka before KIP-903, where a fetch names only the broker's id.</remarks>
 public class InventedFollowerCounts(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {

@@ -87,7 +87,7 @@ public class TruncateForgottenOnCrash(PeerSettings settings) : Peer(settings)
 }
 
 /// <summary>Bug B8: a follower loads its leader's snapshot into memory, but doesn't write it to disk. The next leader
-/// sends only later transactions, so the disk lacks everything that the snapshot contains.</summary>
+/// sends only newer transactions, so the snapshot's data never reaches the follower's disk.</summary>
 /// <remarks>Source: ZOOKEEPER-3642.</remarks>
 public class DiffAfterHalfSnapshot(PeerSettings settings) : Peer(settings)
 {
@@ -96,8 +96,8 @@ public class DiffAfterHalfSnapshot(PeerSettings settings) : Peer(settings)
         new(s with { Durable = s.Durable with { History = new(m.Zxid, []) } }, []);
 }
 
-/// <summary>Bug B11: a new leader also counts followers that have acknowledged only an earlier epoch. So the leader may
-/// lead without a quorum.</summary>
+/// <summary>Bug B11: a new leader counts a follower towards its quorum although the follower has acknowledged only an
+/// earlier epoch. So the leader may lead without a quorum.</summary>
 /// <remarks>Source: phase 2 of the paper, where an acknowledgement names its epoch. The earlier acknowledgement can't
 /// arrive again, because each link carries only one term (ZAB-BEAT-5). See <see cref="CountsAcksOfAnyTerm"/>.</remarks>
 public class NewLeaderAckFromOldEpoch(PeerSettings settings) : Peer(settings)
@@ -113,8 +113,8 @@ public class NewLeaderAckFromOldEpoch(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug B12: a follower writes its leader's epoch to disk only when UPTODATE arrives. Before that, a server
-/// with old transactions can win an election, and a committed transaction can be lost.</summary>
+/// <summary>Bug B12: a follower doesn't write its leader's epoch to disk until UPTODATE arrives. In the meantime, a
+/// server with an outdated history can win an election, so a committed transaction can be lost.</summary>
 /// <remarks>Source: ZOOKEEPER-1282. At NEWLEADER, the follower writes its old epoch again. So the acknowledgement still
 /// waits until the history is on disk.</remarks>
 public class CurrentEpochAtUptodate(PeerSettings settings) : Peer(settings)
@@ -136,7 +136,7 @@ public class CurrentEpochAtUptodate(PeerSettings settings) : Peer(settings)
 }
 
 /// <summary>Bug B13: a leader sends no new proposals to a joining follower until the follower has acknowledged all
-/// earlier transactions. So the follower misses the proposals that the leader makes in the meantime.</summary>
+/// earlier transactions. So the follower misses the proposals that are made while it catches up.</summary>
 /// <remarks>Source: ZOOKEEPER-1264.</remarks>
 public class LostInTheGap(PeerSettings settings) : Peer(settings)
 {

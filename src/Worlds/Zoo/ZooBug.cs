@@ -21,8 +21,8 @@ public delegate Exploration ExploreMutant(ImmutableArray<string> judged, bool re
 /// <summary>The limits of a search for a bug: a number of random runs, and a number of explored states.</summary>
 public sealed record Effort(long Runs, long States, int Workers = 0)
 {
-    /// <summary>The default number of random runs and of explored states after which the search for a known bug gives
-    /// up.</summary>
+    /// <summary>The default limits of the search for a known bug: how many random runs it tries, and how many states it
+    /// explores.</summary>
     public static readonly Effort Usual = new(10_000, 6_000_000);
 
     /// <summary>Returns these limits, multiplied by the given factor.</summary>
@@ -42,11 +42,11 @@ public sealed record Effort(long Runs, long States, int Workers = 0)
 public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray<CoreClass> Classes, WorldEntry Home,
     string Engine, params ImmutableArray<string> Invariants)
 {
-    /// <summary><c>Engine</c> has this value if the search for the bug uses random simulated runs.</summary>
+    /// <summary>The value of <c>Engine</c> for bugs that are found by random simulated runs.</summary>
     public const string BySimulation = "walk";
 
-    /// <summary>The property <c>Engine</c> has this value if the search for a bug uses the state explorer instead of
-    /// random runs.</summary>
+    /// <summary>The value of <c>Engine</c> for a bug that is found by exhaustive search rather than by random
+    /// runs.</summary>
     public const string ByExplorer = "explorer";
 
     /// <summary>The name of the class that contains the bug.</summary>
@@ -62,8 +62,8 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// id.</summary>
     public string File => $"{World}:{Id}";
 
-    /// <summary>The relative cost of exploring one state of this bug's simulation. A state of a typical simulation
-    /// costs 1.</summary>
+    /// <summary>How expensive it is to explore one state of this bug's simulation, relative to a typical
+    /// simulation.</summary>
     public int StateCost { get; init; } = 1;
 
     /// <summary>The number of steps to replay from a saved run before the search for this bug begins. For some bugs, a
@@ -91,8 +91,8 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// <c>Invariants</c>.</summary>
     public HuntResult Hunt(ulong seed, Effort effort) => Search(Wrong, seed, effort);
 
-    /// <summary>Repeats the search for this bug with the correct code, and checks the same invariants. No run may break
-    /// any of them.</summary>
+    /// <summary>Runs the search for this bug on the correct code, with the same invariants. The search must find no
+    /// violation.</summary>
     public HuntResult HuntUnchanged(ulong seed, Effort effort) => Search(new(Rules.True, Invariants), seed, effort);
 
     /// <summary>Looks for a run in which the correct code breaks any invariant. The search must find no such
@@ -115,8 +115,8 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
         ? ResultOf(ExploreHome(variant, seed, BoundsOf(effort)), seed)
         : ResultOf(Home.Unguarded(variant).Simulate(seed, effort.Runs));
 
-    /// <summary>Explores the simulation in which this bug shows up. If the servers start in the same state and hold no
-    /// elections, they are interchangeable, so only one of them is tried as the first leader.</summary>
+    /// <summary>Explores the simulation that reproduces this bug. If the simulation appoints leaders and all servers
+    /// start alike, the choice of the first leader doesn't matter, so only one is tried.</summary>
     private Exploration ExploreHome(Variant variant, ulong seed, Bounds bounds) =>
         Home.Packed?.Invoke(variant) is { Grain: Grain.Oracle, Disks: [], Late: [] } setup
             ? Explorer.Run(new ZabModel(setup with { FirstLeaderIsFixed = true }, seed), bounds)

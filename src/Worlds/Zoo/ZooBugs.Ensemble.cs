@@ -7,8 +7,8 @@ namespace Reference.Worlds.Zoo;
 
 public static partial class ZooBugs
 {
-    /// <summary>The relative cost of exploring one state when the checker also simulates the ensemble's full recovery
-    /// from that state. An ordinary state costs 1.</summary>
+    /// <summary>How many times more expensive it is to explore a state if the check includes simulating the ensemble's
+    /// full recovery.</summary>
     private const int RecoveryCost = 2000;
 
     /// <summary>The id of the invariant that is violated when an ensemble recovers too slowly.</summary>
@@ -23,8 +23,8 @@ public static partial class ZooBugs
         new("old-tail", "server 1 begins with two outdated proposals",
             Disk(1, 1, (1, 1), (1, 2), (1, 3)), Disk(2, 2, (1, 1), (2, 1)), Disk(2, 2, (1, 1), (2, 1)));
 
-    /// <summary>Data on the disks when a run begins: server 1 has a proposal of epoch 1 that no other server has.
-    /// Server 3 has never been in an epoch.</summary>
+    /// <summary>Initial disk contents in which server 1 has a proposal of epoch 1 that no other server has. Server 3
+    /// has never accepted an epoch.</summary>
     private static Beginning KeptProposal { get; } =
         new("kept-proposal", "server 1 begins with a proposal that no other server has",
             Disk(1, 1, (1, 1)), Disk(1, 1), Disk(0, 0));

@@ -36,7 +36,8 @@ public static class ZooWorlds
     public static WorldEntry NewEnsemble() => Entries.Ensemble("new-ensemble",
         EnsembleWorlds.LostDisk() with { Crashes = 0, Breaks = 0, Proposals = 1 }, "all servers are new");
 
-    /// <summary>Creates an ensemble in which restarted servers read data that isn't synced to disk yet.</summary>
+    /// <summary>Creates a simulated ensemble in which a restarted server can read unsynced data from the operating
+    /// system's cache.</summary>
     /// <remarks>With bug G4, a server doesn't sync this data.</remarks>
     public static WorldEntry ReadFromCache() =>
         Entries.Ensemble("read-from-cache", EnsembleWorlds.Oracle(rounds: 2, crashes: 2, breaks: 0, proposals: 1));

@@ -27,8 +27,8 @@ internal sealed class ServerOnDisk : IAsyncDisposable
 
     public IEnumerable<string> History => Recovered.Durable.History.Entries.Select(e => $"{e.Zxid}");
 
-    /// <summary>The storage reports its progress whenever more writes have reached the disk. For each of these reports,
-    /// this list contains the number of newly finished writes.</summary>
+    /// <summary>The number of writes that reached the disk together, with one entry for each progress report from the
+    /// storage.</summary>
     public List<int> Reports { get; } = [];
 
     /// <summary>Passes all writes to the storage at once, and waits until they are on disk.</summary>

@@ -12,8 +12,9 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests our own group member against a fake coordinator. The coordinator assigns a partition to the member,
-/// but never reveals the committed offset. Once the member asks for this offset, the coordinator evicts it.</summary>
+/// <summary>Tests this project's group consumer against a fake coordinator. The coordinator assigns a partition to the
+/// consumer. When the consumer asks for the committed offset, the coordinator withholds the offset and removes the
+/// consumer from the group.</summary>
 public sealed class OwnGroupReader : IDisposable, IRequestHandler
 {
     private const string Host = "127.0.0.1", Topic = "topic", Range = "range";

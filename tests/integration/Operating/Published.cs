@@ -37,8 +37,8 @@ public sealed class Published : IDisposable
     }
 }
 
-/// <summary>Runs the tests of the native executable after all other tests. The native compiler needs minutes, so it
-/// starts first, and uses the processor time that the other tests leave.</summary>
+/// <summary>Runs the tests of the native executable after all other tests. Compiling the executable takes minutes, so
+/// the compiler runs in the background during the other tests.</summary>
 [CollectionDefinition(Published.Name, DisableParallelization = true)]
 public sealed class NativeTestsLast : ITestCollectionOrderer, ICollectionFixture<Published>
 {

@@ -74,8 +74,8 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
         Task Switch(string rule) => tab.Page.ClickAsync($"[aria-label='Rule {rule}']");
     }
 
-    /// <summary>The browser creates these wrong rules by reflection, which fails if the build has removed too much
-    /// unused code.</summary>
+    /// <summary>The web page injects bugs into protocol rules by reflection. This test fails if the build has trimmed
+    /// away code that the reflection needs.</summary>
     [InstalledFact(Installed.Chromium)]
     public async Task Rules_that_return_an_empty_result_break_the_same_invariants_in_a_browser()
     {

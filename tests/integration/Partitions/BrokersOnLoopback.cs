@@ -31,8 +31,8 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     /// <summary>Whether the disks of all brokers have no room for compacted segments.</summary>
     public bool HasNoRoomToCompact { get; set; }
 
-    /// <summary>A task that holds back the brokers' background flushes until it completes. Setting this property
-    /// affects only brokers that start afterwards.</summary>
+    /// <summary>The brokers' background flushes wait until this task completes. A new value affects only brokers that
+    /// start afterwards.</summary>
     public Task BackgroundFlushesWaitFor { get; set; } = Task.CompletedTask;
 
     public string FolderOf(int id) => Path.Combine(_root, $"{id}");

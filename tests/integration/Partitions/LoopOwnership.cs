@@ -11,8 +11,8 @@ using WireError = Reference.Wire.Protocol.ErrorCode;
 
 namespace Reference.Integration.Partitions;
 
-/// <summary>Tests that only a broker's event loops access the broker's state. If another thread tries, it gets an
-/// exception or a copy of the state, or its request is cancelled.</summary>
+/// <summary>Tests that only a broker's event loops can access the broker's state. An access from any other thread must
+/// throw an exception, return a copy, or be cancelled.</summary>
 public class LoopOwnership
 {
     private static readonly PartitionId T0 = new("t", 0);

@@ -3,8 +3,8 @@ using System.Reflection.PortableExecutable;
 
 namespace Reference.Systematic.Architecture;
 
-/// <summary>Tests that the protocol code uses no clock, disk, network or random numbers. The code may use only a few
-/// types of .NET.</summary>
+/// <summary>Tests that the protocol code uses no clock, disk, network or random numbers. Only the .NET types on an
+/// allow list may appear in the protocol code.</summary>
 /// <remarks>A list of banned calls stops the compiler as well, but misses types that a core only mentions. Adding a
 /// name here changes the design, so the commit must give a reason.</remarks>
 public class Purity

@@ -97,8 +97,8 @@ public class BreakTests
         Assert.NotNull(found);
     }
 
-    /// <summary>If a protocol rule is wrong, at least one check must fail. The page spec/gaps.md lists the
-    /// exceptions.</summary>
+    /// <summary>Tests that a check fails whenever a protocol rule is replaced by a wrong version. Rules listed in
+    /// spec/gaps.md are exempt.</summary>
     [Theory, InlineData("ZAB-"), InlineData("REPL-IDEM-"), InlineData("GROUP-")]
     public void The_checks_notice_every_wrong_rule_that_is_not_a_listed_gap(string area)
     {

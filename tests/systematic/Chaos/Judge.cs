@@ -218,8 +218,8 @@ public class JudgeTests
         Assert.EndsWith("ended by themselves 1", _judge.Summary, StringComparison.Ordinal);
     }
 
-    /// <summary>Tells the checker that the cluster has acknowledged these records, at the offsets 0, 1, 2 and so
-    /// on.</summary>
+    /// <summary>Tells the checker that the cluster has acknowledged the records with the given numbers. The records get
+    /// consecutive offsets, starting at 0.</summary>
     private void Acknowledge(int producer, params int[] numbers)
     {
         for (var offset = 0; offset < numbers.Length; offset++)

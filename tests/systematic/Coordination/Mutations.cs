@@ -8,8 +8,8 @@ namespace Reference.Systematic.Coordination;
 /// correct rule must not.</summary>
 public class MutationTests
 {
-    /// <summary>A server with a wrong rule, the invariant that must break, and a run that breaks the
-    /// invariant.</summary>
+    /// <summary>A test case that consists of a server with a deliberate bug, the invariant that the bug violates, and a
+    /// run that shows the violation.</summary>
     private sealed record Mutation(string Claim, Func<Settings, Server> Make, Action<SmallService> Run);
 
     private static readonly SortedDictionary<string, Mutation> All = new()

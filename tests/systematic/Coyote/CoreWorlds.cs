@@ -26,8 +26,8 @@ public static class CoreWorlds
     /// <summary>The names of the worlds.</summary>
     public static IEnumerable<string> Names => Worlds.Keys;
 
-    /// <summary>Lets Microsoft Coyote look for bugs in a simulation. If <paramref name="canary"/> is true, the
-    /// simulation has a false invariant, which Coyote must report.</summary>
+    /// <summary>Lets Microsoft Coyote look for bugs in a simulation. Setting <paramref name="canary"/> adds a
+    /// deliberately false invariant, to test that Coyote reports violations.</summary>
     public static CoyoteReport Explore(string world, string strategy, uint iterations, uint seed,
         bool canary = false) => Worlds[world](strategy, iterations, seed, canary);
 

@@ -11,8 +11,8 @@ public static class CoyoteProcesses
 {
     private const string Folder = "rewritten";
 
-    /// <summary>The gap between the random seeds of two Coyote processes. With a smaller gap, both processes would test
-    /// the same orders of events.</summary>
+    /// <summary>The difference between the random seeds of parallel Coyote processes. It must be large, or the
+    /// processes would test the same event orders.</summary>
     private const uint Apart = 10_000_000;
 
     /// <summary>With these settings of the .NET runtime, a search for bugs takes a third less time.</summary>
@@ -20,7 +20,7 @@ public static class CoyoteProcesses
         [("DOTNET_TieredPGO", "0"), ("DOTNET_TC_CallCountingDelayMs", "0"), ("DOTNET_gcConcurrent", "0"),
             ("DOTNET_GCgen0size", "0x4000000")];
 
-    /// <summary>The default number of processes, which is the number of processors.</summary>
+    /// <summary>By default, the tests start one Coyote process for each CPU.</summary>
     public static int Usual => Environment.ProcessorCount;
 
     /// <summary>Starts several processes in which Microsoft Coyote looks for bugs in a simulation. Each process has its

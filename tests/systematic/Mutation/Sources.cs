@@ -6,8 +6,8 @@ namespace Reference.Systematic.Mutation;
 
 public class SourcesTests
 {
-    /// <summary>The command <c>mutate</c> compiles the protocols' unit tests, but it has no access to the real
-    /// servers.</summary>
+    /// <summary>The command <c>mutate</c> compiles the protocols' unit tests without the server projects, so these
+    /// tests must not import those projects.</summary>
     [Fact]
     public void The_unit_tests_of_the_protocols_import_only_projects_that_mutate_has()
     {

@@ -57,8 +57,8 @@ public class TrialTests
     private static ControlRun Control(Func<Check, Outcome> answer) =>
         ControlRun.Make(new FakeWorker(answer), [new(Method.Walk, "world")], [new(Method.UnitTest, "test")], 10);
 
-    /// <summary>Runs a <c>Trial</c> in which only the kinds of check in <paramref name="reaching"/> execute the mutated
-    /// code. Returns a text that lists the checks that ran, followed by the result.</summary>
+    /// <summary>Tests a mutant with fake checks, and returns a text that lists the executed checks and the verdict. The
+    /// parameter <paramref name="reaching"/> says which kinds of check reach the mutated code.</summary>
     private static string Try(Func<Check, Outcome> withMutant, params Method[] reaching)
     {
         var control = Control(check => Passes() with { Visits = [reaching.Contains(check.Method) ? 1 : 0] });

@@ -8,8 +8,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>For each known bug, finds a simulated run that breaks an invariant. Also switches off each rule that has no
-/// known bug, and searches for such a run.</summary>
+/// <summary>Searches for simulated runs that violate an invariant, one for each known bug. If a protocol rule has no
+/// known bug, the search switches the rule off instead.</summary>
 public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
 {
     public const string File = "src/Worlds/Playground/SavedRuns.txt";
@@ -19,8 +19,8 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
     private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
         .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
 
-    /// <summary>Updates <c>SavedRuns.txt</c>. This method searches for a rule's missing run only if the rule's number
-    /// begins with one of the given prefixes.</summary>
+    /// <summary>Updates <c>SavedRuns.txt</c>. If a protocol rule has no saved run, searches for one, provided that the
+    /// rule's number starts with one of the given prefixes.</summary>
     public void Write(string[] prefixes)
     {
         foreach (var bug in ZooBugs.All) Add(bug.Id, IfBreaks(SavedRuns.OfBug(bug.Id)) ?? Traced(bug.Id) ?? Hunt(bug));
@@ -53,8 +53,8 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
         .Where(run => run.Found is { Broken.Invariant: not Thrown.Claim })
         .Select(run => Shortened(run.Stage, run.Found!)).FirstOrDefault();
 
-    /// <summary>Switches off the given rule, and replays the runs that were found for other rules. Those runs reach
-    /// rare situations faster than random runs do.</summary>
+    /// <summary>Switches off the given protocol rule, and replays the counterexamples already found for other rules.
+    /// Such replays reach rare situations faster than random runs do.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> KnownRuns(string rule) =>
         from run in _runs.DistinctBy(run => (run.World, run.Moves)).OrderBy(run => run.Moves.Length)
         from stage in Stages(rule, WorldCatalog.Find(run.World) ?? ZooBugs.All.First(b => b.World == run.World).Home)

@@ -8,8 +8,8 @@ internal abstract class WorldScene<TWorld>(TWorld world) : Scene where TWorld : 
 {
     protected TWorld World { get; private set; } = world;
 
-    /// <summary>Returns a rank that orders the possible events: the event with the lowest rank happens first. Returns
-    /// null if only a script command or a timeout can cause the event.</summary>
+    /// <summary>Returns the priority of a simulated event; the lowest number goes first. Returns null for an event that
+    /// only a script command or a timeout can cause.</summary>
     protected abstract int? Rank(string kind, Move move);
 
     /// <summary>Adds a simulated event to the trace.</summary>

@@ -38,8 +38,8 @@ public class ClusterChecksTests
     private sealed class ElectsAnyLiveReplica(ControllerSettings settings)
         : Controller(settings with { UncleanLeaderElection = true });
 
-    /// <summary>This controller sends a smaller ISR to the brokers, but leaves the old members in the stored
-    /// ISR.</summary>
+    /// <summary>A controller with a deliberate bug: when it shrinks an ISR, it tells the brokers but keeps the removed
+    /// replicas in ZooKeeper's copy of the ISR.</summary>
     private sealed class KeepsOldIsr(ControllerSettings settings) : Controller(settings)
     {
         protected override MetadataOperation WriteOf(ControllerState s, Change change)

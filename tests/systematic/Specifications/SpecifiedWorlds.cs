@@ -16,8 +16,8 @@ public class SpecifiedWorldTests
         Assert.Empty(result.Reached.Where(goal => goal.Value == 0).Select(goal => goal.Key));
     }
 
-    /// <summary>An event must never modify the state from which it starts, because the tool that shortens failed runs
-    /// reuses earlier states.</summary>
+    /// <summary>Tests that a simulated event creates a new state and leaves the old state unchanged. Old states are
+    /// reused when a failed run is shortened.</summary>
     [Theory, MemberData(nameof(Names))]
     public void An_event_has_the_same_result_when_it_is_repeated_after_the_run(string name) =>
         Assert.Empty(Simulation(name).Accept(new Repeater()));
@@ -25,8 +25,8 @@ public class SpecifiedWorldTests
     private static Stage Simulation(string name) =>
         SpecifiedWorlds.All.Single(world => world.Name == name).Unguarded(new(Rules.True, []));
 
-    /// <summary>Makes one random run, repeats each of its events, and returns the events whose results
-    /// differ.</summary>
+    /// <summary>Checks that a simulation is deterministic. Executes each event of a random run twice, and returns the
+    /// events that gave two different results.</summary>
     private sealed class Repeater : IStageVisitor<List<Move>>
     {
         public List<Move> Visit<TWorld>(Func<TWorld> make, int nodes) where TWorld : class, IWorld<TWorld>

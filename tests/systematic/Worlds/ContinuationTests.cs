@@ -7,9 +7,9 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Tests simulations that start from the state of a real cluster. The test data describes a real server by its
-/// role, its epoch, and its last log entry of each epoch. It describes a simulated server by its role and all its log
-/// entries.</summary>
+/// <summary>Tests simulations that start from the state of a real cluster. A test's input gives each real server's
+/// role, epoch, and last log entry per epoch. The expected result gives each simulated server's role and whole
+/// log.</summary>
 public sealed class ContinuationTests
 {
     [Theory]
@@ -105,8 +105,8 @@ public sealed class ContinuationTests
     public void A_mistyped_name_is_rejected(string name) =>
         Assert.Throws<InvalidDataException>(() => new Scenario(name).Stage());
 
-    /// <summary>Creates a simulation from the state of a real log, checks that random runs break no invariant, and
-    /// returns the simulation's first state.</summary>
+    /// <summary>Creates a simulation that starts from the given replicated log, and returns its initial state. Also
+    /// checks that random runs from this state break no invariant.</summary>
     private static TWorld Start<TWorld>(ReplicatedLog log) where TWorld : class, IWorld<TWorld>
     {
         var stage = new Scenario(Address.Parse(new Continuation(log).Link("")).World).Stage();

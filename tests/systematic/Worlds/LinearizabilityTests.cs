@@ -5,8 +5,8 @@ using Reference.Worlds.Services;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Tests two ways to check the responses of servers. One check looks for an order of the requests that
-/// explains all responses, and the other check uses invariants.</summary>
+/// <summary>Tests two ways to check the responses of servers: searching for a linearizable order of the requests, and
+/// evaluating invariants.</summary>
 public class LinearizabilityTests
 {
     private static readonly SessionId Ann = new(1), Bob = new(2);

@@ -34,8 +34,8 @@ public class WaitsForTheDead(PeerSettings settings) : Peer(settings)
     protected override Step OnLeaderSilent(NodeState s) => new(s, [new SetAlarm(Alarm.LeaderSilent)]);
 }
 
-/// <summary>A bug: a server follows a leader only because other servers follow this leader. The leader may already be
-/// dead.</summary>
+/// <summary>A bug: a server follows a leader based only on reports from other followers, without hearing from the
+/// leader itself. The leader may already be dead.</summary>
 public class TrustsVotesFromOutside(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>

@@ -8,8 +8,8 @@ using Step =
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Replaces rules for idempotent producers by wrong rules. The simulated runs must notice each wrong
-/// rule.</summary>
+/// <summary>Injects bugs into the protocol rules for idempotent producers, and tests that simulated runs find each
+/// bug.</summary>
 public class SimulatedProducerTests
 {
     private static readonly SortedDictionary<string, (string Invariant, Func<BrokerId, Replica> Make)> Mutants =

@@ -226,8 +226,8 @@ public class GroupConsumer(ConsumerGroupSettings settings)
         s.Generation >= 0 && s.Phase is not (ConsumerPhase.Joining or ConsumerPhase.Syncing) && !s.Owned.IsEmpty
             && nowMs - s.HeardMs >= settings.SessionTimeoutMs;
 
-    /// <summary>The application closes the consumer, so the member immediately leaves its group. Only a static member
-    /// stays in the group, because static members often restart soon.</summary>
+    /// <summary>The application closes the consumer, which immediately leaves its group. A static member doesn't leave,
+    /// because it is likely to restart soon.</summary>
     [Rule("GROUP-MEMBER-9")]
     protected virtual Step OnClosing(ConsumerState s) =>
         new(s with { Phase = ConsumerPhase.Closed, Owned = [] }, s.Member.Length > 0 && settings.Instance is null

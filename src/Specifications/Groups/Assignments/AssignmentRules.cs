@@ -79,8 +79,8 @@ internal static class AssignmentRules
         }
     }
 
-    /// <summary>Returns whether the members keep as many of their previous partitions as a balanced assignment allows.
-    /// Always returns true if the members subscribe to different topics.</summary>
+    /// <summary>Returns whether a new assignment moves as few partitions between group members as is possible for a
+    /// balanced result. Always returns true if the members subscribe to different topics.</summary>
     private static bool KeepsMost(AssignmentTask task, Dictionary<TopicPartition, string> owners)
     {
         var wanted = task.Wanted.ToList();

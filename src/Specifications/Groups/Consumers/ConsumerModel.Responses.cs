@@ -61,8 +61,9 @@ internal sealed partial class ConsumerModel
         if (IsJoining) _awaited = null;
     }
 
-    /// <summary>Handles the loss of the member's coordinator (GROUP-MEMBER-8). The member looks for the new coordinator
-    /// immediately, or at the application's next poll if the member was joining its group.</summary>
+    /// <summary>Handles a consumer's loss of contact with its coordinator (GROUP-MEMBER-8). Normally, the consumer
+    /// looks for the new coordinator immediately. A consumer that was joining its group waits until the application
+    /// polls again.</summary>
     private void LoseCoordinator()
     {
         if (IsJoining) _awaited = null;

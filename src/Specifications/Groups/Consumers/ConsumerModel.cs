@@ -14,8 +14,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
 
     private List<ConsumerEffect> _effects = [];
 
-    /// <summary>The unfinished step of joining the group, such as a JoinGroup request without a response. The value is
-    /// null if no such step is in progress.</summary>
+    /// <summary>The operation that the member is waiting for while it joins its group, such as a JoinGroup request.
+    /// Null if there is none.</summary>
     private ConsumerEffect? _awaited;
 
     /// <summary>Whether the member has a current assignment. The value becomes false when the member loses its
@@ -33,8 +33,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>The effects that the real member must return for the latest input. For a log message (<c>Say</c>), the
-    /// real text only has to contain the expected text.</summary>
+    /// <summary>The effects that the consumer under test must return for the latest input. A log message (<c>Say</c>)
+    /// matches if it contains the expected text.</summary>
     public IReadOnlyList<ConsumerEffect> Effects => _effects;
 
     public ImmutableArray<long> Deadlines => [PollDueMs, _heartbeatDueMs, _sessionEndMs];
@@ -125,8 +125,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
         Id = "";
     }
 
-    /// <summary>Takes the member out of its group's current generation. The member loses its partitions, and reports
-    /// the reason.</summary>
+    /// <summary>Removes the member from its group's current generation, and takes away its partitions. The effect
+    /// <c>report</c> says why the member was removed.</summary>
     private void DropOut(ConsumerEffect report)
     {
         if (!Owned.IsEmpty) _effects.Add(new Lose(Owned));

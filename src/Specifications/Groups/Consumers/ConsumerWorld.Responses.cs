@@ -71,7 +71,8 @@ internal sealed partial class ConsumerWorld
             is [SendSync sync]) Report(OnlyLeaderAssigns.SameItems([], sync.Assignments.Keys));
     }
 
-    /// <summary>Makes the member the leader of a random group, and checks how it divides the partitions.</summary>
+    /// <summary>Makes the consumer under test the leader of a randomly generated group, and checks the partition
+    /// assignment that the consumer computes.</summary>
     private void MakeLeader(SendJoin join, JoinAnswer response)
     {
         var task = AssignmentTask.Draw(Dice, [response.Member, OtherMember]);

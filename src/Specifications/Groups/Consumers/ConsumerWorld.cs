@@ -40,8 +40,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
     /// yet.</summary>
     private ImmutableArray<ConsumerEffect> _open = [];
 
-    /// <summary>The requests that the member sent before their connection broke. Their responses can still arrive much
-    /// later.</summary>
+    /// <summary>The member's requests that were in flight when a connection broke. Responses to these requests can
+    /// still arrive much later.</summary>
     private ImmutableArray<ConsumerEffect> _late = [];
 
     private enum Event { Start, Poll, Tick, Respond, Restart, Refuse, RespondLate, Pause, Disconnect, Close, Recover }

@@ -18,12 +18,13 @@ internal sealed class CoordinatorModel(GroupSettings settings)
 
     public ImmutableArray<GroupModel> Groups { get; private set; } = NewGroups(settings);
 
-    /// <summary>The responses and log operations that the real coordinator must return for the latest input.</summary>
+    /// <summary>The responses and log operations that the coordinator under test must produce for the latest
+    /// input.</summary>
     public Expectation Expected { get; private set; } = new(0, 0);
 
     public GroupModel this[string name] => Groups[Names.IndexOf(name)];
 
-    /// <summary>Returns a copy of this model that has processed the given input.</summary>
+    /// <summary>Applies an input to a copy of this model, and returns the copy.</summary>
     public CoordinatorModel After(GroupInput input, long nowMs)
     {
         var next = (CoordinatorModel)MemberwiseClone();

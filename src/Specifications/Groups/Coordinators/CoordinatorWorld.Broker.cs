@@ -10,8 +10,8 @@ internal sealed partial class CoordinatorWorld
     private ImmutableArray<GroupTimer> _timers = [];
     private ImmutableArray<long> _unanswered = [];
 
-    /// <summary>Whether the log may contain a change although the coordinator was told that writing this change
-    /// failed.</summary>
+    /// <summary>Whether an append that was reported to the coordinator as failed may have reached the log
+    /// anyway.</summary>
     private bool _isLogInDoubt;
 
     /// <summary>Starts the broker's process. Only the log survives a restart.</summary>
@@ -106,8 +106,8 @@ internal sealed partial class CoordinatorWorld
         Give(new AppendFailed(append.Number, Dice.AnyOf(GroupError.NotAvailable, GroupError.NotCoordinator), _nowMs));
     }
 
-    /// <summary>Simulates that the broker stops being the coordinator, so only some of its unfinished appends reach the
-    /// log. The broker may still receive a result for each unfinished append later.</summary>
+    /// <summary>Simulates what happens to unfinished appends when the broker stops being the coordinator: only some
+    /// reach the log. A result for each append may still arrive later.</summary>
     private void CutOffAppends()
     {
         _log = _log.AddRange(_appends.Take(Dice.Below(_appends.Length + 1)).SelectMany(append => append.Records));
@@ -131,8 +131,8 @@ internal sealed partial class CoordinatorWorld
         (_unread, _isLogInDoubt) = (_log, false);
     }
 
-    /// <summary>Takes the next step in starting a coordinator: elects the broker, reads some records, or reports the
-    /// end of the log.</summary>
+    /// <summary>Simulates the next step of a group coordinator's startup. The broker becomes the coordinator, reads
+    /// some records from the log, or reaches the end of the log.</summary>
     private void ContinueLoading()
     {
         var epoch = _model.Epoch ?? -1;

@@ -17,7 +17,8 @@ internal sealed partial class CoordinatorWorld(Rules rules) : DrawnWorld<Coordin
     private int _groupSize, _staticPercent;
     private long _nowMs, _token;
 
-    /// <summary>For how many more simulation events the coordinator's log is stalled, and finishes no write.</summary>
+    /// <summary>The remaining duration of a simulated stall, counted in events. During a stall, no write to the
+    /// coordinator's log completes.</summary>
     private int _stalledEvents;
 
     private enum Event

@@ -20,7 +20,8 @@ internal sealed class Expectation(long nowMs, long lastAppend)
 
     public void Respond(GroupRequest request, GroupAnswer response) => Effects.Add(new Answer(request.Token, response));
 
-    /// <summary>Expects a response that contains an error code and no data.</summary>
+    /// <summary>Records that the coordinator must respond to the given request with an error code and no
+    /// data.</summary>
     public void Respond(GroupRequest request, GroupError error) => Respond(request, request switch
     {
         JoinRequested join => new JoinAnswer(error, NoGeneration, null, null, join.Member, []),
@@ -31,7 +32,8 @@ internal sealed class Expectation(long nowMs, long lastAppend)
         _ => new GroupAnswer(error),
     });
 
-    /// <summary>Expects an append to the coordinator's log, and returns this append.</summary>
+    /// <summary>Records that the coordinator is expected to append the given records to its log. Returns the expected
+    /// effect.</summary>
     public Append Append(IEnumerable<GroupRecord> records)
     {
         var append = new Append(++LastAppend, [.. records]);

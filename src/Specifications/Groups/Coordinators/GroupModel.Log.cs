@@ -31,7 +31,7 @@ internal sealed partial class GroupModel
             _expect.Respond(request, GroupError.NotCoordinator);
     }
 
-    /// <summary>Returns the inputs of type <c>T</c> whose changes are still being written to the coordinator's
+    /// <summary>Returns the inputs of type <c>T</c> that are still waiting for a write to the coordinator's
     /// log.</summary>
     private IEnumerable<T> Writing<T>() => _writes.Select(write => write.Cause).OfType<T>();
 
@@ -47,8 +47,8 @@ internal sealed partial class GroupModel
         return new(name, future.Snapshot());
     }
 
-    /// <summary>Writes the new id of a restarted static member to the log. Each record replaces the group's earlier
-    /// records, so it also includes the new ids of other restarting members.</summary>
+    /// <summary>Writes the new id of a restarted static member to the coordinator's log. The record also includes the
+    /// new ids of other restarting members, because it replaces the group's earlier records.</summary>
     private void StoreNewId(MemberModel member, JoinRequested join)
     {
         List<JoinRequested> restarts = [.. Writing<JoinRequested>(), join];
@@ -58,8 +58,8 @@ internal sealed partial class GroupModel
 
     private void StoreEmptyGroup() => Store(null, [new GenerationRecord(name, Snapshot())]);
 
-    /// <summary>Tries again to write to the log that the group is empty. While the group is being deleted, the write is
-    /// postponed, because it would bring the group back.</summary>
+    /// <summary>Retries writing the log record that marks the group as empty. If the group is being deleted, the retry
+    /// is postponed, because the record would recreate the group.</summary>
     private void StoreEmptyGroupAgain()
     {
         _dueMs = IsBeingDeleted ? NowMs + settings.StoreRetryMs : null;

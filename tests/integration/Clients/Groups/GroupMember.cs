@@ -23,7 +23,7 @@ internal sealed class GroupMember : IAsyncDisposable
 
     public IReadOnlyCollection<Read> Records => _read;
 
-    /// <summary>The last lines that the process has printed, without the records. They help to explain a failed
+    /// <summary>The last diagnostic lines that the consumer process has printed. They help to explain a failed
     /// test.</summary>
     public string Errors => string.Join('\n', _errors.TakeLast(30));
 

@@ -3,8 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Systematic.Replication.Controllers;
 
-/// <summary>In these tests, a partition's leader loses power and registers again, while the controller's write to the
-/// leader's earlier registration is in flight.</summary>
+/// <summary>Tests a race between the controller and a partition's leader. While the controller is updating the leader's
+/// registration znode, the leader loses power, restarts and registers again.</summary>
 public class OverwrittenRegistrationTests
 {
     private static readonly BrokerId Leader = new(3);

@@ -378,7 +378,8 @@ public sealed class SmallCluster
                     ? broker.Epoch : BrokerEpoch.Unknown));
     }
 
-    /// <summary>Lets a broker read a request that a controller sent before the connection broke.</summary>
+    /// <summary>Delivers a delayed request to a broker. A controller sent this request on a connection that has since
+    /// broken.</summary>
     public void ReadLate(Node broker)
     {
         if (broker.Late.Count == 0) return;
