@@ -37,7 +37,7 @@ public enum DiskLoss
 /// <param name="cluster">A running cluster.</param>
 public sealed class DiskLosses(LocalCluster cluster)
 {
-    /// <summary>How many records the benchmark sends to the cluster each time that it tests a damaged disk.</summary>
+    /// <summary>The number of records that the benchmark sends in each test of a damaged disk.</summary>
     public const int Records = 200;
 
     private const string Topic = "disks";
@@ -116,8 +116,8 @@ public sealed class DiskLosses(LocalCluster cluster)
             throw new InvalidOperationException($"the topic {Topic} can't be created: {created[0].Error}");
     }
 
-    /// <summary>Damages the disk of one broker while all brokers are stopped. Returns the number of lost records, plus
-    /// 1 if the committed offset of a consumer group is lost.</summary>
+    /// <summary>Damages the disk of one broker while all brokers are stopped. Returns the number of lost records. If
+    /// the consumer group's committed offset is lost, it counts as one more record.</summary>
     public async Task<int> RoundAsync(DiskLoss loss, bool kill, int victim)
     {
         await ProduceAsync();

@@ -35,7 +35,7 @@ public static class Footprint
         return 0;
     }
 
-    /// <summary>Requests the metrics of all six processes every five seconds, as Prometheus would.</summary>
+    /// <summary>Requests the metrics of each process in the cluster every five seconds, as Prometheus would.</summary>
     public static async Task ScrapeAsync(LocalCluster cluster, CancellationToken ending)
     {
         using var http = new HttpClient();
@@ -47,7 +47,8 @@ public static class Footprint
         }
     }
 
-    /// <summary>Starts a new cluster, and returns the time until three replicas of a new topic have a record.</summary>
+    /// <summary>Starts a new cluster and sends one record to a new topic. Returns the time from the cluster's start
+    /// until three replicas have stored the record.</summary>
     private static async Task<TimeSpan> FirstRecordAsync(LocalCluster cluster)
     {
         using var client = ClusterProbe.Client(cluster.Bootstrap, "bench");

@@ -2,8 +2,8 @@ using Reference.Commands;
 
 namespace Reference.Bench;
 
-/// <summary>Compares the speed of several builds of the servers. The builds take turns, so a slow minute of the machine
-/// affects all builds alike.</summary>
+/// <summary>Compares the speed of several builds of the servers. The builds are measured in alternation, so that a
+/// temporary slowdown of the machine affects them all alike.</summary>
 public static class Pairs
 {
     /// <param name="programs">The executable of each build. The first build is compared with each other build.</param>

@@ -20,8 +20,8 @@ public static class Starts
     /// the benchmark can also measure slow starts.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Starts several ensembles, one after the other. Returns the exit code 1 if a server took longer than the
-    /// given limit.</summary>
+    /// <summary>Measures how quickly ensembles start. Returns the exit code 1 if any server needs longer than
+    /// <c>limit</c> to start.</summary>
     public static async Task<int> RunAsync(string? dir, int times, TimeSpan limit)
     {
         // The first test also compiles this program's client, so it doesn't count.

@@ -35,7 +35,8 @@ internal sealed class AddToMethod
 
     public ImmutableArray<Diagnostic> Errors => _errors.ToImmutable();
 
-    /// <summary>Reports a compile error at a member, or at the name of the type.</summary>
+    /// <summary>Reports a compile error. The error points to <c>member</c> if one is given, and otherwise to the name
+    /// of the type being processed.</summary>
     public void Fail(string message, ISymbol? member = null) =>
         _errors.Add(Diagnostic.Create(Problem, member?.Locations.FirstOrDefault() ?? _location, message));
 
@@ -112,8 +113,8 @@ internal sealed class AddToMethod
     private static ITypeSymbol NotNull(ITypeSymbol type) => type.IsValueType ? ((INamedTypeSymbol)type).TypeArguments[0]
         : type.WithNullableAnnotation(NullableAnnotation.NotAnnotated);
 
-    /// <summary>Generates code that adds a collection's elements and then its size to a fingerprint. A collection is
-    /// supported only if its elements have the same order in every run.</summary>
+    /// <summary>Generates code that adds a collection to a fingerprint: first the elements, then their count. Only
+    /// collections with a deterministic order are supported.</summary>
     private void AddAll(Field field, ITypeSymbol type, string value)
     {
         var elements = type is IArrayTypeSymbol array ? [array.ElementType]

@@ -26,8 +26,8 @@ internal static class Fields
         for (var next = type; next is { SpecialType: SpecialType.None }; next = next.BaseType) yield return next;
     }
 
-    /// <summary>Returns the fields of a type and of its base classes, sorted by name. So their order doesn't depend on
-    /// the order of files or members.</summary>
+    /// <summary>Returns the fields of a type and of its base classes. The fields are sorted by name, so that the order
+    /// of their declarations doesn't matter.</summary>
     public static IEnumerable<Field> Of(INamedTypeSymbol type)
     {
         // The mark of a positional parameter stands at the parameter, and not at its property.

@@ -13,8 +13,8 @@ internal sealed record Options(string Root, string Core, ulong Seed, int Count, 
 /// simulations or unit tests detect each change.</summary>
 internal sealed class Experiment(Options options) : IDisposable
 {
-    /// <summary>The factor by which the simulations' time limit is multiplied for the baseline run, which has no
-    /// mutants. The extra time lets the baseline run reach rarely executed code.</summary>
+    /// <summary>A multiplier for the time limit when simulations run on the unmutated code. The extra time lets them
+    /// reach rarely executed lines.</summary>
     private const int ControlFactor = 10;
 
     private readonly Dictionary<string, string> _equivalents = Equivalents.Parse(
@@ -51,8 +51,8 @@ internal sealed class Experiment(Options options) : IDisposable
         return chosen;
     }
 
-    /// <summary>Copies this program to a temporary folder, and compiles the mutated protocols and their unit tests into
-    /// that folder.</summary>
+    /// <summary>Copies the mutation testing tool to a temporary folder. Then compiles the mutated protocol code and its
+    /// unit tests into that folder.</summary>
     private void Build(Dictionary<string, Compilation> projects, Mutant[] mutants)
     {
         foreach (var file in Directory.EnumerateFiles(AppContext.BaseDirectory))

@@ -2,7 +2,8 @@ using Reference.Mutation.Running;
 
 namespace Reference.Mutation;
 
-/// <summary>Does the work of the command <c>mutate</c>, which has already checked the user's options.</summary>
+/// <summary>The mutation testing program. The <c>mutate</c> command validates the user's options, and then starts this
+/// program.</summary>
 internal static class Program
 {
     private static int Main(string[] arguments)

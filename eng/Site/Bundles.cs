@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Reference.Site;
 
-/// <summary>Joins the assemblies of the web page into two files, which a browser loads faster than many small
+/// <summary>Packs the web page's .NET assemblies into two files, which a browser loads faster than many small
 /// files.</summary>
 /// <remarks>A bundle begins with one line of JSON that gives the name and the length of each assembly. The bytes of the
 /// assemblies follow in the same order.</remarks>

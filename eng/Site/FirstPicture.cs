@@ -30,6 +30,7 @@ public sealed class FirstPicture : IErrorBoundaryLogger
         File.WriteAllText(index, File.ReadAllText(index).Replace(Place, html, StringComparison.Ordinal));
     }
 
-    /// <summary>Makes the build fail if a component throws an exception.</summary>
+    /// <summary>Makes the build fail if a Blazor component throws an exception while the web site's start page is
+    /// rendered.</summary>
     public ValueTask LogErrorAsync(Exception exception) => ValueTask.FromException(exception);
 }

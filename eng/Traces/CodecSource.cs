@@ -59,7 +59,8 @@ internal sealed class CodecSource(INamedTypeSymbol codec)
     private static IEnumerable<INamedTypeSymbol> WithBases(INamedTypeSymbol type) =>
         type.BaseType is { } parent ? WithBases(parent).Prepend(type) : [type];
 
-    /// <summary>Lets <c>WriteAny</c> and <c>ReadAny</c> handle a type and all its subclasses.</summary>
+    /// <summary>Adds a type and all its subclasses to the types that the generated methods <c>WriteAny</c> and
+    /// <c>ReadAny</c> support.</summary>
     private void AddNamed(INamedTypeSymbol parent)
     {
         foreach (var type in parent.ContainingNamespace.GetTypeMembers())

@@ -6,8 +6,8 @@ using Reference.Wire.Traces;
 
 namespace Reference.Broker;
 
-/// <summary>Records a broker's steps in a trace file, and checks the broker's invariants. The broker's settings turn
-/// each of these functions on or off.</summary>
+/// <summary>Records a broker's steps in a trace file, and checks the broker's invariants. Tracing and checking can each
+/// be turned off in the broker's settings.</summary>
 public sealed class BrokerWatch : IDisposable
 {
     private readonly TraceWriter? _trace;
@@ -51,8 +51,8 @@ public sealed class BrokerWatch : IDisposable
         return observers;
     }
 
-    /// <summary>Flushes the trace file after each step of a state machine. The broker uses this class for all state
-    /// machines except partition replicas, whose steps are flushed in batches.</summary>
+    /// <summary>Flushes the trace file after each step of a state machine. Partition replicas don't use this class,
+    /// because the broker flushes their steps in batches.</summary>
     private sealed class Flushing<TState, TInput, TEffect>(TraceWriter trace) : IStepObserver<TState, TInput, TEffect>
     {
         public void Stepped(TState before, TInput input, in Step<TState, TEffect> step) => trace.Flush();

@@ -33,8 +33,8 @@ public sealed record BrokerObservers
 
     public GroupObservers Groups { get; init; } = (_, _) => [];
 
-    /// <summary>A callback that runs whenever the partitions' event loop becomes idle. For example, the callback can
-    /// save the broker's trace file.</summary>
+    /// <summary>A callback that runs whenever the event loop for the broker's partitions becomes idle. It can save the
+    /// broker's trace file, for example.</summary>
     public Action? AfterBatch { get; init; }
 }
 
@@ -76,8 +76,8 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     /// <summary>The address on which the broker listens, or null if the broker hasn't started yet.</summary>
     public IPEndPoint? Endpoint { get; private set; }
 
-    /// <summary>Gives the admin port information about this broker. The broker replaces this object while it
-    /// starts.</summary>
+    /// <summary>The source of the broker status that the admin port shows. During startup, this is a placeholder that
+    /// reports the broker's progress.</summary>
     public IMonitored Monitored { get; private set; } =
         new StartingBroker(settings.BrokerId, "connecting to the ensemble");
 
@@ -245,8 +245,8 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         _cluster!.ClusterId = cluster;
     }
 
-    /// <summary>Stores the new broker epoch after this broker has registered in ZooKeeper. The first registration also
-    /// starts the controller code, which expects this broker to be registered.</summary>
+    /// <summary>Stores the new broker epoch after this broker has registered in ZooKeeper. The first call also starts
+    /// the broker's controller state machine, which requires a registered broker.</summary>
     private void OnRegistered(BrokerEpoch epoch)
     {
         _cluster!.SelfEpoch = epoch;

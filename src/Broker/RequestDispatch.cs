@@ -70,8 +70,8 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         return null;
     }
 
-    /// <summary>Carries out a controller's command after all earlier commands. If the command has an unknown controller
-    /// epoch, the broker first reads the latest epoch from ZooKeeper.</summary>
+    /// <summary>Carries out a controller's command after all earlier commands have finished. If the broker doesn't know
+    /// the command's controller epoch, it first reads the latest controller epoch from ZooKeeper.</summary>
     /// <remarks>Other commands don't wait for this read.</remarks>
     private async Task<T> Obey<T>(int controllerEpoch, Func<Task<T>> order)
     {

@@ -22,7 +22,8 @@ public sealed record ClusterAccess(INetwork Network, IClock Clock, IReadOnlyList
     /// <summary>Creates a Kafka client.</summary>
     public ClusterClient ToBrokers() => new(Network, Clock, Brokers, "chaos");
 
-    /// <summary>Starts a ZooKeeper client. Without an address, the client connects to any server.</summary>
+    /// <summary>Starts a ZooKeeper client. If <c>address</c> is null, the client picks one of the ensemble's
+    /// servers.</summary>
     public ZooKeeperClient ToEnsemble(string? address = null)
     {
         address ??= string.Join(',', Servers.Select(server => server.Address));

@@ -39,8 +39,8 @@ public static class FaultPlan
 
     private const int AtOnceMs = 0, SpreadMs = 1500, LongestMs = 8000;
 
-    /// <summary>The choices for how many ensemble servers and brokers are hit by faults together. <c>Weight</c> is the
-    /// probability of a choice, in percent.</summary>
+    /// <summary>Each entry says how many ensemble servers and how many brokers fail at the same time. <c>Weight</c> is
+    /// the probability, in percent, that the entry is chosen.</summary>
     private static readonly (int Servers, int Brokers, int Weight)[] Sizes =
         [(0, 1, 28), (1, 0, 22), (1, 1, 22), (0, 2, 6), (0, 3, 4), (2, 0, 6), (3, 0, 3), (2, 2, 3), (3, 3, 6)];
 

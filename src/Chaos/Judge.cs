@@ -49,8 +49,8 @@ public sealed class Judge
     /// <summary>Reports a part of the cluster that still doesn't work after the last fault.</summary>
     public void NotHealed(string what) => _findings.Add(Broken.NotHealed, what);
 
-    /// <summary>Called each time that the test has read back all records. <see cref="Summary"/> reports the lowest
-    /// number of records found in any such read.</summary>
+    /// <summary>Records the result of one pass in which the test read back all records. <see cref="Summary"/> reports
+    /// the lowest record count of all passes.</summary>
     public void ReadBack(RecordReading reading)
     {
         reading.End();

@@ -9,7 +9,8 @@ public sealed class OwnerJudge(Findings findings)
 {
     private readonly ConcurrentDictionary<(int Generation, TopicPartition Partition), string> _owners = [];
 
-    /// <summary>Checks the partitions that a member has got from the group's coordinator.</summary>
+    /// <summary>Records the partitions assigned to a group member. Reports a violation if two members got the same
+    /// partition in one generation.</summary>
     public void Assign(string member, int generation, IEnumerable<TopicPartition> partitions)
     {
         foreach (var partition in partitions)

@@ -40,8 +40,8 @@ public sealed class RecordJudge
         Interlocked.Increment(ref _acknowledged);
     }
 
-    /// <summary>Remembers that a consumer has read a record. The record must then keep its offset, even if its producer
-    /// never got an acknowledgement.</summary>
+    /// <summary>Remembers that a consumer has read a record. From now on, the record must stay at this offset in the
+    /// log, even if its producer never got an acknowledgement.</summary>
     public void Consume(string topic, int partition, long offset, ReadOnlySpan<byte> value)
     {
         var record = NumberedRecord.TryRead(value, out var producer, out var number) ? Pack(producer, number) : None;
@@ -85,8 +85,8 @@ public sealed class RecordJudge
                 $"consumers were never given {count} acknowledged records; the first is {first}");
     }
 
-    /// <summary>Starts a check of all records in all topics. The caller must pass each record to the returned
-    /// object.</summary>
+    /// <summary>Returns an object that verifies the contents of all topics. The caller must read every record and pass
+    /// it to this object.</summary>
     /// <param name="where">The place where the records are read, for messages.</param>
     public RecordReading BeginReading(string where) => new(this, where);
 
@@ -121,8 +121,8 @@ public sealed class RecordJudge
         lock (_gate) return _places[producer].Count;
     }
 
-    /// <summary>Returns the name of the record that a consumer read at the given offset, if it isn't the expected
-    /// record. Otherwise, returns null.</summary>
+    /// <summary>Checks whether a consumer read a wrong record at the given offset. Returns the name of the wrong
+    /// record, or null if there is none.</summary>
     internal string? ConsumedOther(string topic, int partition, long offset, int producer, int number)
     {
         lock (_gate)

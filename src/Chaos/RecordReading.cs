@@ -2,8 +2,8 @@ using System.Collections;
 
 namespace Reference.Chaos;
 
-/// <summary>Compares the records in all topics with the acknowledged records. The caller passes the records of each
-/// partition in the order of their offsets.</summary>
+/// <summary>Checks the records read back from the cluster against those that the brokers acknowledged. The caller must
+/// pass each partition's records in offset order.</summary>
 public sealed class RecordReading
 {
     private readonly RecordJudge _judge;
@@ -18,8 +18,8 @@ public sealed class RecordReading
         _seen = [.. judge.Producers.Select(p => new Seen(judge.CountOf(p.Id)))];
     }
 
-    /// <summary>The number of acknowledged records that were found when the logs were read back. If compaction has
-    /// removed a record, a later record with the same key counts in its place.</summary>
+    /// <summary>The number of acknowledged records that were found when the logs were read back. A record removed by
+    /// compaction counts as found if a later record has the same key.</summary>
     /// <remarks>The number is complete after <see cref="End"/>.</remarks>
     public long Found { get; private set; }
 
@@ -108,8 +108,8 @@ public sealed class RecordReading
 
         public NumberSet Numbers { get; } = new();
 
-        /// <summary>A test producer numbers its records. For each partition, this is the highest of these numbers that
-        /// has been read back so far.</summary>
+        /// <summary>The highest record number read back so far from each partition. The numbers are assigned by the
+        /// test producer that sent the records.</summary>
         public Dictionary<int, int> Greatest { get; } = [];
     }
 

@@ -12,8 +12,8 @@ internal sealed class Register(ZooKeeperClient client, RegisterJudge judge)
 
     public static Blob DataOf(int value) => Blob.Of(Encoding.ASCII.GetBytes($"{value}"));
 
-    /// <summary>Reads the shared znode, and checks that its version is at least the highest version that any client has
-    /// seen.</summary>
+    /// <summary>Reads the znode that all test clients share. Checks that no client had seen a newer version before the
+    /// read began.</summary>
     public Task ReadAsync() => ReadAtLeast(judge.Newest);
 
     /// <summary>Writes the znode, whatever version the znode has.</summary>

@@ -31,8 +31,8 @@ public sealed class RegisterJudge(Findings findings)
         }
     }
 
-    /// <summary>Checks that the znode version and the value in a response are consistent with all earlier
-    /// operations.</summary>
+    /// <summary>Checks that a server's response is consistent with all earlier operations on the znode. The arguments
+    /// are the znode's version and value according to the response.</summary>
     public void Observe(int version, int value)
     {
         lock (_gate)

@@ -102,8 +102,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
             .Select(figures => figures.First.Writer)];
     }
 
-    /// <summary>Stops the clients that write, and waits for their last responses. Then stops the consumer group after
-    /// it has read everything.</summary>
+    /// <summary>Stops all writing clients, and waits until their last requests are answered. Then waits until the
+    /// consumer group has read all records, and stops the group.</summary>
     /// <returns>The clients that haven't stopped after <paramref name="patience"/>.</returns>
     public async Task<IReadOnlyList<string>> StopAsync(TimeSpan patience)
     {

@@ -62,8 +62,8 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
         }
     }
 
-    /// <summary>Finds out at the end of the test whether this client's session has expired. If it has, the client's
-    /// missing ephemeral znodes aren't reported as data loss.</summary>
+    /// <summary>Checks at the end of a chaos test whether this client's session has expired. An expired session is
+    /// expected to lose its ephemeral znodes, so that loss isn't reported as an error.</summary>
     public async Task SettleAsync()
     {
         while (true)
@@ -128,16 +128,16 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
         }
     }
 
-    /// <summary>Runs an operation on the znode that all clients share. The clients start these operations at the same
-    /// regular times, so that the operations often overlap.</summary>
+    /// <summary>Runs an operation on the znode that all test clients share. Each client first waits for the next
+    /// multiple of a fixed interval, so that their operations often overlap.</summary>
     private async Task Compete(Func<Register, Task> operation)
     {
         await access.Clock.Delay(pace.ZnodeMs - access.Clock.NowMs % pace.ZnodeMs, CancellationToken.None);
         await operation(new(_client, judge.Shared));
     }
 
-    /// <summary>Writes a znode, and then reads and watches a znode of another client. Writes are linearizable, so the
-    /// read must show every write that was acknowledged before this client's write began.</summary>
+    /// <summary>Writes this client's own znode, and then reads and watches another client's znode. The read must
+    /// reflect all writes that were acknowledged before this method was called.</summary>
     private async Task ReadNeighbour()
     {
         var path = $"{Root}/{id % Workload.ZnodeWriters + 1}/0";

@@ -7,7 +7,8 @@ namespace Reference.Checking.Tools;
 /// invariants.</summary>
 public static class ExploreCommand
 {
-    /// <summary>The value of <see cref="Counterexample.Engine"/> in the runs that this command saves.</summary>
+    /// <summary>The value of <see cref="Counterexample.Engine"/> for counterexamples that the <c>explore</c> command
+    /// has found.</summary>
     public const string Engine = "explorer";
 
     /// <summary>Creates the command <c>explore</c> for the given simulations. The parameter <c>example</c> names the

@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Reference.Checking;
 
-/// <summary>The class of a state machine that a simulation creates by reflection. This wrapper tells the native
-/// compiler to keep the constructors of the class.</summary>
+/// <summary>Wraps the type of a state machine, so that simulations can instantiate it by reflection. The wrapper
+/// prevents the Native AOT compiler from removing the type's constructors.</summary>
 public sealed class CoreClass([DynamicallyAccessedMembers(CoreClass.Constructors)] Type type)
 {
     public const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;

@@ -21,14 +21,14 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
     public void Tell(Violation violation, TextWriter to) => Story.Tell(Make(true), violation.In(Name), to);
 
     /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. The function <c>make</c> creates the
-    /// simulation. A simulation created by <c>make(true)</c> must describe its events in words.</summary>
+    /// simulation, and its argument says whether events must be described in words.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
         where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
         tells => new Stage<TWorld>(() => make(tells)) { World = name, Nodes = 1 });
 
-    /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. In every state, the search also calls
-    /// <c>judge</c>, which returns a broken invariant or null.</summary>
+    /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. The optional function <c>judge</c> is
+    /// an extra check of every state, and returns a violated invariant or null.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<TWorld> make,
         Func<TWorld, Broken?>? judge = null) where TWorld : class, IWorld<TWorld> => new(name, says,
         request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),

@@ -128,8 +128,8 @@ public static class Explorer
             names.Select((name, i) => KeyValuePair.Create(name, _workers.Sum(w => counts(w)[i])))
                 .ToImmutableSortedDictionary(StringComparer.Ordinal);
 
-        /// <summary>Returns the run that led to a given state. To find the events of this run, the method follows the
-        /// recorded steps from the initial state.</summary>
+        /// <summary>Reconstructs the run that led to an invariant violation, by replaying the recorded steps from the
+        /// initial state.</summary>
         private Violation Way(uint number, Broken broken)
         {
             var steps = new Stack<int>();
@@ -309,8 +309,8 @@ public static class Explorer
             return way;
         }
 
-        /// <summary>Returns whether the explorer can skip an event here, because the same events in another order lead
-        /// to the same state.</summary>
+        /// <summary>Returns whether the state search can skip an event. It can if swapping this event with the previous
+        /// one leads to the same state.</summary>
         protected bool IsFoundElsewhere(Move move, in TState next)
         {
             if (_from == Origin) return false;

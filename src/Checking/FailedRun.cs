@@ -29,6 +29,7 @@ public sealed record Finding(string World, ulong Seed, ImmutableArray<Move> Move
 /// <summary>A failed run that the explorer has found. <c>Initial</c> is the index of the run's initial state.</summary>
 public sealed record Violation(int Initial, ImmutableArray<Move> Moves, Broken Broken) : FailedRun(Moves, Broken)
 {
-    /// <summary>Adds the name of the simulation to this run, so that the run can be drawn and saved.</summary>
+    /// <summary>Converts this failed run into a <c>Finding</c>, which can be drawn and saved. <c>world</c> is the name
+    /// of the simulation that produced the run.</summary>
     public Finding In(string world) => new(world, 0, Moves, Broken) { Kinds = Kinds, CycleLength = CycleLength };
 }

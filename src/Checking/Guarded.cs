@@ -82,7 +82,7 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
 /// <summary>Reports a broken invariant when a state machine throws an exception.</summary>
 public static class Thrown
 {
-    /// <summary>The name of the invariant that is broken when a state machine throws an exception.</summary>
+    /// <summary>The invariant name under which simulations report an exception from a state machine.</summary>
     public const string Claim = "TOTAL";
 
     /// <summary>Returns whether a bug in a protocol's state machine could have caused this exception. Other exceptions,

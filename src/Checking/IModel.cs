@@ -46,8 +46,8 @@ public interface IModel<TState>
         return false;
     }
 
-    /// <summary>Returns whether a state is intermediate. In an intermediate state, one node is between two steps, and
-    /// no other node may act. The explorer doesn't store such states.</summary>
+    /// <summary>Returns whether a node is partway through a sequence of steps that other nodes can't interrupt. The
+    /// explorer doesn't store such intermediate states.</summary>
     /// <remarks>See <see cref="Successors{TState}.Pass"/>.</remarks>
     bool IsPassing(in TState state) => false;
 }
@@ -64,8 +64,8 @@ public abstract class Successors<TState>
     /// for situation i.</param>
     public abstract void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0);
 
-    /// <summary>Reports the state after a local step, which is a step that other nodes can't observe. The explorer
-    /// continues with the same node, and therefore has fewer states to store.</summary>
+    /// <summary>Reports the state after a node has taken a step that no other node can observe. The search lets that
+    /// node take the next step too, which reduces the number of states to store.</summary>
     /// <remarks>The explorer checks such a state and continues from it at once, but neither counts nor stores it. Runs
     /// in which another node moves first aren't lost. The explorer finds them where this node takes the same step
     /// later.</remarks>

@@ -14,8 +14,9 @@ public interface IPlayable<TSelf> : INarrator<TSelf> where TSelf : class
     /// <summary>Describes an event that can happen in the present state.</summary>
     Choice Describe(Move move);
 
-    /// <summary>Returns the simulation after an event that a user has chosen, or null if the event can't happen. This
-    /// method ignores the limits on faults and requests, and works even after an invariant was broken.</summary>
+    /// <summary>Applies an event chosen by the user, and returns the simulation's new state, or null if the event is
+    /// impossible. The user may exceed the configured numbers of faults and requests, and may continue after an
+    /// invariant violation.</summary>
     /// <remarks>For an event that <c>IWorld.Moves</c> lists, the result is the same as that of <c>IWorld.After</c>.
     /// The result reports a broken invariant only if the invariant is false after this event.</remarks>
     TSelf? Play(Move move);
@@ -49,7 +50,7 @@ public enum ChoiceKind
     /// <summary>An ordinary event at one node, such as a finished write or a client's request.</summary>
     Act,
 
-    /// <summary>The oldest message from one node to another arrives.</summary>
+    /// <summary>A node receives the oldest message that is in flight from a given sender.</summary>
     Deliver,
 
     Restart,
@@ -65,14 +66,14 @@ public enum ChoiceKind
 
     EmptyDisk,
 
-    /// <summary>Any other fault, such as a timeout or an expired session.</summary>
+    /// <summary>A fault that has no value of its own in this enum, such as a timeout or an expired session.</summary>
     OtherFault,
 }
 
 /// <summary>Explains a broken invariant with a short sentence, and two facts that contradict each other.</summary>
 public sealed record Verdict(string Headline, Evidence First, Evidence Second);
 
-/// <summary>A fact that helps to explain an invariant violation. Each explanation has two such facts.</summary>
+/// <summary>One of the two facts that together show a user why an invariant is violated.</summary>
 /// <param name="Text">The fact as a short sentence.</param>
 /// <param name="Detail">Further sentences that support the fact, or an empty text.</param>
 /// <param name="Node">The node that the fact is about, counted from 1. 0 if there is no such node.</param>

@@ -48,7 +48,7 @@ public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
     [NotInFingerprint("a run ends when an invariant is broken")]
     Broken? Broken { get; }
 
-    /// <summary>The situations that this run has reached so far. Bit i is set if the run has reached
+    /// <summary>A bit mask of the coverage goals that this run has reached so far. Bit i stands for
     /// <c>Goals[i]</c>.</summary>
     [NotInFingerprint("it says how a state was reached, not what may come next")]
     ulong Reached { get; }
@@ -58,8 +58,8 @@ public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
     [NotInFingerprint("text for people")]
     IReadOnlyList<string> Trail { get; }
 
-    /// <summary>Whether this is an intermediate state, in which the node that took the last step must also take the
-    /// next one. The explorer doesn't store intermediate states.</summary>
+    /// <summary>Whether this is an intermediate state between two steps that one node must take without interruption.
+    /// The explorer doesn't store intermediate states.</summary>
     /// <remarks>See <see cref="Successors{TState}.Pass"/>.</remarks>
     bool IsPassing => false;
 

@@ -10,15 +10,16 @@ public sealed class Part<T>(T value, int number, ulong hash) where T : IFingerpr
 
     public T Value => value;
 
-    /// <summary>A number that identifies this part of a simulation's state. Two parts of the same type have the same
-    /// number only if they are equal.</summary>
+    /// <summary>A number that identifies the interned value. Different values of the same type never have the same
+    /// number.</summary>
     /// <remarks>The numbers depend on the order in which parts were first seen.</remarks>
     public int Number => number;
 
     /// <summary>The fingerprint of the value.</summary>
     public ulong Hash => hash;
 
-    /// <summary>Returns one hash of this value for each of the given ways to renumber the simulated nodes.</summary>
+    /// <summary>Returns one hash per permutation of the node ids in <c>renamings</c>. Each hash is computed from a copy
+    /// of this value with the ids permuted.</summary>
     /// <remarks>The first result is cached, so all calls must pass the same renamings.</remarks>
     public ulong[] Images<TRenaming>(ImmutableArray<TRenaming> renamings, Func<TRenaming, T, T> rename, ulong seed) =>
         Volatile.Read(ref _images) ?? (_images = [.. renamings.Select(r => Fingerprint.Of(rename(r, value), seed))]);
@@ -50,8 +51,8 @@ public sealed class Remembered<T>
 {
     private readonly ConcurrentDictionary<Key, T> _known = new();
 
-    /// <summary>Returns the result for a key of three numbers. If the cache doesn't contain the result yet, this method
-    /// computes and stores it.</summary>
+    /// <summary>Returns the cached value for the key (<c>one</c>, <c>other</c>, <c>more</c>). If the value is missing,
+    /// computes it with <c>make</c> and caches it.</summary>
     public T Of<TArgument>(int one, int other, long more, Func<TArgument, T> make, TArgument argument)
     {
         var key = new Key((long)one << 32 | (uint)other, more);

@@ -70,12 +70,12 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
             _ => link };
     }
 
-    /// <summary>The node at one end closes the connection. Packets to this node are lost, but packets from this node
-    /// may still arrive.</summary>
+    /// <summary>Closes the connection at the given end. Packets on their way to that end are lost, but packets already
+    /// sent from it may still arrive.</summary>
     public Link Close(int end) => IsOpen(end) ? With(end, false).With(end, [Packet.IsDown]).Ended(1 - end) : this;
 
-    /// <summary>Breaks the connection. For each end, a parameter says whether the packets that are on their way to this
-    /// end still arrive.</summary>
+    /// <summary>Breaks the connection. <c>keepTo0</c> and <c>keepTo1</c> say whether packets in flight still reach end
+    /// 0 and end 1 of the connection, respectively.</summary>
     public Link Break(bool keepTo0, bool keepTo1)
     {
         var link = keepTo0 ? this : With(0, Lost(0));

@@ -19,10 +19,11 @@ public sealed record NodeAction(int Node, string Verb, string Rest, Importance I
 /// actions of each step.</summary>
 public enum Importance
 {
-    /// <summary>The action is shown only if an injected bug causes or prevents it.</summary>
+    /// <summary>Diagrams hide a node's action, unless an injected bug has caused or prevented the action.</summary>
     Hidden,
 
-    /// <summary>The action appears in detailed text diagrams, but not on the web page or in SVG drawings.</summary>
+    /// <summary>An action with this importance appears only in detailed text diagrams, not on the web page or in SVG
+    /// drawings.</summary>
     Detail,
 
     /// <summary>An action with this importance is shown only if nothing more important happens in the same simulation

@@ -42,10 +42,11 @@ public enum NodeRole
 
     Down,
 
-    /// <summary>A running client. The picture of a client shows no disk.</summary>
+    /// <summary>A running client, which diagrams show without a disk.</summary>
     Client,
 
-    /// <summary>The whole ensemble, drawn as one node that stores the metadata of brokers.</summary>
+    /// <summary>The whole ZooKeeper ensemble, which stores the brokers' metadata. Diagrams draw it as a single
+    /// node.</summary>
     Store,
 }
 
@@ -63,7 +64,7 @@ public enum BlockKind
     /// bar.</summary>
     HighWatermark,
 
-    /// <summary>Any other data, such as a vote or a watch.</summary>
+    /// <summary>Data that isn't an epoch, a log entry or a high watermark. Examples are votes and watches.</summary>
     Other,
 }
 

@@ -10,12 +10,12 @@ public sealed class RuleLog
     private readonly Dictionary<string, long> _counts = new(StringComparer.Ordinal);
     private readonly List<string> _steps = [];
 
-    /// <summary>Counts one call of a method that carries out rules. The parameter lists the numbers of these rules,
-    /// separated by spaces.</summary>
+    /// <summary>Counts one use of the given protocol rules. <c>rules</c> contains their ids, separated by
+    /// spaces.</summary>
     public void Note(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
 
-    /// <summary>Counts one use of the given protocol rules by a state machine, and adds the rules to
-    /// <see cref="Steps"/>.</summary>
+    /// <summary>Records that a state machine has applied the given protocol rules. Increments their usage count, and
+    /// adds them to <see cref="Steps"/>.</summary>
     public void NoteStep(string rules)
     {
         Note(rules);
@@ -41,8 +41,8 @@ public static class RuleRecorder
     private const BindingFlags Members = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
     private static readonly ConditionalWeakTable<Type, Type> Recorders = [];
 
-    /// <summary>Finds the methods of a state machine that carry out rules and that a subclass can override. Returns
-    /// each method with the numbers of its rules.</summary>
+    /// <summary>Finds a state machine's overridable methods that implement protocol rules. Returns each method with the
+    /// rule ids from its <c>Rule</c> attributes.</summary>
     public static IEnumerable<(MethodInfo Method, ImmutableArray<string> Rules)> RuleMethods(Type core) =>
         core.GetMethods(Members).Where(m => m.IsVirtual && !m.IsFinal && !m.IsGenericMethodDefinition
             && (m.IsPublic || m.IsFamily || m.IsFamilyOrAssembly))
@@ -50,8 +50,7 @@ public static class RuleRecorder
                 .Distinct().ToImmutableArray())).Where(m => !m.Rules.IsEmpty)
             .OrderBy(m => m.Method.Name, StringComparer.Ordinal);
 
-    /// <summary>Returns a copy of a state machine. Whenever the copy applies a protocol rule, it adds the rule to the
-    /// given log.</summary>
+    /// <summary>Returns a copy of a state machine that records in <c>log</c> which protocol rules it applies.</summary>
     public static TCore Over<TCore>(TCore core, RuleLog log) where TCore : class
     {
         Type recorder;
@@ -61,7 +60,8 @@ public static class RuleRecorder
         return copy;
     }
 
-    /// <summary>Creates an object of the given class, with the settings of an existing state machine.</summary>
+    /// <summary>Creates an instance of <c>type</c>, and copies the settings of the state machine <c>core</c> into
+    /// it.</summary>
     private static object Copy(object core, Type type)
     {
         var copy = RuntimeHelpers.GetUninitializedObject(type);
@@ -91,7 +91,7 @@ public static class RuleRecorder
     }
 }
 
-/// <summary>Creates new classes while the program runs. The checks use them to replace single rules of a state
+/// <summary>Generates subclasses at run time, so that simulations can override individual protocol rules of a state
 /// machine.</summary>
 public static class Emitted
 {

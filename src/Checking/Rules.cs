@@ -15,7 +15,7 @@ public sealed class Rules
     private Rules(ImmutableDictionary<Type, CoreClass> players, RuleLog? log = null) =>
         (_players, _log) = (players, log);
 
-    /// <summary>The rules of a simulation in which every state machine is correct.</summary>
+    /// <summary>The correct protocol rules, without any injected bug.</summary>
     public static Rules True { get; } = new(ImmutableDictionary<Type, CoreClass>.Empty);
 
     /// <summary>Makes the simulation use the given subclass of a state machine. The subclass contains a deliberate bug.
@@ -26,7 +26,8 @@ public sealed class Rules
     /// unless a subclass was registered to replace it.</summary>
     public Type ClassOf(Type core) => _players.GetValueOrDefault(core)?.Type ?? core;
 
-    /// <summary>Makes all state machines record in the given log which rules they apply.</summary>
+    /// <summary>Returns a copy of these rules with logging turned on. Each state machine records in <c>log</c> which
+    /// protocol rules it applies.</summary>
     public Rules NotedIn(RuleLog log) => new(_players, log);
 
     /// <summary>Creates a state machine of the type <c>TCore</c> with the given constructor arguments. If a subclass is
@@ -41,8 +42,7 @@ public sealed class Rules
         return RuntimeFeature.IsDynamicCodeSupported && _log is not null ? RuleRecorder.Over(core, _log) : core;
     }
 
-    /// <summary>Returns the original class of a state machine, given a subclass such as one that contains a deliberate
-    /// bug.</summary>
+    /// <summary>Returns the base class of a modified state machine, such as a subclass with a deliberate bug.</summary>
     /// <remarks>Returns <paramref name="player"/> itself if it is the original. A state machine has no other base
     /// class.</remarks>
     public static Type CoreOf(Type player)

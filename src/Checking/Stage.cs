@@ -1,13 +1,14 @@
 namespace Reference.Checking;
 
-/// <summary>Wraps a simulation, so that callers can run it without knowing its type. One protocol rule in the
-/// simulation may be wrong on purpose.</summary>
+/// <summary>Wraps a simulation, so that callers can run it without knowing its type. The simulation may contain one
+/// deliberate bug.</summary>
 public abstract class Stage
 {
     /// <summary>The name of the simulation.</summary>
     public required string World { get; init; }
 
-    /// <summary>The known bug or the wrong rule in this simulation. Null if all rules are correct.</summary>
+    /// <summary>The name of the bug that was deliberately injected into this simulation, or null if there is
+    /// none.</summary>
     public string? Mutant { get; init; }
 
     /// <summary>The number of nodes in the simulated cluster.</summary>

@@ -20,8 +20,8 @@ public sealed class StepReport(int number)
     /// <summary>Records that the given time has passed on a node's clock.</summary>
     public void AddTime(int node, string duration) => Add(new(node, "run", $"for {duration}", Importance.High));
 
-    /// <summary>Records how a node reacts to one input, and marks where the correct code would react
-    /// differently.</summary>
+    /// <summary>Records how a node reacts to one input, and marks any differences from the reaction of a node without
+    /// injected bugs.</summary>
     public void AddReaction<TState, TEffect>(int node, Step<TState, TEffect> actual,
         Func<Step<TState, TEffect>> takeCorrectly, Func<Step<TState, TEffect>, IEnumerable<NodeAction>> describe)
         where TState : IFingerprinted
@@ -44,8 +44,8 @@ public sealed class StepReport(int number)
         else if (Fingerprint.Of(actual.State) != Fingerprint.Of(correct.State)) AddDifference(node, "ignores a rule");
     }
 
-    /// <summary>Calls <paramref name="takeStep"/>, and returns the events that it added to this report. Only the most
-    /// important events keep their diagram label (<see cref="RunEvent.Brief"/>).</summary>
+    /// <summary>Runs one simulation step by calling <paramref name="takeStep"/>, and returns the step's events. Only
+    /// the most important events get a label for diagrams (<see cref="RunEvent.Brief"/>).</summary>
     public IEnumerable<RunEvent> Record(Action takeStep)
     {
         TolerateFailure(takeStep);

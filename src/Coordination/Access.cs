@@ -23,8 +23,8 @@ public static class Access
         return false;
     }
 
-    /// <summary>Checks an ACL that a client wants to set, and replaces the scheme <c>auth</c> by the identities that
-    /// the client has proved. Returns null if the ACL is invalid.</summary>
+    /// <summary>Validates an ACL that a client wants to set, and returns null if it is invalid. In the returned ACL,
+    /// entries with the scheme <c>auth</c> are replaced by the client's authenticated identities.</summary>
     [Rule("COORD-ACL-2")]
     public static AclList? Resolve(AclList acl, ImmutableArray<Identity> callers)
     {

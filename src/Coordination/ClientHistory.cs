@@ -24,7 +24,8 @@ public readonly partial record struct Hearing(ServerId Server, long LastMs, long
 /// </remarks>
 public sealed partial record ClientHistory : IFingerprinted
 {
-    /// <summary>Returns an empty history for servers that all start with the given state.</summary>
+    /// <summary>Creates an empty history of client requests. The parameter <c>service</c> is the initial state of every
+    /// server.</summary>
     public static ClientHistory Of(ServiceState service) =>
         new() { Places = ImmutableSortedDictionary<long, Specification>.Empty.Add(service.LastZxid,
             Specification.Of(service)) };
@@ -110,8 +111,8 @@ public sealed partial record ClientHistory : IFingerprinted
     private ClientHistory Asks(ConnectionId connection, int xid, SessionId session, Request request) =>
         this with { Open = Open.SetItem((connection, xid), new(session, request, Shown)) };
 
-    /// <summary>Checks a transaction the first time that any server applies it. This method carries out the client's
-    /// request in a simple model of ZooKeeper, and compares the model's result with the server's result.</summary>
+    /// <summary>Checks a transaction when the first server applies it. The server's result must match the result of the
+    /// same client request in a simple model of ZooKeeper.</summary>
     private ClientHistory TakesPlace(Delivered d, ServerState after)
     {
         var (last, before) = (Places.Keys.Last(), Places.Values.Last());

@@ -68,8 +68,8 @@ public static class ConnectionPhases
     }
 }
 
-/// <summary>A request that has no response yet. The request is a write, or it waits for an earlier write of the same
-/// client.</summary>
+/// <summary>A client's unanswered request: either a write in progress, or a request queued behind one of that client's
+/// writes.</summary>
 public readonly partial record struct Pending(int Xid, Request Request) : IFingerprinted
 {
     /// <inheritdoc/>

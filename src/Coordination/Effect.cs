@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Reference.Coordination;
 
-/// <summary>An action that the service asks for, such as a response to a client. The server carries out the actions of
-/// a step one after another.</summary>
+/// <summary>An action that the coordination service asks its server to carry out, such as responding to a client. The
+/// server carries out actions in the order requested.</summary>
 public abstract partial record Effect : IFingerprinted;
 
 /// <summary>Asks ZAB to replicate a transaction. ZAB later delivers the transaction to every server, unless the leader

@@ -2,7 +2,8 @@ using System.Globalization;
 
 namespace Reference.Coordination;
 
-/// <summary>Something that happens to the service on a server, for example a client's request that arrives.</summary>
+/// <summary>An event that a server of the coordination service must handle, such as the arrival of a client's
+/// request.</summary>
 public abstract partial record Input : IFingerprinted;
 
 /// <summary>ZAB has elected a leader, and this server leads or follows. The server can now serve clients.</summary>
@@ -87,7 +88,7 @@ public sealed partial record Received(ServerId From, Message Message, Moment At)
     public override string ToString() => $"{From}→ {Message}";
 }
 
-/// <summary>The timers that the service on a server sets.</summary>
+/// <summary>The timers that the coordination service uses on each server.</summary>
 public enum Alarm
 {
     /// <summary>Each server tells the leader which clients are active. The leader ends the sessions of clients that
@@ -97,8 +98,8 @@ public enum Alarm
     Containers,
 }
 
-/// <summary>A timer of the service has fired. The service works correctly even if a timer fires too early or too
-/// late.</summary>
+/// <summary>A timer of the coordination service has fired. The service works correctly even if timers fire too early or
+/// too late.</summary>
 public sealed partial record AlarmRang(Alarm Alarm, Moment At) : Input
 {
     /// <inheritdoc/>

@@ -119,8 +119,8 @@ public static class Invariants
         "an applied transaction stays applied", step =>
             step.Before.Committed.LastZxid <= step.After.Committed.LastZxid);
 
-    /// <summary>The leader applies each new proposal to its <c>Proposed</c> state in the same step. Later writes are
-    /// checked against that state, so it must include all earlier proposals.</summary>
+    /// <summary>The leader updates its <c>Proposed</c> state as soon as it proposes a transaction. That state must
+    /// include every proposal, because the leader uses it to validate later writes.</summary>
     [Rule("COORD-INV-6")]
     public static readonly Invariant<(ServerState Before, ServerState After)> ProposalsUpdateTheProposedState =
         new("COORD-INV-6",
@@ -144,15 +144,15 @@ public static class Invariants
         [EphemeralsHaveASession, EveryParentNamesItsChildren, NoClientIsAheadOfItsServer, SessionsAreAttachedOnce,
             OnlyWritesBlockAConnection, ProposedStateIsUpToDate];
 
-    /// <summary>The invariants about one step of a server. Running servers can check these invariants, because each
-    /// check looks only at the changes of the step.</summary>
+    /// <summary>The invariants that compare a server's state before and after one step. They examine only what has
+    /// changed, so they are cheap enough to check in a running server.</summary>
     public static readonly ImmutableArray<Invariant<(ServerState Before, ServerState After)>> OfSteps =
         [EphemeralsKeepASession, ChangesKeepTheTree, VersionsCountChanges, SequenceNumbersCountCreations,
             AppliedTransactionsStay, ProposalsUpdateTheProposedState];
 
-    /// <summary>Returns whether the leader has mispredicted the zxids that its pending proposals will get. This happens
-    /// when ZAB uses up a zxid for an empty transaction. A misprediction is harmless, because the validation of writes
-    /// doesn't depend on zxids.</summary>
+    /// <summary>Returns whether the leader has predicted the wrong zxids for its pending proposals. A prediction goes
+    /// wrong when ZAB inserts an empty transaction. This is harmless, because the leader doesn't use zxids to validate
+    /// writes.</summary>
     private static bool HasMispredictedZxids(ServerState s) =>
         s.Leadership is { Outstanding: [var oldest, ..] } && oldest.Applied.State.LastZxid <= s.Committed.LastZxid;
 

@@ -5,8 +5,8 @@ namespace Reference.Coordination;
 /// <summary>An immutable version of a znode. Each write to the znode creates a new version.</summary>
 public sealed partial class Node : IFingerprinted
 {
-    /// <summary>The value of <see cref="EphemeralOwner"/> that marks a container. Clients see the value 0
-    /// instead.</summary>
+    /// <summary>The internal value of <see cref="EphemeralOwner"/> that marks a container znode. Responses to clients
+    /// show 0 instead.</summary>
     public const long ContainerOwner = long.MinValue;
 
     internal static readonly ImmutableSortedSet<string> NoChildren =

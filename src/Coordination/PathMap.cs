@@ -112,8 +112,8 @@ internal sealed class PathMap<THash> where THash : struct, IPathHash
             : branch.Without(place, shift > 0);
     }
 
-    /// <summary>An inner node of the tree that stores the map. The node has sixteen places, each of which can hold
-    /// entries or another branch.</summary>
+    /// <summary>An inner node of the hash trie behind <c>PathMap</c>. Each of the node's sixteen slots can hold map
+    /// entries or a child node.</summary>
     /// <remarks>Only used places are stored. A place has an entry, another branch, or an array of entries with equal
     /// hashes.</remarks>
     private sealed class Branch(int places, object[] held)

@@ -11,7 +11,8 @@ public enum Role
     /// <summary>The server serves clients, and forwards their writes to the leader.</summary>
     Following,
 
-    /// <summary>The server leads. It serves clients, and checks the writes of all clients.</summary>
+    /// <summary>The server is the leader. It serves its own clients, and validates every write request in the
+    /// ensemble.</summary>
     Leading,
 }
 

@@ -245,7 +245,7 @@ public sealed partial record WhoAmIRequest : Request
     public override string ToString() => "whoAmI";
 }
 
-/// <summary>Shows the server that the client is still alive.</summary>
+/// <summary>A request that tells the server that the client is still alive.</summary>
 public sealed partial record PingRequest : Request
 {
     /// <inheritdoc/>

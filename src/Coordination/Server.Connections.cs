@@ -6,8 +6,8 @@ public partial class Server
 {
     private static readonly Blob NoPassword = Blob.Wrap(new byte[16]);
 
-    /// <summary>A client connects to begin a new session, or to continue an old session. In both cases, the server asks
-    /// the leader.</summary>
+    /// <summary>Handles a client's request to begin a new session or to resume an existing one. In both cases, the
+    /// server passes the request on to the leader.</summary>
     [Rule("COORD-SESSION-1")]
     protected virtual Step OnConnectRequested(ServerState s, ConnectRequested i)
     {

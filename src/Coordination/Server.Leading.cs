@@ -39,8 +39,8 @@ public partial class Server
     [Rule("COORD-SESSION-2")]
     protected virtual bool IsOpen(ServiceState proposed, SessionId session) => proposed.Sessions.ContainsKey(session);
 
-    /// <summary>Returns whether the client's session has moved away from the server that forwarded this write. In that
-    /// case, the leader refuses the write.</summary>
+    /// <summary>Returns whether a write was forwarded by a server that no longer owns the client's session. The leader
+    /// refuses such a write.</summary>
     [Rule("COORD-MOVE-3")]
     protected virtual bool IsElsewhere(Leadership l, ServerId from, SessionId session) =>
         l.Owners.TryGetValue(session, out var owner) && owner != from;
@@ -67,8 +67,8 @@ public partial class Server
     private static long NextZxid(ServerState s, ServiceState proposed) =>
         Math.Max(proposed.LastZxid, (long)s.Epoch << 32) + 1;
 
-    /// <summary>A server tells the leader which clients have been active since the server's last report. The leader
-    /// also ends the sessions of silent clients.</summary>
+    /// <summary>On each heartbeat, a server reports its recently active clients to the leader. If the server is itself
+    /// the leader, it also ends the sessions that have timed out.</summary>
     [Rule("COORD-SESSION-6")]
     protected virtual Step OnHeartbeat(ServerState s, Moment at)
     {

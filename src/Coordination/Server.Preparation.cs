@@ -1,6 +1,6 @@
 namespace Reference.Coordination;
 
-/// <summary>The leader's decision about a client's write.</summary>
+/// <summary>The result of the leader's validation of a client's write request.</summary>
 /// <param name="Operation">The operation that all servers apply, or a <see cref="Fail"/> for a refused write.</param>
 /// <param name="On">The state to which the leader applies the operation.</param>
 public readonly record struct Judged(Operation Operation, ServiceState On);
@@ -44,8 +44,8 @@ public partial class Server
         return new(new Multi(operations.DrainToImmutable()), l.Proposed);
     }
 
-    /// <summary>After a multi request has failed, returns the state against which the leader checks later writes. This
-    /// state contains no changes of the failed request.</summary>
+    /// <summary>Discards the partial changes of a failed multi request. The leader validates later writes against the
+    /// returned state.</summary>
     [Rule("COORD-PREP-3")]
     protected virtual ServiceState StateAfterFailedMulti(ServiceState before, ServiceState partly) => before;
 
@@ -112,8 +112,8 @@ public partial class Server
         return new Delete(r.Path);
     }
 
-    /// <summary>The leader checks whether a client is allowed to set a znode's data. The znode must have the expected
-    /// version, which then rises by one.</summary>
+    /// <summary>Validates a client's <c>setData</c> request on the leader. The client needs write permission, and the
+    /// znode must have the expected version. A successful write increments the version.</summary>
     [Rule("COORD-PREP-7")]
     protected virtual Operation PrepareSetData(Tree tree, ImmutableArray<Identity> callers, SetDataRequest r)
     {
@@ -122,8 +122,8 @@ public partial class Server
             : Refused(ErrorCode.BadVersion);
     }
 
-    /// <summary>The leader checks whether a client is allowed to set a znode's ACL. The ACL must have the expected
-    /// version, which then rises by one.</summary>
+    /// <summary>The leader checks whether a client may set a znode's ACL. The current ACL version must match the
+    /// version in the request. A successful request increments the ACL version.</summary>
     [Rule("COORD-PREP-7")]
     protected virtual Operation PrepareSetAcl(Tree tree, ImmutableArray<Identity> callers, SetAclRequest r)
     {
@@ -143,8 +143,8 @@ public partial class Server
         return IsExpected(r.Version, node.Version) ? new Check(r.Path) : Refused(ErrorCode.BadVersion);
     }
 
-    /// <summary>The leader checks whether a container can be deleted. The container must be empty, and the parent's ACL
-    /// must allow the deletion.</summary>
+    /// <summary>The leader checks whether a container znode can be deleted. The znode must have no children, and its
+    /// parent's ACL must allow the deletion.</summary>
     [Rule("COORD-PREP-8")]
     protected virtual Operation PrepareDeleteContainer(Tree tree, ImmutableArray<Identity> callers,
         DeleteContainerRequest r)
@@ -170,8 +170,8 @@ public partial class Server
         by.Sessions.ContainsKey(session) ? Refused(ErrorCode.SessionExpired)
             : new CreateSession(r.TimeoutMs, r.Password);
 
-    /// <summary>Creates the operation that the leader proposes when it refuses a client's write. All servers apply this
-    /// operation, but it changes nothing.</summary>
+    /// <summary>Creates a <c>Fail</c> operation, which the leader proposes in place of a rejected write. Applying this
+    /// operation changes no data.</summary>
     [Rule("COORD-PREP-9")]
     private static Fail Refused(ErrorCode error) => new(error, -1);
 

@@ -145,8 +145,8 @@ public partial class Server
         : Kinds(type).Any(kind => s.Watches.Has(kind, path, c.Id)) ? DoneResult.Instance
         : new ErrorResult(ErrorCode.NoWatcher);
 
-    /// <summary>Returns the kinds of watches that a client selects with the given <c>WatcherType</c>. The types
-    /// <c>Data</c> and <c>Children</c> also select persistent watches.</summary>
+    /// <summary>Converts the <c>WatcherType</c> in a client's request to the kinds of watches that it covers.
+    /// <c>Data</c> and <c>Children</c> cover both one-time and persistent watches.</summary>
     private static ImmutableArray<WatchKind> Kinds(WatcherType type) => type switch
     {
         WatcherType.Data => [WatchKind.Data, WatchKind.Persistent, WatchKind.Recursive],

@@ -23,8 +23,8 @@ public partial class Server
         return new(s, effects.DrainToImmutable());
     }
 
-    /// <summary>Returns whether a read must wait for earlier requests of the same client. Otherwise, a client might not
-    /// see its own writes.</summary>
+    /// <summary>Returns whether a read must wait for earlier requests of the same client. Waiting ensures that a client
+    /// sees its own writes.</summary>
     [Rule("COORD-ORDER-1")]
     protected virtual bool MustWait(Connection c) => !c.Waiting.IsEmpty;
 

@@ -58,7 +58,7 @@ public sealed partial record ServiceHistory
             return step.Effects.Take(events.Count).SequenceEqual(events);
         });
 
-    /// <summary>The invariants that compare several servers, or several steps.</summary>
+    /// <summary>The invariants that involve more than one server, or more than one step of a simulated run.</summary>
     public static readonly ImmutableArray<Invariant<ServiceHistory>> Invariants =
         [ReplicasAreEqual, SequentialNamesNeverRepeat, ReadsNeverGoBack, ResponsesKeepTheRequestOrder,
             OnlySilentSessionsExpire, NoWatchEventIsMissed, EventsComeBeforeResponses];

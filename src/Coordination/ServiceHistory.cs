@@ -17,8 +17,8 @@ public sealed partial record ServiceHistory : IFingerprinted
     /// <summary>The empty history, before any server has taken a step.</summary>
     public static readonly ServiceHistory New = new();
 
-    /// <summary>Maps each zxid to a hash of the znodes and sessions after that transaction. The first server to apply a
-    /// transaction supplies the hash.</summary>
+    /// <summary>For each transaction's zxid, a hash of all znodes and sessions after that transaction. The hash comes
+    /// from the server that applied the transaction first.</summary>
     public ImmutableSortedDictionary<long, ulong> States { get; init; } = ImmutableSortedDictionary<long, ulong>.Empty;
 
     /// <summary>The zxid of the first transaction after which two servers had different states. The value is 0 if there
@@ -37,8 +37,8 @@ public sealed partial record ServiceHistory : IFingerprinted
     public ImmutableSortedDictionary<ConnectionId, Conversation> Conversations { get; init; } =
         ImmutableSortedDictionary<ConnectionId, Conversation>.Empty;
 
-    /// <summary>For each session, the last connection on which a server accepted the session, and the greatest zxid
-    /// that the client has seen.</summary>
+    /// <summary>For each session, the client's most recently accepted connection, and the greatest zxid that the client
+    /// has seen.</summary>
     public ImmutableSortedDictionary<SessionId, (ConnectionId Connection, long Zxid)> Sight { get; init; } =
         ImmutableSortedDictionary<SessionId, (ConnectionId, long)>.Empty;
 

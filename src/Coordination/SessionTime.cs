@@ -1,7 +1,7 @@
 namespace Reference.Coordination;
 
-/// <summary>Describes a client's session in a simulated run. Invariants check that the session ends in time, but not
-/// too early.</summary>
+/// <summary>Timing information about a client's session in a simulated run. Invariants use it to check that the session
+/// expires neither too early nor too late.</summary>
 /// <param name="IsProposed">Whether the leader has proposed the end of the session.</param>
 /// <param name="Pings">Whether the client is alive and has sent a request in each third of its timeout.</param>
 /// <param name="SilentTicks">How many ticks of the leader's clock the client has been dead. The count starts again with

@@ -8,8 +8,8 @@ public sealed partial record Specification
     /// znode.</summary>
     public const int AnyVersion = -1;
 
-    /// <summary>Returns why a write is refused, or null if it is allowed. For each kind of request, the conditions are
-    /// listed in the order in which ZooKeeper checks them.</summary>
+    /// <summary>Returns the error with which a write must fail, or null if the write is allowed. The checks run in the
+    /// same order as in Apache ZooKeeper.</summary>
     private ErrorCode? ErrorOf(Caller caller, WriteRequest request) => request switch
     {
         OpenSessionRequest => Unless(!Sessions.Contains(caller.Session), SessionExpired),

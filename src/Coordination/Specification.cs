@@ -11,7 +11,7 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
     public sealed partial record Znode(Blob Data, AclList Acl, Stat Stat, int Creations, bool IsContainer)
         : IFingerprinted
     {
-        /// <summary>Copies a znode of the real service.</summary>
+        /// <summary>Converts a znode from the server's representation to the one that the specification uses.</summary>
         public static Znode Of(Node node) => new(node.Data, node.Acl, node.Stat, node.Creations, node.IsContainer);
     }
 

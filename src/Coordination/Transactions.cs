@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Reference.Coordination;
 
-/// <summary>A change to the service's data, which the leader has already checked. ZAB delivers the transaction to all
-/// servers, which apply it in the same way.</summary>
+/// <summary>A change to znodes or sessions that the leader has validated. ZAB delivers the transaction to all servers,
+/// and each server applies it in the same way.</summary>
 /// <param name="Header">The origin and the time of the transaction.</param>
 /// <param name="Operation">The change.</param>
 public sealed partial record Transaction(Header Header, Operation Operation) : IFingerprinted
@@ -12,7 +12,8 @@ public sealed partial record Transaction(Header Header, Operation Operation) : I
     public override string ToString() => $"{Operation} by {Header}";
 }
 
-/// <summary>Says who sent the request for a transaction, and when the leader checked it.</summary>
+/// <summary>The header of a transaction. It says who requested the transaction, and when the leader checked the
+/// request.</summary>
 /// <param name="Session">The session that sent the request, or that begins or ends. The service's own transactions have
 /// none.</param>
 /// <param name="Origin">The server to which the client sent the request.</param>
@@ -34,7 +35,7 @@ public readonly partial record struct Header(SessionId Session, ServerId Origin,
 /// apply it without checks.</summary>
 public abstract partial record Operation : IFingerprinted;
 
-/// <summary>Begins the session that the transaction's header names.</summary>
+/// <summary>Creates a session. The session's id is in the header of the transaction.</summary>
 /// <param name="TimeoutMs">After the client has been silent for this many milliseconds, the leader expires the
 /// session.</param>
 /// <param name="Password">16 bytes that the client must send to continue the session on another connection.</param>
@@ -102,8 +103,8 @@ public sealed partial record SetAcl(string Path, AclList Acl, int Aversion) : Op
         string.Create(CultureInfo.InvariantCulture, $"SET-ACL {Path} v{Aversion} {Acl}");
 }
 
-/// <summary>Changes nothing. The leader has already checked that the znode has the version that the client
-/// expects.</summary>
+/// <summary>The <c>check</c> operation in a transaction. Applying it changes nothing, because the leader verifies the
+/// znode's version before proposing the transaction.</summary>
 public sealed partial record Check(string Path) : Operation
 {
     /// <inheritdoc/>
@@ -130,8 +131,8 @@ public sealed partial record Fail(ErrorCode Error, int At) : Operation
         : string.Create(CultureInfo.InvariantCulture, $"FAIL {Error} at {At}");
 }
 
-/// <summary>The operation for a client's <c>sync</c>, which changes nothing. A server that applies this operation has
-/// already applied all earlier transactions.</summary>
+/// <summary>An empty operation that implements a client's <c>sync</c> request. By the time a server applies this
+/// operation, it has applied all earlier transactions.</summary>
 public sealed partial record Barrier : Operation
 {
     /// <inheritdoc/>

@@ -4,8 +4,8 @@ namespace Reference.Coordination;
 /// them.</summary>
 public enum WatchKind
 {
-    /// <summary>The watch reports only the next change of a znode itself. <c>getData</c> and <c>exists</c> set this
-    /// watch.</summary>
+    /// <summary>A one-time watch on a znode itself, as opposed to its children. The requests <c>getData</c> and
+    /// <c>exists</c> set this kind of watch.</summary>
     Data,
     /// <summary>The watch reports only the next change of a znode's list of children, or the deletion of the znode.
     /// <c>getChildren</c> sets this watch.</summary>

@@ -26,11 +26,12 @@ public sealed class Simulator
             .GetMethod(nameof(ClusterRun.RunJson))!.CreateDelegate<Func<string, string>>();
     }
 
-    /// <summary>Runs a new cluster with the faults of a plan. The same plan always has the same outcome.</summary>
+    /// <summary>Simulates a new cluster, and injects the faults that the given plan lists. The same plan always has the
+    /// same outcome.</summary>
     public Outcome Run(Plan plan) => JsonSerializer.Deserialize<Outcome>(_run(JsonSerializer.Serialize(plan)))!;
 
-    /// <summary>Simulates the given plans in parallel. Returns the outcomes in the order of the plans, up to and
-    /// including the first failure.</summary>
+    /// <summary>Runs one simulation for each plan, in parallel. Returns the outcomes in the order of the plans. If a
+    /// simulation fails, the list ends with that failure.</summary>
     public List<Outcome> RunAll(IEnumerable<Plan> plans)
     {
         var outcomes = new ConcurrentDictionary<long, Outcome>();
@@ -42,7 +43,8 @@ public sealed class Simulator
         return [.. outcomes.Where(run => run.Key <= last).OrderBy(run => run.Key).Select(run => run.Value)];
     }
 
-    /// <summary>Removes faults from a failed run, as long as the run still has the same kind of problem.</summary>
+    /// <summary>Simplifies a failed run by removing injected faults. A fault is removed only if the run still fails in
+    /// the same way without it.</summary>
     public Outcome Shrink(Outcome failed)
     {
         while (failed.Plan.Simpler().Select(Run).FirstOrDefault(run => run.Problem == failed.Problem) is { } simpler)

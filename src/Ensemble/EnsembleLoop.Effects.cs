@@ -12,8 +12,8 @@ namespace Reference.Ensemble;
 /// messages and writes to disk.</summary>
 public sealed partial class EnsembleLoop
 {
-    /// <summary>How many transactions stay in memory after a snapshot has saved them. A follower that was briefly
-    /// disconnected can then catch up without receiving a snapshot.</summary>
+    /// <summary>The number of transactions that a server keeps in memory after taking a snapshot. They let a briefly
+    /// disconnected follower catch up without receiving the whole snapshot.</summary>
     private const int RetainedTransactions = 1000;
 
     /// <summary>When the log reaches this size in bytes, the server writes a snapshot, even if the log has few
@@ -178,8 +178,8 @@ public sealed partial class EnsembleLoop
         }
     }
 
-    /// <summary>Returns the number of transactions after which this server writes a snapshot. Each server has a
-    /// different number, so that they don't all write snapshots at the same time.</summary>
+    /// <summary>Returns the number of transactions between two snapshots of this server. The number differs from server
+    /// to server, so that the servers don't all write snapshots at once.</summary>
     private static int DueAfter(EnsembleSettings settings)
     {
         var rank = settings.Servers.Keys.TakeWhile(id => id != settings.MyId).Count();

@@ -11,9 +11,9 @@ using Service = Reference.Coordination;
 
 namespace Reference.Ensemble;
 
-/// <summary>The event loop of an ensemble server. It runs the state machines of ZAB and of the coordination service,
-/// and passes the output of each to the other. After each batch of inputs, the loop sends all messages for one receiver
-/// in one write, and syncs new log records together.</summary>
+/// <summary>The event loop of an ensemble server. It runs two state machines, ZAB and the coordination service, and
+/// passes data between them. Outgoing messages and new log records are buffered until the end of each batch of inputs.
+/// This takes only one network write per receiver, and one disk sync.</summary>
 /// <remarks>The cores, the links and the fields that change belong to the loop. Other threads give the loop an item, or
 /// read <see cref="Status"/>.</remarks>
 public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDisposable
@@ -109,7 +109,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     /// <summary>Tells the server's event loop how many writes have reached the disk since the last call.</summary>
     public void OnPersisted(int count) => _loop.Inbox.Post(new(null, new Persisted(count)));
 
-    /// <summary>Tells the loop that there is a new connection to another server.</summary>
+    /// <summary>Tells this server's event loop that a connection to a peer server has opened.</summary>
     public void OnOpened(PeerLink link) => _loop.Inbox.Post(new(link, new LinkOpened()));
 
     /// <inheritdoc/>
@@ -236,8 +236,8 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
 
     private sealed record Stopped;
 
-    /// <summary>An immutable copy of the loop's state, for other threads. The loop replaces this copy after each batch
-    /// of inputs.</summary>
+    /// <summary>An immutable copy of the event loop's state, which any thread can read. The event loop publishes a new
+    /// copy after each batch of inputs.</summary>
     private sealed record Published(NodeState Broadcast, Service.ServerState Service, long SnapshotBytes,
         long LogBytes);
 }

@@ -6,14 +6,14 @@ using Service = Reference.Coordination;
 
 namespace Reference.Ensemble;
 
-/// <summary>Simulates an election and a change of leader while the real server starts. This makes .NET compile the code
-/// in advance. Otherwise the first real change of leader would wait for the compiler.</summary>
+/// <summary>Warms up .NET's JIT compiler at server startup by simulating an election and a change of leader. Otherwise,
+/// compilation would delay the first real change of leader.</summary>
 public static class Rehearsal
 {
     private const int MostSteps = 5_000;
 
-    /// <summary>Simulates an election and a change of leader, so that .NET compiles this code in advance. The
-    /// simulation takes a few tenths of a second, and doesn't change the server's state.</summary>
+    /// <summary>Warms up the JIT compiler by simulating an election and a change of leader. This takes a few tenths of
+    /// a second, and doesn't affect the real server's state.</summary>
     /// <returns>The number of leaders that were established. It should be 2.</returns>
     public static int Run() => new Play().Run();
 

@@ -13,8 +13,8 @@ namespace Reference.Hosting;
 /// <param name="log">The log, which names each closed connection and the reason.</param>
 public sealed class ClientMemory(long limit, string setting, IClock clock, ILogger log)
 {
-    /// <summary>How long a client can be inactive while memory is short, in milliseconds. After this time, the server
-    /// closes the client's connection.</summary>
+    /// <summary>When the server is low on memory, it disconnects clients that have been inactive for this many
+    /// milliseconds.</summary>
     private const long PatienceMs = 2000;
 
     /// <summary>The records in one response can take at most one quarter of the memory that is still free.</summary>
@@ -39,8 +39,8 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
     /// <summary>The memory that the requests and responses of all clients use now, in bytes.</summary>
     public long Used => Volatile.Read(ref _used);
 
-    /// <summary>Registers a client's new connection. From then on, the client's requests and responses count towards
-    /// the memory limit.</summary>
+    /// <summary>Starts to track the memory that a new client connection uses. The connection's requests and responses
+    /// count towards a limit that all clients share.</summary>
     public Client Add(IConnection connection)
     {
         var client = new Client(this, connection);
@@ -120,8 +120,8 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
 
         internal long Held => Volatile.Read(ref _held);
 
-        /// <summary>The time since which the server has been waiting for this client to send or to read more bytes. The
-        /// value is long.MaxValue if the server isn't waiting.</summary>
+        /// <summary>The time when the server began to wait for this client to send or receive data. The value is
+        /// <c>long.MaxValue</c> if the server isn't waiting.</summary>
         internal long SilentSinceMs
         {
             get
@@ -141,15 +141,15 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         [Rule("LIMIT-RESPONSE-2")]
         public int Grant(int wanted, bool replicates) => _memory.Grant(wanted, replicates);
 
-        /// <summary>Adds the size of a new response to the memory that is in use.</summary>
+        /// <summary>Counts the bytes of a new response as used memory.</summary>
         public void Take(long bytes)
         {
             Interlocked.Add(ref _held, bytes);
             _memory.Take(bytes);
         }
 
-        /// <summary>Subtracts the size of a response from the memory that is in use, after the response was sent or the
-        /// connection has ended.</summary>
+        /// <summary>Stops counting the bytes of a response as used memory. Called when the response has been sent or
+        /// the connection has closed.</summary>
         public void Give(long bytes)
         {
             Interlocked.Add(ref _held, -bytes);

@@ -42,8 +42,8 @@ public static class Crc32C
         return Shift(Shift(first) ^ second) ^ third;
     }
 
-    /// <summary>Adds a block of 512 zero bytes to a checksum. A CRC is linear, so a table can give the result for each
-    /// of the checksum's four bytes separately.</summary>
+    /// <summary>Returns the checksum that results from appending 512 zero bytes to the data. Because a CRC is linear,
+    /// this takes only one table lookup for each byte of <c>sum</c>.</summary>
     private static uint Shift(uint sum) => ShiftTable[(byte)sum] ^ ShiftTable[256 + (byte)(sum >> 8)]
         ^ ShiftTable[512 + (byte)(sum >> 16)] ^ ShiftTable[768 + (sum >> 24)];
 

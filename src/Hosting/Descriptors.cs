@@ -3,8 +3,8 @@ using System.Runtime.Versioning;
 
 namespace Reference.Hosting;
 
-/// <summary>Reserves some of the process's file descriptors for its logs and for its connections to other servers.
-/// Connections of clients can't use the reserved descriptors.</summary>
+/// <summary>Reserves some of the process's file descriptors for log files and for connections to other servers. Client
+/// connections can't use the reserved descriptors.</summary>
 /// <remarks>The operating system gives each new file the lowest free number. The number of the newest file therefore
 /// shows how close the limit is.</remarks>
 public static partial class Descriptors
@@ -22,8 +22,8 @@ public static partial class Descriptors
             ? (int)Math.Min(limit.Soft, int.MaxValue)
             : null;
 
-    /// <summary>Returns how many file descriptors are reserved for the server itself. The number depends on the
-    /// process's limit.</summary>
+    /// <summary>Returns how many file descriptors the server keeps for its own use, if the process can open at most
+    /// <c>limit</c> descriptors.</summary>
     public static int ReserveOf(int limit) => Math.Clamp(limit / ReservedPart, LeastReserve, LargestReserve);
 
     /// <summary>Returns whether a client's connection is allowed to use this file descriptor. The highest descriptors

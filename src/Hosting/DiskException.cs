@@ -76,7 +76,8 @@ public sealed class DiskException : IOException
         _ => e.HResult,
     };
 
-    /// <summary>The error codes of Linux, and Windows's error code for a full disk.</summary>
+    /// <summary>Operating system error codes for failed file operations. All are Linux codes, except for the Windows
+    /// code for a full disk.</summary>
     private enum Errno
     {
         NotPermitted = 1,

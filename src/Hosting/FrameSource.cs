@@ -105,7 +105,6 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
         (_chunk, _start, _end) = (next, 0, had);
     }
 
-    /// <summary>Returns whether the buffer is still large because of an earlier long frame, although the next frame is
-    /// short.</summary>
+    /// <summary>Returns whether the buffer is empty and much larger than the next frame needs.</summary>
     private bool Oversized(int count) => count <= ChunkBytes && _end == _start && _chunk.Bytes.Length > 4 * ChunkBytes;
 }

@@ -18,7 +18,7 @@ public interface IClock
     /// <summary>Waits for <paramref name="ms"/> milliseconds.</summary>
     Task Delay(long ms, CancellationToken cancellation);
 
-    /// <summary>Waits for a number of milliseconds, and ends on time even if the process is busy. The code that resumes
-    /// after the wait must finish quickly, or it holds up other callers of this method.</summary>
+    /// <summary>Waits for <c>ms</c> milliseconds, and wakes up on time even in a busy process. Keep the code after the
+    /// <c>await</c> short, because it delays other callers of this method.</summary>
     Task DelayPunctually(long ms, CancellationToken cancellation) => Delay(ms, cancellation);
 }

@@ -50,8 +50,8 @@ public interface IConnection : IDisposable
     /// <exception cref="IOException">The connection broke.</exception>
     ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation);
 
-    /// <summary>A reader calls this method to report how much memory it uses for a frame that is still arriving. When
-    /// the frame is complete, the reader reports 0.</summary>
+    /// <summary>Reports how many bytes of memory the caller uses to buffer a partly received frame. When the frame is
+    /// complete, the caller reports 0.</summary>
     /// <remarks>Only the connections of clients count this memory (<see cref="ClientMemory"/>).</remarks>
     void Awaits(long bytes)
     {

@@ -26,8 +26,8 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
         }
     }
 
-    /// <summary>Adds an item without waking the loop. Returns false if the queue is closed, so that the loop never gets
-    /// the item.</summary>
+    /// <summary>Adds an item to the queue without waking the event loop that reads it. If the queue is closed, drops
+    /// the item and returns false.</summary>
     public bool Add(T item)
     {
         lock (_gate)
@@ -37,7 +37,7 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
         }
     }
 
-    /// <summary>Wakes the loop if it is waiting for items and the queue isn't empty.</summary>
+    /// <summary>Wakes the event loop that is waiting on this queue, unless the queue is empty.</summary>
     public void Wake()
     {
         TaskCompletionSource? taker;

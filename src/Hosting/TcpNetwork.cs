@@ -14,8 +14,8 @@ public sealed class TcpNetwork : INetwork
     /// <summary>The network that all parts of a process share.</summary>
     public static readonly TcpNetwork Instance = new();
 
-    /// <summary>Lets the thread that receives network data also process this data, which is faster. Call this method
-    /// before the process opens its first socket.</summary>
+    /// <summary>Makes .NET process network data on the thread that received it, to avoid a thread switch. Call this
+    /// method before opening the first socket.</summary>
     /// <remarks>This helps a process in which everything waits for one event loop. Without the change of threads, a
     /// single write took a third less time. .NET offers this setting only as an environment variable, which it reads
     /// when the first socket is created.</remarks>

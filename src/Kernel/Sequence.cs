@@ -118,8 +118,8 @@ public sealed class Sequence<T> : IReadOnlyList<T>
         return new(root, shift, tail, 0, end);
     }
 
-    /// <summary>Adds a full block of items to the end of a sequence's tree. If the tree is full, the new tree has one
-    /// more level.</summary>
+    /// <summary>Appends a full block of items to the tree that stores the sequence. The tree grows by one level if it
+    /// has no room left.</summary>
     private static (object[] Root, int Shift) Grow(object[] root, int shift, int at, T[] block) =>
         at >> Bits < 1 << shift ? (Push(root, shift, at, block), shift) : ([root, Path(shift, block)], shift + Bits);
 

@@ -1,7 +1,7 @@
 namespace Reference.Simulation;
 
-/// <summary>Delivers events to simulated processes, for example arriving bytes or expired timers. The testing tool
-/// Coyote chooses the order of the events.</summary>
+/// <summary>Delivers events, such as network data and timeouts, to simulated processes. The testing tool Coyote chooses
+/// the order of delivery.</summary>
 /// <remarks>The code that waited for an event usually runs at once, until it waits again. Once in a while, it runs as a
 /// separate Coyote operation, whose steps mix with all other steps. Such operations find bugs in the threads of one
 /// process, but they make a run ten times as slow.</remarks>
@@ -9,7 +9,8 @@ internal sealed class Debts(SimWorld world, int asideOneIn)
 {
     private readonly List<(Life Life, Action Pay)> _owed = [];
 
-    /// <summary>Adds an event for a process. The event is delivered later, unless the process dies first.</summary>
+    /// <summary>Queues an event for later delivery to a simulated process. The event is dropped if the process dies
+    /// first.</summary>
     public void Owe(Life life, Action pay)
     {
         world.Stirred();

@@ -2,8 +2,8 @@ using Microsoft.Coyote.Runtime;
 
 namespace Reference.Simulation;
 
-/// <summary>Simulates one run of real servers with random faults. At the end the faults stop, and the ensemble must
-/// recover.</summary>
+/// <summary>Runs the production code of an ensemble in a simulation with random faults. At the end the faults stop, and
+/// the ensemble must recover.</summary>
 internal sealed class HostRun
 {
     private const int MostSteps = 400, HealingSteps = 3000, QuietLooks = 4, HasteOneIn = 8;

@@ -14,16 +14,16 @@ public sealed record HostSetup(string Name, int Servers, int Writes, int Crashes
     /// <summary>How the simulated disks behave.</summary>
     public DiskKind Disk { get; init; }
 
-    /// <summary>The maximum number of servers that lose their disk in one run. The simulation erases a disk only when
-    /// all servers have the right to vote in elections.</summary>
+    /// <summary>The maximum number of servers that lose their disk in one run. No disk is erased while any server lacks
+    /// the right to vote, for example after an earlier disk loss.</summary>
     public int LostDisks { get; init; }
 
     /// <summary>Whether the testing tool Coyote can interrupt the servers' code at every lock. Such runs find more
     /// bugs, but take ten times as many steps.</summary>
     public bool Locks { get; init; }
 
-    /// <summary>Controls how often the simulation handles an event in a separate task. The value 20 means about one in
-    /// 20 events, and the value 1 means every event.</summary>
+    /// <summary>The simulation handles about one in every <c>AsideOneIn</c> events in a separate task. With the value
+    /// 1, every event gets its own task.</summary>
     public int AsideOneIn { get; init; } = 1;
 
     /// <summary>If true, the run checks an invariant that is false on purpose: "no write is ever acknowledged". The run

@@ -13,7 +13,7 @@ internal sealed class Life(int id, SimWorld world)
     /// hasn't written is lost.</summary>
     public bool IsDead { get; set; }
 
-    /// <summary>Returns a task that never completes. Each operation of a dead process gets such a task, so that the
-    /// code of the process stops there.</summary>
+    /// <summary>Returns a task that never completes. After a simulated process is killed, its operations return such
+    /// tasks, so that its code can't continue.</summary>
     public static Task<T> Never<T>() => new TaskCompletionSource<T>().Task;
 }

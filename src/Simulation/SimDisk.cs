@@ -3,19 +3,19 @@ using Reference.Hosting;
 
 namespace Reference.Simulation;
 
-/// <summary>Lists the ways in which a simulated disk can behave. All kinds except <see cref="Sound"/> have a bug that
-/// the checks must find.</summary>
+/// <summary>The kinds of simulated disk. Every kind except <see cref="Sound"/> has a deliberate bug, which the
+/// simulation must detect.</summary>
 public enum DiskKind
 {
-    /// <summary>A flush finishes when all earlier writes are on disk.</summary>
+    /// <summary>The disk works correctly: a flush finishes only after all earlier writes are on disk.</summary>
     Sound,
 
-    /// <summary>The disk reports immediately that a flush of the log is done, but writes the data later. ZooKeeper's
-    /// setting <c>forceSync=no</c> has the same effect.</summary>
+    /// <summary>The disk reports a log flush as finished before the data has been written. ZooKeeper's setting
+    /// <c>forceSync=no</c> has the same effect.</summary>
     FlushesEarly,
 
-    /// <summary>The leader's disk reports a flush of the log as finished before it really is. The other servers' disks
-    /// work correctly.</summary>
+    /// <summary>The leader's disk reports that the log is flushed before the data has been written. The other servers'
+    /// disks work correctly.</summary>
     LeaderFlushesEarly,
 
     /// <summary>The disk ignores truncations of the log. Records that a server has removed reappear after a
@@ -38,7 +38,8 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
     /// <summary>The flushes that haven't finished yet.</summary>
     public List<PendingFlush> Flushes { get; } = [];
 
-    /// <summary>Returns the disk for one process of the server. Changes by a dead process have no effect.</summary>
+    /// <summary>Returns a view of this disk for one simulated process. After the process has died, the view ignores its
+    /// writes.</summary>
     public IDisk Of(Life life) => new View(this, life);
 
     /// <summary>Simulates a crash of the server. Unflushed data can be lost only if the server also loses
@@ -218,8 +219,8 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
         }
     }
 
-    /// <summary>Returns whether this simulated disk drops a write. A disk of the kind <c>ForgetsTruncation</c> drops
-    /// each write whose first record truncates the log.</summary>
+    /// <summary>Returns whether this simulated disk discards the given write. Only the faulty disk kind
+    /// <c>ForgetsTruncation</c> does so, and only for writes that start with a <c>Truncate</c> log record.</summary>
     private bool Loses(ReadOnlySpan<byte> bytes) => kind == DiskKind.ForgetsTruncation && bytes.Length >= 32
         && bytes[27] == (byte)LogRecordKind.Truncate && bytes[24..27].IndexOfAnyExcept((byte)0) < 0;
 }

@@ -11,7 +11,7 @@ internal sealed class SimNetwork(SimWorld world)
     private readonly List<Connection> _connections = [];
     private int _accepted;
 
-    /// <summary>The writes that the network hasn't accepted yet.</summary>
+    /// <summary>The writes to simulated connections that haven't completed yet.</summary>
     public List<SlowWrite> SlowWrites { get; } = [];
 
     /// <summary>The open connections. The list contains only one end of each connection.</summary>
@@ -31,8 +31,8 @@ internal sealed class SimNetwork(SimWorld world)
         Forget();
     }
 
-    /// <summary>Completes a delayed network write. The sender's buffer is read at this late point to expose code that
-    /// reuses a buffer too early.</summary>
+    /// <summary>Completes a delayed network write. The bytes are taken from the sender's buffer only now, so that tests
+    /// catch senders that reuse a buffer too early.</summary>
     public void Complete(SlowWrite write)
     {
         SlowWrites.Remove(write);

@@ -51,8 +51,8 @@ internal sealed class SimWorld
     /// <summary>The writes that were acknowledged to the client.</summary>
     public IReadOnlyList<(string Path, long Zxid)> Acknowledgements => _acknowledged;
 
-    /// <summary>The situations from the list <see cref="EnsembleHistory.Goals"/> that this run has reached. Each bit
-    /// stands for one situation.</summary>
+    /// <summary>A bit mask of the coverage goals that this run has reached. Each bit stands for one entry of
+    /// <see cref="EnsembleHistory.Goals"/>.</summary>
     public ulong Reached { get; private set; }
 
     /// <summary>Returns the port on which a server accepts connections from other servers.</summary>
@@ -61,7 +61,8 @@ internal sealed class SimWorld
     /// <summary>Returns the port on which a server accepts connections from clients.</summary>
     public static int ClientPortOf(int id) => 2000 + id;
 
-    /// <summary>Counts the start of one operation on a simulated network, disk or clock.</summary>
+    /// <summary>Increments the counter of started operations. The counter covers the simulated network, disks and
+    /// clocks.</summary>
     public void Stirred() => Stirs++;
 
     /// <summary>Returns a number from 0 to <paramref name="bound"/> − 1. The testing tool Coyote chooses the
@@ -71,7 +72,8 @@ internal sealed class SimWorld
     /// <summary>Returns true with the probability 1 / <paramref name="oneIn"/>.</summary>
     public bool Chance(int oneIn) => Below(oneIn) == 0;
 
-    /// <summary>Returns the next number for a session id or a password. The numbers are the same in each run.</summary>
+    /// <summary>Generates a pseudorandom number to use as a session id or a password. Every run gets the same sequence
+    /// of numbers.</summary>
     public ulong Draw() => ++_drawn * 0x9E3779B97F4A7C15;
 
     /// <summary>Remembers an event. If an invariant breaks, the report lists the latest events.</summary>

@@ -27,8 +27,8 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
 
     public ImmutableArray<string> Facts => [];
 
-    /// <summary>The random number generator for carrying out the current event. <see cref="Offer"/>, which only lists
-    /// the possible events, must not use it.</summary>
+    /// <summary>The source of random numbers while the simulation carries out an event. Don't use it to list the
+    /// possible events in <see cref="Offer"/>.</summary>
     protected Dice Dice { get; private set; } = new(0);
 
     /// <summary>Returns a hash of all events in this run so far, so that states from different runs never count as
@@ -64,15 +64,15 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
     public IEnumerable<RunEvent> Tell(TSelf before, Move move, int number) =>
         _lines.Reverse().SelectMany(line => RunEvent.OfTrail([line.Text()], line.Node ?? move.Owner + 1, number));
 
-    /// <summary>Carries out the first event of every run: chooses the run's settings, and creates the servers. The name
-    /// of this event is <c>Kinds[0]</c>.</summary>
+    /// <summary>Chooses the settings of a simulated run, and creates the servers. This is the first event of every run,
+    /// so its name comes first in <c>Kinds</c>.</summary>
     protected abstract void Start();
 
-    /// <summary>Adds the events that can happen now to the list. Each event's <c>Detail</c> must be 0, because the base
-    /// class stores a random seed there.</summary>
+    /// <summary>Fills <c>moves</c> with the events that are currently possible. Leave each event's <c>Detail</c> at 0,
+    /// because the base class stores a random seed there.</summary>
     protected abstract void Offer(List<Move> moves);
 
-    /// <summary>Carries out an event by changing the fields of this object.</summary>
+    /// <summary>Applies a simulated event to this object, which is modified in place.</summary>
     protected abstract void Take(Move move);
 
     /// <summary>Adds a line to the description of this event. Diagrams show a line such as <c>1→2 PING</c> as an

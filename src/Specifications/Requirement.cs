@@ -8,8 +8,8 @@ namespace Reference.Specifications;
 /// <param name="Words">The requirement as a sentence, which a failed run prints.</param>
 public sealed record Requirement(string Rule, string Words)
 {
-    /// <summary>Returns null if the requirement holds. Otherwise, returns a failure whose details come from
-    /// <c>facts</c>.</summary>
+    /// <summary>Returns null if <c>holds</c> is true. Otherwise, returns a violation of this requirement, and calls
+    /// <c>facts</c> to get its description.</summary>
     public Broken? Check(bool holds, Func<string> facts) => holds ? null : new(Rule, Words, facts());
 
     /// <summary>Returns a failure if the actual value differs from the value that the specification requires, and

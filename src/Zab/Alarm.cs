@@ -8,12 +8,12 @@ public enum Alarm
     /// after <c>tickTime</c> if <c>tickTime</c> is shorter.</summary>
     ElectionResend,
 
-    /// <summary>When this alarm rings, a candidate that has enough votes stops waiting for a better candidate. The
-    /// alarm rings after 200 ms, or after <c>tickTime</c> if <c>tickTime</c> is shorter.</summary>
+    /// <summary>Ends the short wait for a better candidate after one candidate has won a quorum of votes. The wait
+    /// lasts 200 ms or <c>tickTime</c>, whichever is shorter.</summary>
     ElectionSettles,
 
-    /// <summary>The deadline by which a leader and its followers must agree on an epoch. The alarm rings after the time
-    /// <c>initLimit</c>.</summary>
+    /// <summary>This timer fires after the time <c>initLimit</c>. By then, a leader and its followers must have agreed
+    /// on an epoch.</summary>
     Discovery,
 
     /// <summary>This alarm rings after the time <c>initLimit</c>. By then, the followers must have copied the leader's

@@ -14,8 +14,8 @@ public sealed partial record Send(NodeId To, Message Message) : Effect
     public override string ToString() => $"→{To} {Message}";
 }
 
-/// <summary>Sends a follower a <see cref="Snap"/> message, which contains a snapshot of the service. The message must
-/// arrive after all earlier messages to the same follower.</summary>
+/// <summary>Sends a follower a <see cref="Snap"/> message with a snapshot of the replicated data. The message must not
+/// overtake earlier messages to that follower.</summary>
 public sealed partial record SendSnapshot(NodeId To) : Effect
 {
     /// <inheritdoc/>
@@ -69,8 +69,8 @@ public sealed partial record TakeSnapshot(Zxid Zxid) : Effect
     public override string ToString() => $"TakeSnapshot {Zxid}";
 }
 
-/// <summary>Tells the service that uses ZAB to start serving clients. The service has now applied every transaction
-/// that earlier leaders committed.</summary>
+/// <summary>Tells the application on top of ZAB to start serving clients. By this time, the application has applied
+/// every transaction that earlier leaders committed.</summary>
 public sealed partial record Activate(int Epoch, NodeId Leader) : Effect
 {
     /// <inheritdoc/>
@@ -78,8 +78,8 @@ public sealed partial record Activate(int Epoch, NodeId Leader) : Effect
         string.Create(CultureInfo.InvariantCulture, $"Activate epoch {Epoch} leader {Leader}");
 }
 
-/// <summary>Tells the service that uses ZAB to stop, because this server no longer leads or has lost its leader. A
-/// transaction that isn't committed yet can be committed later, or can be lost.</summary>
+/// <summary>Tells the application on top of ZAB to stop serving, because this server no longer leads or follows.
+/// Uncommitted transactions may still be committed later, or may be lost.</summary>
 public sealed partial record Depose(string Why) : Effect
 {
     /// <inheritdoc/>

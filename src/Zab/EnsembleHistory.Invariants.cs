@@ -123,8 +123,8 @@ public sealed partial record EnsembleHistory
         Kernel.Quorum.Holds(Disks.Where(d => d.Value.HasVote && holds(d.Value)).Concat(Lost.Where(l => holds(l.Value)))
             .Select(d => d.Key), Members);
 
-    /// <summary>Returns whether this candidate could win an election. Servers with a more recent history don't vote for
-    /// the candidate.</summary>
+    /// <summary>Returns whether a quorum could vote for the given candidate. A server never votes for a candidate whose
+    /// history is older than its own.</summary>
     private bool CanElect(Durable candidate) =>
         Kernel.Quorum.Holds(Disks.Where(d => d.Value.HasVote && Worth(d.Value).CompareTo(Worth(candidate)) <= 0)
             .Select(d => d.Key), Members);

@@ -20,7 +20,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
     /// <summary>For each server, the data that is certainly on its disk. A crash can't remove this data.</summary>
     public required ImmutableSortedDictionary<NodeId, Durable> Disks { get; init; }
 
-    /// <summary>For each server that lost its disk, the last data on that disk.</summary>
+    /// <summary>For each server that lost its disk, the contents of the disk just before the loss.</summary>
     public ImmutableSortedDictionary<NodeId, Durable> Lost { get; init; } =
         ImmutableSortedDictionary<NodeId, Durable>.Empty;
 
@@ -39,8 +39,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<(int Epoch, NodeId Leader), ImmutableSortedSet<NodeId>> Promises { get; init; } =
         ImmutableSortedDictionary<(int Epoch, NodeId Leader), ImmutableSortedSet<NodeId>>.Empty;
 
-    /// <summary>Maps each epoch to the leaders that a quorum has promised to follow. In a correct run, each epoch has
-    /// at most one leader.</summary>
+    /// <summary>Maps each epoch to the leaders that got a quorum to accept it. In a correct run, each epoch has at most
+    /// one leader.</summary>
     public ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>> Holders { get; init; } =
         ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>>.Empty;
 
@@ -52,8 +52,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<(int Epoch, NodeId Leader), History> InitialHistories { get; init; } =
         ImmutableSortedDictionary<(int Epoch, NodeId Leader), History>.Empty;
 
-    /// <summary>For each server and election round, the server's vote for itself. The vote shows how recent the
-    /// server's history was.</summary>
+    /// <summary>The vote that each server cast for itself in each election round. Such a vote shows how up to date the
+    /// server's history was at that time.</summary>
     /// <remarks>After a crash, a server may enter the same round again, perhaps with an older history. The older
     /// history counts then, because votes from before the crash may still be in flight.</remarks>
     public ImmutableSortedDictionary<(NodeId Node, int Round), Vote> Stood { get; init; } =
@@ -134,8 +134,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
             : this with { Promises = Promises.SetItem((epoch, leader), promises) };
     }
 
-    /// <summary>Called when a server stops leading. Forgets the initial history of that server's epoch, and which
-    /// followers had accepted the epoch.</summary>
+    /// <summary>Discards the data recorded about a leader that has stepped down: its history at the start of its epoch,
+    /// and the followers that accepted the epoch.</summary>
     private EnsembleHistory TermEnded(NodeId node) => this with
     {
         Promises = Promises.RemoveRange(Promises.Keys.Where(p => p.Leader == node)),

@@ -85,7 +85,7 @@ public sealed partial record History(Zxid Base, Sequence<Entry> Entries) : IFing
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Base, Last);
 
-    /// <summary>Returns the last zxid of the snapshot and the zxids after it, for example
-    /// <c>1.2| 1.3 2.1</c>.</summary>
+    /// <summary>Formats the history as text, such as <c>1.2| 1.3 2.1</c>. The bar separates the snapshot's last zxid
+    /// from the zxids of later transactions.</summary>
     public override string ToString() => $"{Base}|{string.Concat(Entries.Select(e => $" {e.Zxid}"))}";
 }

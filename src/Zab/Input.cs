@@ -50,8 +50,8 @@ public sealed partial record AlarmRang(Alarm Alarm) : Input
     public override string ToString() => $"AlarmRang {Alarm}";
 }
 
-/// <summary>The service that uses ZAB asks this server to replicate a new transaction. A server that isn't an
-/// established leader ignores the request.</summary>
+/// <summary>The application on top of ZAB asks this server to replicate a new transaction. The server ignores the
+/// request unless it is an established leader.</summary>
 public sealed partial record Proposed(Payload Txn) : Input
 {
     /// <inheritdoc/>

@@ -45,15 +45,15 @@ public static class Liveness
             && 1 + servers.Count(s => s is { HasVote: true } && ServesUnder(s, leader)) > servers.Count / 2;
 }
 
-/// <summary>Describes a server that stopped leading, or left its leader. An invariant checks that the server had a good
-/// reason.</summary>
+/// <summary>Describes a server that has stopped leading or following. An invariant uses this record to check that the
+/// server didn't give up needlessly.</summary>
 /// <param name="Who">The server's state before its term ended.</param>
 /// <param name="Others">The servers that could have continued the term. They were alive, connected and not paused for
 /// long enough to exchange messages.</param>
 public sealed record Departure(NodeState Who, ImmutableArray<NodeId> Others);
 
-/// <summary>Says how long a server has been without a quorum or without a live leader, and how long this situation is
-/// allowed to last.</summary>
+/// <summary>The time that a server has spent without a quorum or without a live leader, together with the limit on that
+/// time.</summary>
 /// <param name="Ticks">The time that has passed on the server's own clock, in ticks of the simulation.</param>
 /// <param name="Period">The longest time that is allowed, in the same ticks.</param>
 public readonly record struct Spell(int Ticks, int Period);

@@ -20,7 +20,7 @@ public sealed partial class Payload : IEquatable<Payload>, IFingerprinted
     /// <inheritdoc/>
     public override int GetHashCode() => Fingerprint.Of(this).GetHashCode();
 
-    /// <summary>Returns only the number of bytes, because ZAB can't interpret the content.</summary>
+    /// <summary>Returns the payload's size as text. The content isn't shown, because it is opaque to ZAB.</summary>
     public override string ToString() =>
         string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Bytes.Length} B");
 }

@@ -53,8 +53,8 @@ public partial class Peer
         return Write(s, new Append(m.Zxid, m.Txn));
     }
 
-    /// <summary>A follower tells its leader that all transactions up to this zxid are on disk. Before the follower has
-    /// acknowledged NEWLEADER, it sends no such message.</summary>
+    /// <summary>A follower sends its leader an ACK, which says that all transactions up to <c>zxid</c> are on disk. A
+    /// follower sends no ACKs until it has acknowledged NEWLEADER.</summary>
     [Rule("ZAB-BCAST-4")]
     protected virtual Step AnswerPropose(NodeState s, Zxid zxid) =>
         s.Following!.Stage >= FollowerStage.Entered && HasVote(s) ? new(s, [new Send(s.Vote.Candidate, new Ack(zxid))])
@@ -138,7 +138,7 @@ public partial class Peer
         return s.Durable.HasVote ? step : step.Then(Rejoin);
     }
 
-    /// <summary>Passes each committed transaction to the service once, in the order of the history.</summary>
+    /// <summary>Delivers each committed transaction to the application once, in zxid order.</summary>
     [Rule("ZAB-BCAST-7")]
     protected virtual Step DeliverCommitted(NodeState s)
     {

@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
-/// <summary>Phase 1 of ZAB: the leader chooses an epoch, and a quorum of servers promises not to follow leaders of
-/// earlier epochs. The leader steps down if one of these servers has a more recent history than its own.</summary>
+/// <summary>Phase 1 of ZAB: the leader chooses a new epoch, and a quorum of servers promises to reject leaders of
+/// earlier epochs. If one of these servers has a more recent history than the leader, the leader steps down.</summary>
 public partial class Peer
 {
     /// <summary>A follower sends its accepted epoch to its leader.</summary>
@@ -51,8 +51,8 @@ public partial class Peer
     [Rule("ZAB-DISC-2")]
     protected virtual int EpochAfter(int accepted) => accepted + 1;
 
-    /// <summary>Sends NEWEPOCH to the waiting followers if the leader has already written the new epoch to its own
-    /// disk.</summary>
+    /// <summary>The leader sends NEWEPOCH to the followers that are waiting for it. Does nothing if the new epoch isn't
+    /// on the leader's disk yet.</summary>
     [Rule("ZAB-DISC-4")]
     protected virtual Step Invite(NodeState s) => s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s) : new(s, []);
 

@@ -38,8 +38,8 @@ public partial class Peer
     [Rule("ZAB-ELECT-7")]
     protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
 
-    /// <summary>Returns whether a vote for this server claims a more recent history than this server really has. That
-    /// happens if the server crashed and lost unsynced writes after the vote was cast.</summary>
+    /// <summary>Returns whether a received vote for this server overstates how recent this server's history is. A vote
+    /// can do so if it was cast before this server lost unsynced writes in a crash.</summary>
     [Rule("ZAB-ELECT-7")]
     private bool OverratesThisServer(NodeState s, Notification m) =>
         m.Vote.Candidate == Self && m.Round >= s.Round && HasVote(s) && IsBetter(m.Vote, OwnVote(s));
@@ -112,8 +112,8 @@ public partial class Peer
         return new(s.Epoch == 0 ? heard : s, HasNoLeader(m) ? [new Send(from, BallotOf(s))] : []);
     }
 
-    /// <summary>A follower leaves its leader when the leader reports that it no longer leads. The follower also replies
-    /// to votes from servers that have no leader.</summary>
+    /// <summary>Handles an election notification on a follower. If its leader reports having stepped down, the follower
+    /// looks for a new leader. If the sender has no leader, the follower replies with its own vote.</summary>
     [Rule("ZAB-ELECT-8")]
     private Step OnNotificationAsFollower(NodeState s, NodeId from, Notification m)
     {
@@ -132,13 +132,12 @@ public partial class Peer
         NodeState s, ImmutableSortedDictionary<NodeId, Notification> ballots) =>
         ballots.RemoveRange(ballots.Keys.Except(Supporters(s with { Ballots = ballots })));
 
-    /// <summary>Counts a received vote after that vote has made this server stop leading or following and return to the
-    /// election.</summary>
+    /// <summary>Processes the vote that has just made this server return to the election.</summary>
     private Step Weigh(NodeState s, NodeId from, Notification m) =>
         s.Phase == Phase.Election && s.Connected.Contains(from) ? OnNotification(s, from, m) : new(s, []);
 
-    /// <summary>Makes this server stop leading or following, and return to the election. If the server hasn't learned
-    /// the new epoch yet, it stays in the same election round.</summary>
+    /// <summary>Makes this server stop leading or following, and look for a leader again. If the server doesn't know
+    /// the elected leader's epoch yet, it stays in its current election round.</summary>
     [Rule("ZAB-ELECT-9")]
     private Step LookAgain(NodeState s, string why) => s.Epoch == 0 ? End(s, why, s.Round) : Leave(s, why);
 

@@ -75,8 +75,8 @@ public partial class Peer
             ? new(s, [.. s.Leading!.Learners.Select(l => new Send(l.Id, new Ping())), new SetAlarm(Alarm.Heartbeat)])
             : Ignore(s, "this server isn't an established leader");
 
-    /// <summary>An established leader steps down if it hasn't received messages from a quorum since the last
-    /// check.</summary>
+    /// <summary>Runs periodically on an established leader. The leader steps down if it hasn't heard from a quorum
+    /// since the previous call.</summary>
     [Rule("ZAB-BEAT-3")]
     protected virtual Step OnQuorumCheck(NodeState s)
     {

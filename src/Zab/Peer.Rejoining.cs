@@ -10,8 +10,8 @@ public partial class Peer
     [Rule("ZAB-VOTE-1")]
     protected virtual bool HasVote(NodeState s) => s.HasVote;
 
-    /// <summary>Returns whether this server is still recording on disk that it is allowed to vote. During this write,
-    /// the server doesn't join a leader, because it wouldn't count towards the leader's quorum.</summary>
+    /// <summary>Returns whether this server's right to vote is still being written to disk. Until the write finishes,
+    /// the server can't count towards a quorum, so it doesn't join a leader.</summary>
     [Rule("ZAB-VOTE-1")]
     private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
 
@@ -20,8 +20,8 @@ public partial class Peer
     [Rule("ZAB-VOTE-1")]
     protected static IEnumerable<Learner> Voters(Leading term) => term.Learners.Where(l => l.HasVote);
 
-    /// <summary>Gives a server with an empty disk the right to vote if no server has ever accepted an epoch. Otherwise,
-    /// the empty disk may mean lost data, so the server waits for a leader.</summary>
+    /// <summary>Allows a server with an empty disk to vote, but only in a new ensemble, where no server has ever
+    /// accepted an epoch. In an older ensemble, the server may have lost its data, so it waits for a leader.</summary>
     [Rule("ZAB-VOTE-2")]
     protected virtual Step Begin(NodeState s) =>
         s.Durable is { HasVote: false, AcceptedEpoch: 0 } && IsNewEnsemble(s) ? Write(s, new GainVote()) : new(s, []);
@@ -32,13 +32,13 @@ public partial class Peer
     protected virtual bool IsNewEnsemble(NodeState s) =>
         Members.Remove(Self).All(other => s.Ballots.TryGetValue(other, out var ballot) && !ballot.HasAcceptedEpoch);
 
-    /// <summary>A follower that lost data has copied the leader's history. If the leader is established, it now lets
-    /// this follower serve clients.</summary>
+    /// <summary>Called on the leader when a follower has finished synchronizing after a loss of data. If the leader is
+    /// established, it allows the follower to serve clients.</summary>
     [Rule("ZAB-VOTE-3")]
     private Step WelcomeBack(NodeState s) => s.IsEstablished ? Welcome(s).Then(ProveQuorum) : new(s, []);
 
-    /// <summary>The leader proposes an empty transaction if a follower has lost data and therefore can't vote. When
-    /// this transaction is committed, the follower can vote again.</summary>
+    /// <summary>The leader proposes an empty transaction if a follower is barred from voting because of data loss. The
+    /// follower regains its vote once this transaction is committed.</summary>
     /// <remarks>Before the follower lost its disk, it may have promised a later epoch to another candidate. Every
     /// server that could complete the quorum of this candidate knows the new transaction, so the candidate steps
     /// down.</remarks>
@@ -47,8 +47,8 @@ public partial class Peer
         s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving })
             ? OnProposed(s, Payload.Empty) : new(s, []);
 
-    /// <summary>Restores the right to vote of a follower that lost data. The follower must first receive a transaction
-    /// after NEWLEADER, and learn that this transaction is committed.</summary>
+    /// <summary>Allows a follower to vote again after it has lost data. The follower must first receive a new
+    /// transaction after the NEWLEADER message, and learn that this transaction is committed.</summary>
     /// <remarks>Other servers formed the quorum for this transaction.</remarks>
     [Rule("ZAB-VOTE-4")]
     protected virtual Step Rejoin(NodeState s) => s.Committed > s.Following!.Target

@@ -11,7 +11,7 @@ public partial class Peer
         Outstanding = s.Outstanding with { Writes = s.Outstanding.Writes.Add(write) },
     };
 
-    /// <summary>Starts a write to disk. This server tells other servers about the new data only when the write has
+    /// <summary>Starts a write to disk. This server doesn't tell other servers about the data until the write has
     /// finished.</summary>
     [Rule("ZAB-DISK-1")]
     protected static Step Write(NodeState s, Write write) => new(Issue(s, write), [new Persist(write)]);
@@ -22,8 +22,8 @@ public partial class Peer
     protected virtual NodeState Abandon(NodeState s) =>
         s with { Outstanding = s.Outstanding with { Abandoned = s.Outstanding.Writes.Count } };
 
-    /// <summary>Called when the oldest <c>count</c> of this server's pending disk writes have completed. The server
-    /// sends the messages that were waiting for those writes.</summary>
+    /// <summary>Handles the completion of <c>count</c> disk writes, which finish in the order in which they were
+    /// started. The server sends the messages that were waiting for those writes.</summary>
     /// <remarks>It sends nothing for the writes of a term that has ended. If several transactions reached the disk
     /// together, one acknowledgement covers them all.</remarks>
     [Rule("ZAB-DISK-1"), Rule("ZAB-DISK-2")]
@@ -68,8 +68,8 @@ public partial class Peer
             .Then(n => n.Phase == Phase.Discovery ? BeginSynchronization(n) : new(n, []));
     }
 
-    /// <summary>Called when the new epoch's initial history is on this server's disk. A follower then acknowledges
-    /// NEWLEADER, and a leader counts its own acknowledgement towards the quorum.</summary>
+    /// <summary>Called when this server has written the new leader's history to disk. If the server is a follower, it
+    /// acknowledges NEWLEADER. If it is the leader, it counts itself towards the quorum.</summary>
     [Rule("ZAB-SYNC-9"), Rule("ZAB-SYNC-10")]
     protected virtual Step OnEpochEntered(NodeState s)
     {
@@ -97,8 +97,8 @@ public partial class Peer
     [Rule("ZAB-DISK-4")]
     protected virtual Zxid SnapshotPoint(NodeState s) => s.Delivered;
 
-    /// <summary>A snapshot is on disk. The server removes the transactions in the snapshot from memory, but keeps the
-    /// last few for slow followers.</summary>
+    /// <summary>Frees memory after a snapshot has reached the disk. The server drops the transactions that the snapshot
+    /// covers, but keeps the last few for slow followers.</summary>
     [Rule("ZAB-DISK-5")]
     protected virtual Step OnSnapshotTaken(NodeState s, Zxid zxid)
     {

@@ -4,7 +4,7 @@ namespace Reference.Zab;
 /// committed.</summary>
 public partial class Peer
 {
-    /// <summary>When a quorum has promised to follow the leader, the leader writes its epoch to disk and sends its
+    /// <summary>Once a quorum has accepted the leader's new epoch, the leader writes that epoch to disk and sends its
     /// history to the followers.</summary>
     [Rule("ZAB-DISC-8"), Rule("ZAB-SYNC-1")]
     protected virtual Step BeginSynchronization(NodeState s)
@@ -134,8 +134,8 @@ public partial class Peer
         new(s with { Following = s.Following! with { Stage = FollowerStage.Entered } },
             [new Send(s.Vote.Candidate, new AckNewLeader(s.Following.Epoch, s.Following.Target))]);
 
-    /// <summary>A leader learns that its history and epoch are on a follower's disk. An established leader then lets
-    /// the follower serve clients.</summary>
+    /// <summary>Handles a follower's confirmation that it has written the leader's history and epoch to disk. Once a
+    /// quorum has confirmed, the leader lets the follower serve clients.</summary>
     [Rule("ZAB-SYNC-10"), Rule("ZAB-SYNC-12")]
     protected virtual Step OnAckNewLeader(NodeState s, NodeId from, AckNewLeader m)
     {

@@ -9,7 +9,7 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     /// and a new epoch begins.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
-    /// <summary>The number of transactions that stay in memory although a snapshot contains them. They help a slow
-    /// follower to catch up without a snapshot.</summary>
+    /// <summary>The number of transactions that a server keeps in memory after saving them in a snapshot. A leader can
+    /// send these transactions to a slow follower instead of a whole snapshot.</summary>
     public int RetainedTransactions { get; init; }
 }

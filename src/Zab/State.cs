@@ -153,8 +153,8 @@ public enum LearnerStage
 public sealed partial record Learner(NodeId Id, LearnerStage Stage, Zxid Position, bool Heard, Zxid Last,
     ImmutableArray<Zxid> EpochEnds) : IFingerprinted
 {
-    /// <summary>Whether the leader is allowed to count this follower in a quorum. A follower that lost data counts
-    /// again after it has acknowledged a new transaction.</summary>
+    /// <summary>Whether this follower counts toward a quorum. A follower that has lost data doesn't count until it
+    /// acknowledges a new transaction.</summary>
     public bool HasVote { get; init; } = true;
 }
 

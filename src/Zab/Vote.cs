@@ -20,7 +20,7 @@ public enum Standing
     /// <summary>The server is a follower. Its vote identifies its leader.</summary>
     Following,
 
-    /// <summary>The server leads. Its vote names the server itself.</summary>
+    /// <summary>The server is the leader, and votes for itself.</summary>
     Leading,
 
     /// <summary>The server is looking for a leader. It isn't allowed to vote, because its disk may have lost

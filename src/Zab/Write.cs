@@ -6,15 +6,15 @@ namespace Reference.Zab;
 /// writes.</summary>
 public abstract partial record Write : IFingerprinted;
 
-/// <summary>Stores that the server has accepted this epoch. The server then never follows a leader of an earlier
-/// epoch.</summary>
+/// <summary>Records on disk that the server has accepted the given epoch. From then on, the server never follows a
+/// leader of an earlier epoch.</summary>
 public sealed partial record AcceptEpoch(int Epoch) : Write
 {
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"ACCEPTEPOCH {Epoch}");
 }
 
-/// <summary>Records on disk that the server has copied the leader's whole initial history for the given
+/// <summary>Records on disk that the server has all the transactions that its leader had at the start of the given
 /// epoch.</summary>
 public sealed partial record EnterEpoch(int Epoch) : Write
 {

@@ -18,7 +18,7 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
 
     public string Project => Folder.Split('/')[0];
 
-    /// <summary>Returns the protocols that a name selects. The name is that of a protocol, that of a project, or
+    /// <summary>Returns the protocols that match <c>name</c>, which can be a protocol's name, a project's name, or
     /// "all".</summary>
     public static ImmutableArray<Core> Named(string name) =>
         [.. All.Where(core => name == "all" || name == core.Name || name == core.Project.ToLowerInvariant())];
@@ -28,8 +28,8 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
     public bool Owns(string file) =>
         this == All.LastOrDefault(core => file.StartsWith($"src/{core.Folder}/", StringComparison.Ordinal));
 
-    /// <summary>Returns whether the simulations in a subfolder of <c>src/Worlds</c> might use this protocol. A
-    /// subfolder that isn't listed in any protocol's <c>WorldFolders</c> is assumed to use all protocols.</summary>
+    /// <summary>Returns whether the simulations in the given subfolder of <c>src/Worlds</c> might use this protocol. If
+    /// no protocol lists the subfolder in its <c>WorldFolders</c>, the result is true.</summary>
     public bool MayRunIn(string folder) =>
         WorldFolders.Contains(folder) || !All.Any(core => core.WorldFolders.Contains(folder));
 }

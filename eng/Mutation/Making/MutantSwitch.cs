@@ -1,7 +1,7 @@
 namespace Reference.Mutation.Making;
 
-/// <summary>Selects which of the compiled code changes (mutants) is active in this process. Also counts how often
-/// execution reaches the location of each mutant.</summary>
+/// <summary>Selects the active mutant in this process. A mutant is a deliberate code change for mutation testing. This
+/// class also counts how often the code of each mutant is reached.</summary>
 public static class MutantSwitch
 {
     internal const int None = -1;

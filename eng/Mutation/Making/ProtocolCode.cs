@@ -34,7 +34,8 @@ internal static partial class ProtocolCode
         _ => true,
     };
 
-    /// <summary>Matches the names of the files and types that exist only to check a protocol.</summary>
+    /// <summary>Matches the names of files and types that contain verification code, such as invariants, and no
+    /// protocol logic.</summary>
     [GeneratedRegex(@"^(\w*Invariants|\w+History|Liveness|\w+Progress|Specification|Taken|SessionTime|FollowerUnderLoad"
         + "|MetadataStore)$")]
     private static partial Regex Checker();

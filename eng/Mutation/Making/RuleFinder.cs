@@ -12,8 +12,8 @@ internal sealed class RuleFinder(Compilation project)
     private readonly ILookup<string, IdentifierNameSyntax> _uses =
         project.SyntaxTrees.SelectMany(ProtocolCode.In).OfType<IdentifierNameSyntax>().ToLookup(n => n.Identifier.Text);
 
-    /// <summary>Returns the ids of the protocol rules that a mutant affects. This method looks for <c>[Rule]</c>
-    /// attributes on the mutated method. If there are none, it tries that method's callers, and finally its
+    /// <summary>Returns the ids of the protocol rules that a mutant affects. The ids come from the <c>[Rule]</c>
+    /// attributes of the mutated method. If it has none, they come from its callers or, failing that, from its
     /// callees.</summary>
     public ImmutableArray<string> Of(Mutant mutant) =>
         Nearest(mutant, Callers) is { IsEmpty: false } rules ? rules : Nearest(mutant, Callees);

@@ -1,10 +1,11 @@
 namespace Reference.Mutation.Making;
 
-/// <summary>Draws a random sample of mutants that covers all kinds of change and all files.</summary>
+/// <summary>Draws a random sample of mutants (small code changes). The sample is spread over all kinds of mutation and
+/// all source files.</summary>
 internal static class Sample
 {
-    /// <summary>Shuffles the mutants with the given seed, and then picks one mutant of each <see cref="ChangeKind"/> in
-    /// turn. Each pick prefers a file from which no mutant has been picked yet.</summary>
+    /// <summary>Picks mutants in a random order that depends on the seed, cycling through the values of
+    /// <see cref="ChangeKind"/>. Prefers mutants from source files that aren't in the sample yet.</summary>
     public static IEnumerable<Mutant> Draw(IEnumerable<Mutant> all, ulong seed, Func<Mutant, bool> compiles)
     {
         var kinds = new Queue<List<Mutant>>(all.OrderBy(m => Mutant.Hash($"{seed} {m.Id}"), StringComparer.Ordinal)

@@ -9,8 +9,8 @@ namespace Reference.Mutation.Making;
 /// <remarks>Source: Untch, Offutt and Harrold, "Mutation analysis using mutant schemata" (1993).</remarks>
 internal static class Schemata
 {
-    /// <summary>Returns a copy of the project with the given mutants inserted. Mutants that belong to other projects
-    /// are skipped. Each mutant's number is its index in <paramref name="mutants"/>.</summary>
+    /// <summary>Returns a copy of the project that contains the given code changes (mutants), numbered by their
+    /// position in the list. Changes to other projects are skipped.</summary>
     public static Compilation Insert(Compilation project, IEnumerable<Mutant> mutants)
     {
         foreach (var file in mutants.Index().GroupBy(m => m.Item.Original.SyntaxTree))
@@ -24,7 +24,7 @@ internal static class Schemata
         return project;
     }
 
-    /// <summary>Returns whether the method that contains a mutant still compiles with this mutant.</summary>
+    /// <summary>Applies a mutation, and returns whether the mutated method still compiles.</summary>
     public static bool Compiles(Compilation project, Mutant mutant)
     {
         var changed = Insert(project, [mutant]);

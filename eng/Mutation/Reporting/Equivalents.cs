@@ -8,8 +8,8 @@ internal static partial class Equivalents
 {
     public const string Folder = "eng/Mutation/Equivalent";
 
-    /// <summary>Returns a map from the id of each listed mutant to the reason why the mutant behaves like the original
-    /// code.</summary>
+    /// <summary>Parses a list of mutants that behave like the original code. Returns a map from each mutant's id to the
+    /// reason why the mutant makes no difference.</summary>
     /// <exception cref="InvalidDataException">A line lacks an id or a reason, or an id is listed twice.</exception>
     public static Dictionary<string, string> Parse(IEnumerable<string> lines)
     {

@@ -2,11 +2,12 @@ namespace Reference.Mutation.Running;
 
 internal enum Method
 {
-    /// <summary>Initializes the static fields of the protocols and simulations. Each worker process does so before any
-    /// other work.</summary>
+    /// <summary>A worker process initializes the static fields of the protocol and simulation classes. This is always
+    /// the worker's first task.</summary>
     Start,
 
-    /// <summary>Makes random runs that compare each step of a protocol with its specification.</summary>
+    /// <summary>Simulates a protocol with random events, and checks each step against the protocol's
+    /// specification.</summary>
     Compare,
     Walk,
     Explore,
@@ -21,8 +22,8 @@ internal enum Method
 /// through more states.</param>
 internal sealed record Check(Method Method, string Name, int Round = 0)
 {
-    /// <summary>Each time that a simulation is explored again, the limit on the number of states is multiplied by this
-    /// factor.</summary>
+    /// <summary>Mutation testing explores each simulation in several rounds. The limit on visited states grows by this
+    /// factor from one round to the next.</summary>
     public const int Growth = 4;
 
     public static Check Start { get; } = new(Method.Start, "");
@@ -60,7 +61,8 @@ internal sealed record Outcome(Failure? Failure = null)
 /// <summary>Runs simulations and unit tests, with at most one code change (mutant) switched on.</summary>
 internal interface IWorker
 {
-    /// <summary>Runs a check. A check that needs more than the given CPU time counts as a hang.</summary>
+    /// <summary>Runs a simulation or unit test against a mutant. A run that uses more than <c>limitSeconds</c> of CPU
+    /// time is treated as a hang.</summary>
     Outcome Run(Check check, int mutant, double limitSeconds);
 
     /// <summary>Discards the values of all static fields, so that the next call of <c>Run</c> initializes the fields

@@ -8,13 +8,13 @@ internal sealed record Baseline(Check Check, Outcome Outcome)
     public bool Reaches(int mutant) => Outcome.Visits[mutant] > 0;
 }
 
-/// <summary>The results of all simulations and unit tests on the original, unmutated code. Each result also records
-/// which mutation sites were executed.</summary>
+/// <summary>The results of all simulations and unit tests on the unmutated code. Each result includes coverage data for
+/// the places that will be mutated.</summary>
 internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
 {
-    /// <summary>Runs the simulations and unit tests on the unmutated code. Simulations that compare the code with a
-    /// specification share a CPU time budget of <c>seconds</c>. The other simulations share a second budget of the same
-    /// size.</summary>
+    /// <summary>Runs the simulations and unit tests on the unmutated code. The simulations form two groups: comparisons
+    /// with a specification, and all others. The parameter <c>seconds</c> is the CPU time budget of each
+    /// group.</summary>
     /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
     /// differently when it is repeated.</exception>
     public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,
@@ -36,8 +36,8 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
     private static string SeedOf(Check check) =>
         check.Method is Method.Compare or Method.Walk ? $" with seed {check.Round}" : "";
 
-    /// <summary>Runs the simulations in short rounds until the given time is used up. To share the time equally, each
-    /// round goes to the simulation whose total running time is expected to be lowest afterwards.</summary>
+    /// <summary>Runs the simulations in short turns until the given time is used up. To share the time fairly, it
+    /// favors the simulations that have used the least time, counting the expected length of their next turn.</summary>
     private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, double seconds)
     {
         var waiting = new PriorityQueue<(Check Check, double Used), double>();
@@ -57,8 +57,8 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
         }
     }
 
-    /// <summary>Runs a simulation twice, and throws if the two runs execute different code. Such a difference suggests
-    /// that a static cache leaks results from one mutation test into the next.</summary>
+    /// <summary>Runs a simulation twice, and throws if the code coverage differs. The likely cause is a static cache,
+    /// which could leak results from one mutation test into the next.</summary>
     private static Baseline Repeat(Check check, Func<Check, Baseline> run)
     {
         var (first, second) = (run(check), run(check));

@@ -11,15 +11,15 @@ internal static class Simulations
 {
     private const int RunsPerRound = 8, FirstStates = 200;
 
-    /// <summary>The simulations to run with random events. The list includes those of the command <c>explore</c>,
-    /// because a random run can take more steps than a short exhaustive search.</summary>
+    /// <summary>The simulations to run with random events. Simulations meant for exhaustive search are included,
+    /// because a random run can reach deeper states than a brief search can.</summary>
     private static IEnumerable<Stage> Stages => SpecifiedWorlds.All
         .Concat(WorldCatalog.All).Concat(ProgressChecks.Recoveries)
         .Select(world => world.Unguarded(new(Rules.True, [], Tells: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 
-    /// <summary>Returns the initial checks for a protocol. Each check makes random runs of a simulation that may use
-    /// the protocol, or explores that simulation's states.</summary>
+    /// <summary>Returns the simulation checks with which mutation testing of a protocol begins. Each check is either a
+    /// series of random runs or an exhaustive search.</summary>
     public static IEnumerable<Check> Of(Core core) =>
     [
         .. Stages.Where(stage => Runs(stage, core)).Select(stage => new Check(MethodOf(stage), stage.World)),

@@ -6,13 +6,13 @@ namespace Reference.Mutation.Running;
 /// code.</summary>
 internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
 
-/// <summary>Tests whether a deliberate code change (a mutant) is detected. The trial has three phases: comparisons with
-/// the specifications, other simulations, and unit tests. The parameter <c>seconds</c> limits the CPU time of each
-/// phase.</summary>
+/// <summary>Tests whether a deliberate code change (a mutant) is detected. Runs three phases: simulations that compare
+/// the code with its specifications, the remaining simulations, and unit tests. Each phase may use <c>seconds</c>
+/// seconds of CPU time.</summary>
 internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
 {
-    /// <summary>The number of random runs of the original code that must reach a coverage goal to rule out chance. A
-    /// mutant that never reaches such a goal counts as detected.</summary>
+    /// <summary>A coverage goal is considered frequent if the unmodified code reaches it in at least this many random
+    /// runs. A mutant counts as detected if it never reaches one of the frequent goals.</summary>
     private const int FrequentGoal = 20;
 
     /// <summary>The extra time that a new worker process gets for JIT compilation.</summary>

@@ -53,8 +53,8 @@ internal static class Worker
         }
     }
 
-    /// <summary>Runs the static constructors of the protocols and simulations in advance. A constructor that ran while
-    /// a mutant is active could leave a wrong value in a static field.</summary>
+    /// <summary>Runs the static constructors of the protocols and simulations before mutation testing begins.
+    /// Otherwise, a constructor could run mutated code and leave a wrong value in a static field.</summary>
     private static Outcome InitializeStaticFields()
     {
         var types = Core.All.Select(core => core.Project).Concat(["Worlds", "Specifications"]).Distinct()

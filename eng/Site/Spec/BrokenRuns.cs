@@ -34,7 +34,8 @@ internal sealed record BrokenRun(Address Address, Moment Last)
     }
 }
 
-/// <summary>Finds the saved run and the known bugs that belong to a rule or to an invariant.</summary>
+/// <summary>Looks up the examples that illustrate a protocol rule or an invariant: a saved simulation run, and related
+/// known bugs.</summary>
 internal sealed class BrokenRuns
 {
     private readonly List<(ZooBug Bug, BrokenRun? Run)> _bugs =
@@ -44,12 +45,12 @@ internal sealed class BrokenRuns
 
     private readonly Dictionary<string, BrokenRun> _shown = [];
 
-    /// <summary>The runs that <see cref="Show"/> has returned so far. The build writes an SVG drawing of each
-    /// run.</summary>
+    /// <summary>The failed simulation runs that <see cref="Show"/> has returned so far. The web site's build writes an
+    /// SVG drawing of each run.</summary>
     public IEnumerable<BrokenRun> Shown => _shown.Values;
 
-    /// <summary>Returns a saved run that shows what goes wrong without the given rule, or null. For an invariant,
-    /// returns the shortest saved run in which a known bug violates the invariant.</summary>
+    /// <summary>Returns a saved simulation run that shows why the given rule is needed, or null if there is none. If
+    /// the rule is an invariant, the result is the shortest saved run in which a known bug violates it.</summary>
     public BrokenRun? Show(SpecRule rule)
     {
         var run = BrokenRun.Of(SavedRuns.OfRule(rule.Id)) ?? _bugs.Select(known => known.Run).OfType<BrokenRun>()
@@ -61,8 +62,8 @@ internal sealed class BrokenRuns
 
     public bool CanSwitchOff(SpecRule rule) => _switches.Contains(rule.Id);
 
-    /// <summary>Returns the known bugs that break a rule or an invariant. The result includes the bugs that the
-    /// specification lists in the rule's paragraph "Checked by".</summary>
+    /// <summary>Returns the known bugs that violate the given rule or invariant. Also returns the bugs that the
+    /// specification lists for that rule under "Checked by".</summary>
     public IEnumerable<(ZooBug Bug, BrokenRun? Run)> BugsOf(SpecRule rule)
     {
         var listed = rule.Why.Split("*Checked by*") is [_, var checks] ? checks.Split(' ', ',', ';', '.') : [];

@@ -41,8 +41,8 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         }
     }
 
-    /// <summary>Closes the connection to a broker. The controller gets no results for requests that still wait for a
-    /// response.</summary>
+    /// <summary>Closes the controller's connection to a broker. Unanswered requests are dropped without notifying the
+    /// controller.</summary>
     public void Forget(BrokerId broker)
     {
         loop.AssertInside();

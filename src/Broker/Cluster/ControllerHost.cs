@@ -48,8 +48,8 @@ public sealed class ControllerHost
     /// throws an exception.</summary>
     public Task RunAsync() => _core.RunAsync();
 
-    /// <summary>Watches the connection to the broker that is the controller. If that broker refuses connections, this
-    /// broker can try to become the controller.</summary>
+    /// <summary>Monitors the connection to the current controller, whose broker id is <c>holder</c>. If the controller
+    /// refuses connections, the local broker can try to replace it.</summary>
     public void Follow(int holder) => _core.Do(() =>
     {
         if (holder == _holder) return;

@@ -85,8 +85,8 @@ public static class ControllerMessages
         })],
     };
 
-    /// <summary>Returns only the sender and the epochs of a controller's request. A broker needs these fields to decide
-    /// whether to accept the request.</summary>
+    /// <summary>Returns a copy of a controller's request that contains only the controller id, the controller epoch and
+    /// the broker epoch. A broker uses these fields to accept or refuse the request.</summary>
     public static LeaderAndIsr Head(LeaderAndIsrRequest request) =>
         new(new(request.ControllerId), request.ControllerEpoch, new(request.BrokerEpoch), [], []);
 

@@ -35,7 +35,8 @@ public sealed class MetadataCore<TState> : ISessionListener
         _alarms = new(clock, alarm => Do(() => Ring(alarm)));
     }
 
-    /// <summary>Lets a class check that its methods are called on the state machine's event loop.</summary>
+    /// <summary>Identifies the state machine's event loop, so that other code can check that it is running on this
+    /// loop.</summary>
     public LoopScope Scope => _loop.Scope;
 
     /// <summary>Returns the current state of the state machine. Any thread can call this method.</summary>
@@ -109,9 +110,9 @@ public sealed class MetadataCore<TState> : ISessionListener
         else Take(new AlarmRang(alarm));
     }
 
-    /// <summary>Sends a <c>sync</c> request to confirm that ZooKeeper has a leader, and only then tells the state
-    /// machine that its timer has expired. Without a leader, ZooKeeper expires no sessions, so a dead broker would
-    /// still look alive.</summary>
+    /// <summary>Reports an expired timer to the state machine, but first confirms with a <c>sync</c> request that
+    /// ZooKeeper has a leader. While ZooKeeper has no leader, no sessions expire, so dead brokers still look
+    /// alive.</summary>
     private async Task RingAfterSyncAsync(ZooKeeperClient client, int mark, Alarm alarm)
     {
         try

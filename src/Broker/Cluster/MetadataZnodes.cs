@@ -22,11 +22,11 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
     private readonly MessageQueue<(int Mark, Task<Input?> Answer)> _answers = new(int.MaxValue);
     private readonly Dictionary<MetadataKey, Action<WatchedEvent>> _watchers = [];
 
-    /// <summary>Sends waiting requests to ZooKeeper until <see cref="Close"/> is called.</summary>
+    /// <summary>Keeps sending the queued requests to ZooKeeper until <see cref="Close"/> is called.</summary>
     public Task RunAsync() => Task.WhenAll([OrderAllAsync(), AnswerAllAsync()]);
 
-    /// <summary>Adds a read or write request to the queue. If the connection to ZooKeeper is lost before the response
-    /// arrives, the state machine gets no result.</summary>
+    /// <summary>Queues a read or write request to ZooKeeper. If the connection is lost before ZooKeeper responds, no
+    /// result is reported.</summary>
     public void Run(ZooKeeperClient client, int mark, Effect order) => _orders.Post((client, mark, order));
 
     /// <summary>Processes the requests that are already in the queue, and then stops.</summary>

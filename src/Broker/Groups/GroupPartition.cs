@@ -113,8 +113,8 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         })));
     }
 
-    /// <summary>Returns the error for a client whose request couldn't be stored in the log. Depending on the error, the
-    /// client retries or looks for another coordinator.</summary>
+    /// <summary>Converts the error from a failed write to the coordinator's log into an error for the client. The
+    /// result tells the client either to retry or to look for the group's new coordinator.</summary>
     private static GroupError ErrorOf(ErrorCode error) =>
         error is ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError ? GroupError.NotCoordinator
             : GroupError.NotAvailable;

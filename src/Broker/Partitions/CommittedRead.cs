@@ -3,8 +3,8 @@ using Reference.Wire.Batches;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Reads all records that a partition has when the read begins. Waits until all of them are
-/// committed.</summary>
+/// <summary>Reads a partition's log up to its current end, waiting for any uncommitted records to be committed. Records
+/// that are appended later aren't read.</summary>
 /// <param name="host">The partitions of this broker.</param>
 /// <param name="id">The partition, which this broker must lead.</param>
 /// <param name="term">The leader epoch in which this broker started to lead. The read ends early when the broker stops
@@ -24,7 +24,7 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
     /// <summary>The leader epoch in which this broker started to lead the partition.</summary>
     public LeaderEpoch Term => term;
 
-    /// <summary>The path of the file from which the last records were read. Error messages contain this path.</summary>
+    /// <summary>The path of the most recently read log file, for use in error messages.</summary>
     public string File { get; private set; } = "";
 
     /// <inheritdoc/>
@@ -53,8 +53,8 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
         _waits = true;
     }
 
-    /// <summary>Checks whether a waiting read can continue. If this broker no longer leads the partition, the read
-    /// ends.</summary>
+    /// <summary>Checks whether this waiting read request can continue. The request ends if the broker no longer leads
+    /// the partition.</summary>
     public void Look()
     {
         _waits = false;

@@ -26,8 +26,8 @@ public sealed class FetchedPartition(PartitionId id)
     /// <summary>The latest high watermark that the broker has sent to the client, or −1 if there is none.</summary>
     public long ToldHighWatermark { get; set; } = -1;
 
-    /// <summary>The latest start offset of the log that the broker has sent to the client, or −1 if there is
-    /// none.</summary>
+    /// <summary>The log start offset that the broker last reported to the client, or −1 if none has been
+    /// reported.</summary>
     public long ToldLogStart { get; set; } = -1;
 
     public void Want(FetchPartition wanted) =>
@@ -54,17 +54,17 @@ public sealed class FetchSession(int id, bool isFollowers, long nowMs)
 
     public long UsedMs { get; private set; } = nowMs;
 
-    /// <summary>The partitions of the session, in the order in which the client added them.</summary>
+    /// <summary>The partitions in this fetch session, in the order in which the client added them.</summary>
     public List<FetchedPartition> Partitions { get; } = [];
 
     /// <summary>The index of the partition that comes first in the next fetch response.</summary>
     public int First => _first < Partitions.Count ? _first : 0;
 
-    /// <summary>Makes the next fetch response start with the partition after index <c>at</c>. If every response started
-    /// with the same partitions, they could leave no room for the others.</summary>
+    /// <summary>Makes the next fetch response start with the partition at index <c>at + 1</c>. Rotating the order keeps
+    /// the first partitions from filling every response.</summary>
     public void GoOnAfter(int at) => _first = at + 1;
 
-    /// <summary>Adds, updates and removes the session's partitions according to a fetch request.</summary>
+    /// <summary>Applies a fetch request to this fetch session, by adding, updating and removing partitions.</summary>
     public void Update(FetchRequest request, long nowMs)
     {
         foreach (var topic in request.ForgottenTopics)

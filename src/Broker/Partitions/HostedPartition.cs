@@ -47,15 +47,14 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     /// <summary>Whether this partition and its log have been deleted.</summary>
     public bool IsDeleted { get; private set; }
 
-    /// <summary>Whether this partition has changed, so that the event loop must check the partition's waiting requests
-    /// again.</summary>
+    /// <summary>Whether the event loop must recheck this partition's waiting requests because the partition has
+    /// changed.</summary>
     public bool IsTouched { get; set; }
 
-    /// <summary>Fetch requests of followers and consumers that wait for more records.</summary>
+    /// <summary>The fetch requests, from followers or consumers, that are waiting for more records.</summary>
     public List<PendingFetch> WaitingFetches { get; } = [];
 
-    /// <summary>The broker sometimes reads this partition for its own use. This list contains the reads that are
-    /// waiting for records to be committed.</summary>
+    /// <summary>The broker's internal reads of this partition that are waiting for records to be committed.</summary>
     public List<CommittedRead> WaitingReads { get; } = [];
 
     /// <summary>DeleteRecords requests that wait until all in-sync replicas have deleted the records.</summary>
@@ -135,7 +134,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         return step.Ignored;
     }
 
-    /// <summary>Writes the log's end offset to the file <c>log-ledger</c>. This must happen before the broker
+    /// <summary>Saves the log's end offset in the file <c>log-ledger</c>. The broker must call this method before it
     /// acknowledges new records.</summary>
     public void Vouch()
     {
@@ -178,7 +177,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         foreach (var read in waiting) read.Look();
     }
 
-    /// <summary>Responds to waiting DeleteRecords requests if all in-sync replicas have deleted the records.</summary>
+    /// <summary>Responds to each waiting DeleteRecords request that all in-sync replicas have carried out.</summary>
     public void LookAtDeletes()
     {
         foreach (var waiting in WaitingDeletes.ToArray()) waiting.Look();
@@ -310,8 +309,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         OnAppended(records);
     }
 
-    /// <summary>Starts fetching from the leader. After a restart, the leader-epoch file may end with epochs that have
-    /// no records. This method first removes those epochs, so that fetched records aren't assigned to them.</summary>
+    /// <summary>Starts fetching from the leader. First removes any empty epochs that a restart has left at the end of
+    /// the leader-epoch file. Otherwise, fetched records would be assigned to those epochs.</summary>
     [Rule("REPL-EPOCH-1")]
     private void RunFetch(Fetch e)
     {

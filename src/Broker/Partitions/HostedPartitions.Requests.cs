@@ -139,8 +139,8 @@ public sealed partial class HostedPartitions
         }
     }
 
-    /// <summary>Runs the given action on the event loop, and then stops the loop. From then on, only the caller
-    /// accesses the partition logs.</summary>
+    /// <summary>Runs the given action on the event loop, and then stops the loop. Once the loop has stopped, the caller
+    /// has exclusive access to the partition logs.</summary>
     private async Task EndAsync(Action last)
     {
         await _closing.CancelAsync().ConfigureAwait(false);

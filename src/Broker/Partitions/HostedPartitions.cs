@@ -110,8 +110,7 @@ public sealed partial class HostedPartitions : IPartitions
 
     internal long NextToken() => _token++;
 
-    /// <summary>Registers the object that must receive the result of an append. The token identifies the
-    /// append.</summary>
+    /// <summary>Registers the object to notify when the log append identified by <c>token</c> has a result.</summary>
     internal void Expect(long token, IProducing produce) => _expected[token] = produce;
 
     internal void AnswerProduce(HostedPartition partition, AnswerProduce answer)
@@ -121,8 +120,8 @@ public sealed partial class HostedPartitions : IPartitions
         else Report($"{partition.Id}: no request waits for the response {answer}");
     }
 
-    /// <summary>Marks a partition as changed. The event loop then checks the requests that wait for this
-    /// partition.</summary>
+    /// <summary>Marks a partition as changed, so that the event loop checks whether waiting requests for this partition
+    /// can now be answered.</summary>
     internal void Touch(HostedPartition partition)
     {
         if (!partition.IsTouched) _touched.Add(partition);
@@ -143,8 +142,8 @@ public sealed partial class HostedPartitions : IPartitions
         _alarms.Set(HostAlarm.Waits, ms);
     }
 
-    /// <summary>Sets an alarm for a partition's state machine. Partitions with the same kind of alarm share one
-    /// timer.</summary>
+    /// <summary>Sets an alarm for a partition's state machine. The broker has one timer for each kind of alarm, shared
+    /// by all partitions.</summary>
     internal void SetAlarm(HostedPartition partition, ReplicaAlarm alarm)
     {
         var name = (HostAlarm)alarm;

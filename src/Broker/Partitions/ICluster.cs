@@ -4,7 +4,8 @@ using Reference.Replication;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Gives the partitions access to the cluster metadata, to other brokers and to ZooKeeper.</summary>
+/// <summary>The interface through which a broker's partitions reach the cluster metadata, other brokers and
+/// ZooKeeper.</summary>
 public interface ICluster
 {
     /// <summary>The id of this broker.</summary>

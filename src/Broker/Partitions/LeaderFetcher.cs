@@ -60,7 +60,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         Announce();
     }
 
-    /// <summary>Asks the leader at which offset a certain leader epoch ends.</summary>
+    /// <summary>Asks the leader for the end offset of the leader epoch <c>asked</c>.</summary>
     public void Ask(HostedPartition partition, LeaderEpoch epoch, LeaderEpoch asked)
     {
         lock (_gate)
@@ -214,8 +214,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the maximum wait time for this follower's next fetch request. While the follower is flushing
-    /// records, the time is short, because only a new fetch request can acknowledge the flushed records.</summary>
+    /// <summary>Returns how long the leader may delay its response to this follower's next fetch request. The limit is
+    /// short while the follower is flushing records, because the follower needs a new request to acknowledge
+    /// them.</summary>
     private int MostWaitMs()
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)
@@ -225,8 +226,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         return Math.Max(ShortWaitMs, flushingMs / FlushToWaitRatio);
     }
 
-    /// <summary>Waits for the leader's response, and returns whether it arrived. If another request becomes ready to
-    /// send, the method gives up after a short delay.</summary>
+    /// <summary>Waits for the leader's response, and returns whether it arrived. As soon as the follower has a new
+    /// request to send, the method waits only a little longer.</summary>
     private async Task<bool> IsWorthWaitingAsync(Task answer, Task news)
     {
         if (await Task.WhenAny([answer, news]).ConfigureAwait(false) == answer) return true;
@@ -260,8 +261,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         }
     }
 
-    /// <summary>Notifies the followers on this broker that their leader can't be reached. Each follower decides when to
-    /// try again.</summary>
+    /// <summary>Tells the follower replicas that use this fetcher that their leader is unreachable. Each replica
+    /// decides when to contact the leader again.</summary>
     private void GiveUp(IOException why)
     {
         List<(HostedPartition Partition, LeaderEpoch Epoch)> orders;

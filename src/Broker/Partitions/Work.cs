@@ -6,14 +6,14 @@ public abstract class Work
 {
     public abstract void Run();
 
-    /// <summary>Called instead of <see cref="Run"/> if the broker has already closed its partitions. If a client waits
-    /// for a response, this method must cancel the response, or the client would wait forever.</summary>
+    /// <summary>Called instead of <see cref="Run"/> if the broker has already closed its partitions. Overrides must
+    /// cancel any pending response, so that no client waits forever.</summary>
     public virtual void Cancel()
     {
         // Most work has no response.
     }
 
-    /// <summary>Creates a piece of work from an action.</summary>
+    /// <summary>Wraps an action as a work item for an event loop.</summary>
     public static Work Of(Action run) => new Once(run);
 
     /// <summary>Wraps a function as a work item for an event loop, and returns a task for the function's result. Code

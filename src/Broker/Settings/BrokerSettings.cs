@@ -74,7 +74,7 @@ public sealed record BrokerSettings
 
     public int FetchSessionSlots { get; init; } = 1000;
 
-    /// <summary>The maximal size of a record batch in bytes (<c>message.max.bytes</c>).</summary>
+    /// <summary>The maximum allowed size of a record batch in bytes (<c>message.max.bytes</c>).</summary>
     public int MessageMaxBytes { get; init; } = 1_000_012;
 
     /// <summary>The compression of record batches in logs (<c>compression.type</c>). With the value "producer", each

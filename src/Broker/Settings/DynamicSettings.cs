@@ -41,8 +41,8 @@ public static class DynamicSettings
         : value is null || !KnownTopicSetting.All.First(s => s.BrokerName == name).IsAllowed(value)
             ? $"Invalid value {value} for configuration {name}." : null;
 
-    /// <summary>Returns the settings from the broker's file, overridden by the settings from ZooKeeper. Invalid values
-    /// from ZooKeeper are ignored.</summary>
+    /// <summary>Applies the settings from ZooKeeper on top of those from the broker's configuration file, and returns
+    /// the result. Invalid values from ZooKeeper are ignored.</summary>
     /// <remarks>Later layers override earlier layers.</remarks>
     public static BrokerSettings Over(BrokerSettings file,
         params ReadOnlySpan<ImmutableSortedDictionary<string, string>> layers)

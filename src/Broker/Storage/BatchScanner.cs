@@ -18,8 +18,8 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     private readonly byte[] _window = ArrayPool<byte>.Shared.Rent(WindowSize);
     private int _windowStart, _windowLength;
 
-    /// <summary>The position of the current batch in the file. After the last valid batch, this is the position of the
-    /// damage or the end of the file.</summary>
+    /// <summary>The position of the current batch in the file. When no valid batch is left, the position is at the end
+    /// of the file, or where corrupt data begins.</summary>
     public int Position { get; private set; } = position;
 
     public int Size { get; private set; }

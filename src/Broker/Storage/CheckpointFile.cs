@@ -31,8 +31,8 @@ internal sealed class CheckpointFile
         _latest = [.. _highest];
     }
 
-    /// <summary>Returns the highest offset that this checkpoint file could contain for a partition if the broker
-    /// restarted now. Returns 0 if the file doesn't list the partition.</summary>
+    /// <summary>Returns an upper bound on the partition's offset in this checkpoint file, taking unfinished writes into
+    /// account. Returns 0 if the file doesn't list the partition.</summary>
     public long HighestOf(PartitionId partition) => _highest.GetValueOrDefault(partition);
 
     /// <summary>Waits for the given task, and then rewrites the checkpoint file with the given offsets in the
@@ -55,8 +55,8 @@ internal sealed class CheckpointFile
         }
     }
 
-    /// <summary>Lowers each partition's offset to at most <c>limitOf(partition)</c>, and waits until the file is on
-    /// disk. Writes nothing if no offset is too high.</summary>
+    /// <summary>Caps each partition's offset in the checkpoint file at <c>limitOf(partition)</c>, and waits until the
+    /// file is on disk. Skips the write if all offsets are already within their limits.</summary>
     public void Lower(Func<PartitionId, long> limitOf)
     {
         if (_highest.All(entry => entry.Value <= limitOf(entry.Key))) return;

@@ -42,8 +42,8 @@ public sealed class LeaderEpochFile
     /// <summary>Returns the latest leader epoch that starts before the given offset, or −1 if no epoch does.</summary>
     public int LastBefore(long offset) => _entries.LastOrDefault(entry => entry.StartOffset < offset, (-1, 0)).Epoch;
 
-    /// <summary>Adds a leader epoch with its start offset. Existing entries are removed if their epoch or their start
-    /// offset is equal or higher.</summary>
+    /// <summary>Adds a leader epoch with its start offset. First removes every entry whose epoch is at least
+    /// <c>epoch</c> or whose start offset is at least <c>startOffset</c>.</summary>
     public void Assign(int epoch, long startOffset) =>
         Replace(_entries.RemoveAll(entry => entry.StartOffset >= startOffset || entry.Epoch >= epoch)
             .Add((epoch, startOffset)));

@@ -102,8 +102,8 @@ public sealed class LogCompaction(
         if (scanner.Fault is { } fault) throw SegmentRecovery.Corrupt(segment, scanner.Position, fault);
     }
 
-    /// <summary>Writes a segment's remaining records to the new file. Returns whether compaction removes any records of
-    /// the segment.</summary>
+    /// <summary>Compacts one segment by copying the records that must be kept to <c>output</c>. Returns whether any
+    /// record was dropped.</summary>
     /// <remarks>The last batch always stays, even without records, because it shows where the segment ends.</remarks>
     [Rule("LOG-COMPACT-4")]
     private bool Rewrite(Segment segment, Output output, long tombstonesBelow)
@@ -152,8 +152,8 @@ public sealed class LogCompaction(
         output.Add(new(bytes), bytes);
     }
 
-    /// <summary>Decompresses the records of a batch. Returns null if the records can't be read, and compaction then
-    /// keeps the batch unchanged.</summary>
+    /// <summary>Decompresses the records of a batch, or returns null if they are unreadable. Compaction keeps an
+    /// unreadable batch unchanged.</summary>
     [Rule("LOG-READ-3")]
     private byte[]? Open(ReadOnlyMemory<byte> bytes, out string? why)
     {
@@ -230,7 +230,7 @@ public sealed class LogCompaction(
             Length += bytes.Length;
         }
 
-        /// <summary>Flushes the file with the compacted records to disk, and returns its path.</summary>
+        /// <summary>Flushes the compaction's output file to disk, and returns the file's path.</summary>
         public string Keep()
         {
             _file.Flush();

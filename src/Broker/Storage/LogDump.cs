@@ -22,7 +22,7 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
     private const int LargestBatch = 100 * 1024 * 1024;
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
 
-    /// <summary>Whether all files that were printed so far are undamaged.</summary>
+    /// <summary>True as long as no damage has been found in the files passed to <c>Dump</c>.</summary>
     public bool IsSound { get; private set; } = true;
 
     /// <summary>Prints the contents of a file whose name ends with <c>.log</c>, <c>.index</c> or
@@ -212,8 +212,8 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
         return File.Exists(log) ? File.ReadAllBytes(log) : [];
     }
 
-    /// <summary>Returns the sequence number of a record. After the maximum, sequence numbers start again at
-    /// 0.</summary>
+    /// <summary>Returns the sequence number of a record. Sequence numbers wrap around to 0 after
+    /// <c>int.MaxValue</c>.</summary>
     private static long Sequence(RecordBatch batch, long delta) =>
         batch.BaseSequence < 0 ? -1 : (batch.BaseSequence + delta) & int.MaxValue;
 

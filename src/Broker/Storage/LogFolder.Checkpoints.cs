@@ -40,8 +40,8 @@ public sealed partial class LogFolder
     /// <summary>Waits until all writes of checkpoint files that are in progress have finished.</summary>
     public Task WrittenAsync() => _writing;
 
-    /// <summary>Lowers a partition's offsets in the checkpoint files if a truncation is about to remove committed
-    /// records. After a clean leader election, no committed records are removed, so no disk write is needed.</summary>
+    /// <summary>Lowers a partition's offsets in the checkpoint files before a truncation removes committed records. A
+    /// truncation after a clean leader election keeps all committed records, so the files stay untouched.</summary>
     [Rule("REPL-TRUNC-3")]
     public void PrepareTruncation(PartitionId partition, long end)
     {

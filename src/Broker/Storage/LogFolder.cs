@@ -36,8 +36,8 @@ public sealed partial class LogFolder
     /// incomplete.</summary>
     public bool StoppedInOrder { get; }
 
-    /// <summary>Whether the broker still has all records that it has acknowledged. After a crash of the broker, this is
-    /// true only if the machine hasn't restarted.</summary>
+    /// <summary>Whether the broker's logs still contain every record that it acknowledged before it last stopped. If
+    /// the broker crashed, the value is true only if its machine kept running.</summary>
     public bool TailKept { get; }
 
     /// <summary>The partitions whose logs have lost records since the broker last ran.</summary>
@@ -130,13 +130,13 @@ public sealed partial class LogFolder
         }
     }
 
-    /// <summary>Returns whether a partition's log has lost records since the broker last ran. If the whole machine has
-    /// crashed, only the loss of flushed records counts.</summary>
+    /// <summary>Returns whether a partition's log has lost records since the broker last ran. After a crash of the
+    /// whole machine, this check ignores records that were never flushed.</summary>
     private bool HasLost(PartitionLog log, LedgerEntry before) =>
         TailKept ? log.EndOffset < before.End || log.SegmentCount < before.Segments : log.EndOffset < before.Durable;
 
-    /// <summary>Saves the machine's boot id in the log directory. After the broker crashes, an unchanged boot id shows
-    /// that the machine kept running, so no records were lost.</summary>
+    /// <summary>Saves the machine's boot id in the log directory. If the boot id is the same after a broker crash, the
+    /// machine hasn't rebooted, so even unflushed records have survived.</summary>
     /// <remarks>The controller must first know which records were lost earlier.</remarks>
     public void MarkTailKept()
     {

@@ -62,8 +62,8 @@ public sealed class LogLedger : IDisposable
         return _entries[partition] = new(_file, (long)line * LineSize, 0, 0, 0);
     }
 
-    /// <summary>Removes a partition's entry and flushes the change to disk. After that, the broker can delete the
-    /// partition's log.</summary>
+    /// <summary>Removes a partition from the file <c>log-ledger</c>, and flushes the file. The broker must do this
+    /// before it deletes the partition's log.</summary>
     public void Remove(PartitionId partition)
     {
         if (!_entries.Remove(partition, out var entry)) return;
@@ -142,8 +142,8 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
         && int.TryParse(line[SegmentsAt..Size], NumberStyles.None, CultureInfo.InvariantCulture, out var segments)
             ? new(file, position, end, durable, segments) : null;
 
-    /// <summary>Writes a log's end offset, flushed offset and number of segments at the beginning of a line for the
-    /// file <c>log-ledger</c>.</summary>
+    /// <summary>Formats the first three fields of a line in the file <c>log-ledger</c>: a log's end offset, flushed
+    /// offset and segment count.</summary>
     public static void Format(Span<byte> line, long end, long durable, int segments)
     {
         line[DurableAt - 1] = line[SegmentsAt - 1] = (byte)' ';

@@ -7,17 +7,17 @@ namespace Reference.Broker.Storage;
 /// <summary>Contains the topic settings that a partition log needs.</summary>
 public sealed record LogSettings
 {
-    /// <summary>The maximal size of a segment in bytes (<c>segment.bytes</c>).</summary>
+    /// <summary>The maximum allowed size of a log segment in bytes (<c>segment.bytes</c>).</summary>
     public int SegmentBytes { get; init; } = 1024 * 1024 * 1024;
 
-    /// <summary>The maximal time in milliseconds between the first and the last timestamp in a segment
+    /// <summary>The longest allowed time span between the first and the last timestamp in a segment, in milliseconds
     /// (<c>segment.ms</c>).</summary>
     public long SegmentMs { get; init; } = 168L * 3600 * 1000;
 
     /// <summary>The number of bytes in the log file between two index entries (<c>index.interval.bytes</c>).</summary>
     public int IndexIntervalBytes { get; init; } = 4096;
 
-    /// <summary>The maximal size of a record batch in bytes (<c>max.message.bytes</c>).</summary>
+    /// <summary>The maximum allowed size of a record batch in bytes (<c>max.message.bytes</c>).</summary>
     public int MaxMessageBytes { get; init; } = 1_000_012;
 
     /// <summary>Whether the leader, and not the producer, sets the timestamps of records
@@ -42,8 +42,8 @@ public sealed record LogSettings
     /// <summary>How long the broker keeps records, in milliseconds, or −1 for no limit (<c>retention.ms</c>).</summary>
     public long RetentionMs { get; init; } = 168L * 3600 * 1000;
 
-    /// <summary>The maximal size of the log in bytes, or −1 for no limit (<c>retention.bytes</c>). If the log is
-    /// larger, the broker deletes its oldest segments.</summary>
+    /// <summary>The size limit of the log in bytes, or −1 for no limit (<c>retention.bytes</c>). The broker deletes the
+    /// oldest segments of a log that exceeds the limit.</summary>
     public long RetentionBytes { get; init; } = -1;
 
     /// <summary>Whether the broker compacts the log (<c>cleanup.policy</c> contains "compact").</summary>

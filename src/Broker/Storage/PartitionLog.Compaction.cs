@@ -10,9 +10,9 @@ public sealed partial class PartitionLog
     /// <summary>The first offset that hasn't been compacted yet.</summary>
     public long DirtyFrom => _passes.IsEmpty ? 0 : _passes[^1].UpTo;
 
-    /// <summary>Starts a compaction on another thread, or returns null if the log needs none now. When the task has
-    /// completed, the caller must pass the result to <see cref="Replace(CompactionResult, long)"/>. The result is null
-    /// if a part of the log was deleted in the meantime.</summary>
+    /// <summary>Starts a task that compacts the log on another thread, or returns null if no compaction is needed. The
+    /// caller must pass the task's result to <see cref="Replace(CompactionResult, long)"/>. That result is null if part
+    /// of the log was deleted while the task ran.</summary>
     /// <param name="upTo">The high watermark. Records at or above it stay unchanged.</param>
     /// <param name="nowMs">The current time.</param>
     internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs)

@@ -87,8 +87,8 @@ public sealed partial class PartitionLog : IDisposable
         if (!IsIncomplete) Entry?.Set(EndOffset, RecoveryPoint, _segments.Count);
     }
 
-    /// <summary>Lowers the log's end offset in the file <c>log-ledger</c>. This must happen before records are deleted.
-    /// Otherwise, a starting broker would report these records as lost.</summary>
+    /// <summary>Lowers the end offset that the file <c>log-ledger</c> stores for this log. Call this method before
+    /// deleting records, or the broker will report them as lost after a restart.</summary>
     private void ExpectLess(long end)
     {
         if (!IsIncomplete) Entry?.Lower(end);

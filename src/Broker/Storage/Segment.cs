@@ -58,8 +58,7 @@ public sealed class Segment : IDisposable
     /// <summary>The full path of the log file, for log lines and error messages.</summary>
     public string FullPath => Path.Combine(_disk.Root, Log.Path);
 
-    /// <summary>Creates an empty segment. If <c>keep</c> is true, creates a segment for an existing log file
-    /// instead.</summary>
+    /// <summary>Creates an empty log segment, or opens the segment's existing file if <c>keep</c> is true.</summary>
     /// <remarks>If <paramref name="keep"/> is true, the log file must exist, and the caller must then call
     /// <see cref="Count"/> for each batch in it.</remarks>
     public static Segment Create(IDisk disk, string folder, long baseOffset, bool keep = false)
@@ -96,8 +95,8 @@ public sealed class Segment : IDisposable
         }
     }
 
-    /// <summary>Updates the segment's end, timestamps and indexes for a batch that is already in the log
-    /// file.</summary>
+    /// <summary>Updates the segment's end offset, timestamps and indexes after a batch has been written to the
+    /// segment's file.</summary>
     public void Count(long lastOffset, long maxTimestamp, int position, int size, int indexInterval)
     {
         if (position == 0) FirstTimestamp = maxTimestamp;
@@ -113,8 +112,8 @@ public sealed class Segment : IDisposable
         NextOffset = lastOffset + 1;
     }
 
-    /// <summary>Sets the size and the end offset of a segment whose indexes are undamaged. Recovery doesn't read such a
-    /// segment completely.</summary>
+    /// <summary>Restores the segment's size and end offset after a restart. Recovery calls this method instead of
+    /// scanning the whole segment if the indexes are undamaged.</summary>
     public void Resume(int size, long nextOffset, long firstTimestamp)
     {
         (Size, NextOffset, FirstTimestamp) = (size, nextOffset, firstTimestamp);

@@ -71,7 +71,7 @@ public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, 
         return at < 0 ? baseOffset : At(at).Offset;
     }
 
-    /// <summary>Removes all entries for the given offset and for later offsets.</summary>
+    /// <summary>Removes all index entries at or after the given offset.</summary>
     public void Truncate(long offset)
     {
         var keep = Count;

@@ -10,7 +10,7 @@ namespace Reference.Checking.Tools.Coyote;
 internal sealed class ControlledRun<TWorld>(TWorld start, ICoyoteRuntime runtime, bool canary)
     where TWorld : class, IWorld<TWorld>
 {
-    /// <summary>The number of probability distributions from which each run picks one. The chosen distribution
+    /// <summary>The number of available probability distributions for events. Each run picks one distribution, which
     /// determines how often each kind of event happens.</summary>
     private const int Swarms = 1024;
 
@@ -19,8 +19,8 @@ internal sealed class ControlledRun<TWorld>(TWorld start, ICoyoteRuntime runtime
 
     public TWorld World { get; private set; } = start;
 
-    /// <summary>Carries out a random event at the node <c>owner</c>, if an event is possible there. If <c>owner</c> is
-    /// null, the event may happen at any node. Returns false if no event is possible at any node.</summary>
+    /// <summary>Carries out a random event at the node <c>owner</c>, or at a random node if <c>owner</c> is null. Does
+    /// nothing if that node has no possible event. Returns false only if the whole simulation has none.</summary>
     public bool Step(int? owner)
     {
         _possible.Clear();

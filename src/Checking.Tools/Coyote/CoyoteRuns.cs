@@ -31,8 +31,8 @@ public static class CoyoteRuns
             atEnd?.Invoke(run.World);
         });
 
-    /// <summary>Lets Microsoft Coyote look for bugs in a simulation that runs on one thread. With one thread for each
-    /// server, a run would take ten times as long.</summary>
+    /// <summary>Lets Microsoft Coyote look for bugs in a simulation. All simulated servers share one thread, which is
+    /// ten times as fast as a thread for each server.</summary>
     public static TestReport ExploreDraws<TWorld>(Func<TWorld> make, Configuration configuration, int stepsPerRun = 250,
         Action<TWorld>? atEnd = null, bool canary = false) where TWorld : class, IWorld<TWorld> =>
         Test(configuration, runtime =>

@@ -11,8 +11,8 @@ public static class CoyoteStrategies
     public static ImmutableArray<string> Names { get; } =
         ["random", "probabilistic", "pct", "fair-pct", "delay", "fair-delay", "qlearning"];
 
-    /// <summary>Returns whether the given Coyote scheduling strategy needs a separate task for each server. Only the
-    /// strategy <c>random</c> doesn't.</summary>
+    /// <summary>Returns whether the given scheduling strategy of Microsoft Coyote needs a separate task for each
+    /// simulated server. All strategies except <c>random</c> do.</summary>
     public static bool OrdersOperations(string name) => name != "random";
 
     public static Configuration Of(string name, uint iterations, uint seed)

@@ -21,6 +21,6 @@ internal sealed record Columns(int Count)
 
     public int LeftOf(int node) => Gutter + (node - 1) * Distance;
 
-    /// <summary>Returns the position of a node's circle and of its vertical line.</summary>
+    /// <summary>Returns the x coordinate at which the diagram draws a node's circle and vertical line.</summary>
     public int LineOf(int node) => LeftOf(node) + 14;
 }

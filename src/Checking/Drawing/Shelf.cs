@@ -1,7 +1,7 @@
 namespace Reference.Checking.Drawing;
 
-/// <summary>A piece of a node's data in the drawing of a broken invariant. The drawing has numbered explanations, and
-/// <c>Facts</c> lists the ones that mention this data.</summary>
+/// <summary>A box that shows part of a node's data in the diagram of an invariant violation. <c>Facts</c> holds the
+/// numbers of the diagram's notes that refer to this box.</summary>
 internal sealed record MarkedBlock(Block Block, ImmutableArray<int> Facts, bool IsMissing = false);
 
 /// <summary>Draws the contents of a node's memory or disk as rows of small boxes.</summary>
@@ -24,7 +24,7 @@ internal sealed class Shelf
         }
     }
 
-    /// <summary>The height in pixels that the rows of boxes and their caption need together.</summary>
+    /// <summary>The total height of this part of the drawing in pixels, including its caption.</summary>
     public int Height => Bottom + 5 + CaptionHeight;
 
     private int Bottom => _chips.Select(chip => chip.Y + chip.Height).DefaultIfEmpty().Max();

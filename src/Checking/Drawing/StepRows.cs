@@ -10,8 +10,8 @@ internal sealed class StepRows(Canvas canvas, Columns columns)
 
     private enum LineLook { Solid, Hollow, Thin, Gap }
 
-    /// <summary>Draws groups of steps, and returns the position of the lower edge. A group of several steps takes one
-    /// row.</summary>
+    /// <summary>Draws the steps of a run as rows of a sequence diagram, and returns the y coordinate below the last
+    /// row. Steps that are grouped together share one row.</summary>
     public int Draw(IEnumerable<Moment[]> groups, int top)
     {
         var rows = Arrange(groups, top + 6);

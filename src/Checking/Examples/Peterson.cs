@@ -7,7 +7,7 @@ namespace Reference.Checking.Examples;
 /// <remarks>Source: G. L. Peterson, "Myths about the mutual exclusion problem" (1981).</remarks>
 public sealed class Peterson(bool isPolite = true) : IModel<Peterson.State>
 {
-    /// <summary>Says how far a process has got in acquiring the lock.</summary>
+    /// <summary>The stages through which a process passes in Peterson's lock algorithm.</summary>
     public enum At { Outside, Halfway, Waiting, Inside }
 
     /// <summary>A state of Peterson's lock algorithm for two processes. It says which step each process has reached,

@@ -7,8 +7,8 @@ namespace Reference.Checking.Fairness;
 /// state.</remarks>
 public static class FairCycles
 {
-    /// <summary>Visits the states of a model, and checks the invariants. If all invariants hold, the method looks for a
-    /// livelock or deadlock in which <paramref name="property"/> never becomes true.</summary>
+    /// <summary>Checks the invariants in the reachable states of a model. If they hold, searches for a livelock or
+    /// deadlock that prevents the given progress property from ever becoming true.</summary>
     /// <remarks>The search uses one thread, and keeps all transitions in memory. If <paramref name="bounds"/> ends the
     /// search early, the search may miss failures, but never reports a false one.</remarks>
     public static Exploration Explore<TState>(IModel<TState> model, ProgressProperty<TState> property,
@@ -31,13 +31,13 @@ public static class FairCycles
         return explored with { Fixpoint = false, Stopped = null, Violation = run };
     }
 
-    /// <summary>Returns whether a run can stay in the given states forever without starving an event. An event is
-    /// starved if it is possible in all of these states, but always leads out of them.</summary>
+    /// <summary>Returns whether a run can loop through the given states forever and still be fair. A run is unfair if
+    /// some event is always possible but never happens.</summary>
     private static bool IsFair(HashSet<Vertex> states) => states.First().Edges.All(due =>
         states.Any(s => !s.Allows(due.Move) || s.Edges.Any(e => e.Move == due.Move && states.Contains(e.To))));
 
-    /// <summary>Returns a fair cycle that starts and ends at <c>entry</c>. In a fair cycle, no event stays possible all
-    /// the time without happening. The result is empty if <c>entry</c> has no outgoing edge.</summary>
+    /// <summary>Returns a fair cycle that starts and ends at <c>entry</c>. A cycle is fair if it includes every event
+    /// that is possible in all of its states. The result is empty if <c>entry</c> has no outgoing edge.</summary>
     private static List<Edge> CycleThrough(Vertex entry, HashSet<Vertex> states)
     {
         List<Edge> cycle = [];

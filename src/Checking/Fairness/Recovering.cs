@@ -1,7 +1,8 @@
 namespace Reference.Checking.Fairness;
 
-/// <summary>Wraps a simulation, and adds an event named "faults stop". This event checks that the simulated system
-/// would recover if no more faults occurred. A successful check leaves the simulation's state unchanged.</summary>
+/// <summary>Adds a recovery check to a simulation, as an extra event named "faults stop". The check verifies that the
+/// system would recover if no more faults occurred. A successful check leaves the simulation's state
+/// unchanged.</summary>
 /// <param name="world">The simulation to wrap.</param>
 /// <param name="recover">Runs the simulation without random faults, and checks that the simulated system
 /// recovers.</param>
@@ -34,8 +35,8 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
 
     private TWorld World => world;
 
-    /// <summary>The run that tested whether the system recovers after all faults stop. Null unless the latest event
-    /// started such a test.</summary>
+    /// <summary>The result of testing whether the system recovers once all faults stop. The value is set only directly
+    /// after the simulation event that runs this test, and is null otherwise.</summary>
     private RecoveryRun<TWorld>? Recovery { get; init; }
 
     private bool HasRecovered { get; init; }

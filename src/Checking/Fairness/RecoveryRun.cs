@@ -1,7 +1,7 @@
 namespace Reference.Checking.Fairness;
 
-/// <summary>Continues a simulated run without random faults, and checks that the simulated system recovers within a
-/// limited number of time steps (rounds). Once a check has failed, further calls don't change the simulation.</summary>
+/// <summary>Checks that a simulated system recovers within a limited number of time steps (rounds) after the random
+/// faults have stopped. After the first failure, the methods of this class leave the simulation unchanged.</summary>
 /// <param name="start">The simulation at the moment when the random faults stop.</param>
 /// <param name="variant">The seed for the order of events and for the speed of each node's timers.</param>
 public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld : class, IWorld<TWorld>
@@ -15,8 +15,7 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
 
     public TWorld World { get; private set; } = start;
 
-    /// <summary>The number of the recovery scenario that this run tests. For example, the number can select which node
-    /// is stopped.</summary>
+    /// <summary>Selects which recovery scenario this run tests, for example which node is stopped.</summary>
     public int Variant => variant;
 
     /// <summary>The invariant or the progress property that has failed, or null.</summary>
@@ -64,8 +63,8 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
         }
     }
 
-    /// <summary>Advances the simulation by the given number of time steps, and calls <paramref name="round"/> in
-    /// each.</summary>
+    /// <summary>Advances the simulation by <paramref name="rounds"/> time steps. Calls the action
+    /// <paramref name="round"/> once per step.</summary>
     public void Repeat(int rounds, Action round)
     {
         for (var last = _round + rounds; _round < last; _round++) round();
@@ -90,8 +89,8 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
         _reached = _story.Count;
     }
 
-    /// <summary>Returns the events to show in a diagram of this run. Each successful call of <c>Await</c> is summarized
-    /// in one line, and duplicate events are omitted.</summary>
+    /// <summary>Returns the events to show in a diagram of this run, without duplicates. Each completed stage of the
+    /// recovery (a call to <c>Await</c>) is summarized in one line.</summary>
     internal IEnumerable<RunEvent> Tell(int number) =>
         _story.SelectMany(tell => tell(number)).DistinctBy(e => $"{e.From} {e.Node} {e.Text}");
 }

@@ -43,8 +43,8 @@ internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<
 
     internal sealed record Visit(TState State, ulong Fingerprint);
 
-    /// <summary>The states in which the progress property is false. The list contains only fully explored states,
-    /// because an unexplored transition might make the property true.</summary>
+    /// <summary>The states in which the liveness goal hasn't been reached. A state with unexplored transitions isn't
+    /// listed, because one of them might lead to the goal.</summary>
     public List<Vertex> Waiting { get; } = [];
 
     public IReadOnlyList<string> Kinds => model.Kinds;

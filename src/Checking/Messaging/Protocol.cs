@@ -15,7 +15,7 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
 
     public int Nodes => nodes;
 
-    /// <summary>The statements about the states of all nodes that must always be true.</summary>
+    /// <summary>The conditions that must always hold. Each condition can examine the states of all nodes.</summary>
     public abstract IReadOnlyList<Invariant<IReadOnlyList<TState>>> Invariants { get; }
 
     /// <summary>Returns the first state of a node, and the first messages that the node sends.</summary>

@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Reference.Checking.Playing;
 
-/// <summary>For the steps of a simulated run, estimates the probability that an invariant violation follows. To get an
-/// estimate, the simulation restarts many times from the same step, with random events.</summary>
+/// <summary>Estimates how likely each step of a simulated run is to lead to an invariant violation. Each estimate comes
+/// from many random runs that start at that step.</summary>
 /// <param name="Runs">The number of random continuations from each step.</param>
 /// <param name="Points">For each sampled step, the number of random continuations that broke an invariant.</param>
 public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Points)
@@ -12,8 +12,8 @@ public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Point
 
     public static readonly Odds Unknown = new(0, []);
 
-    /// <summary>Estimates, for sampled steps of a run, how likely it is that continuing at random breaks an invariant.
-    /// Returns an endless sequence of estimates, each based on one more trial per step.</summary>
+    /// <summary>Estimates the risk of an invariant violation at selected steps of a run, by starting random simulations
+    /// from those steps. Yields a refined estimate after each round of simulations, and never ends.</summary>
     public static IEnumerable<Odds> Estimate(PlayedRun run)
     {
         var points = Enumerable.Range(0, MostPoints + 1).Select(i => i * run.Climax / MostPoints).Distinct()
@@ -33,8 +33,8 @@ public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Point
         return new(numbers[0], [.. numbers[1..].Chunk(2).Select(pair => (pair[0], pair[1]))]);
     }
 
-    /// <summary>Returns how many random runs violated an invariant when they were started from the given step. Returns
-    /// null if no runs were started from that step.</summary>
+    /// <summary>Counts the random runs that branched off at the given step and went on to violate an invariant. Returns
+    /// null if no runs branched off there.</summary>
     public int? At(int step)
     {
         foreach (var point in Points)

@@ -13,7 +13,7 @@ public sealed class PlayedRun(Moment last)
     public IReadOnlyList<Moment> Findings =>
         field ??= [.. Path.Where(step => step.Broken is not null).DistinctBy(step => step.Broken!.Invariant)];
 
-    /// <summary>The steps in which a node ignored a rule of its protocol.</summary>
+    /// <summary>The steps in which an injected bug made a node deviate from the correct protocol.</summary>
     public IReadOnlyList<Moment> Ignoring => field ??= [.. Path.Where(step => step.IgnoresRule)];
 
     /// <summary>The first step that breaks an invariant, or the last step if the run breaks none.</summary>
@@ -26,8 +26,8 @@ public sealed class PlayedRun(Moment last)
 
     public IEnumerable<Move> Moves => Path.Skip(1).Select(step => step.Move);
 
-    /// <summary>Returns a run that continues with the given event after the given step. If the user has explored this
-    /// branch before, the branch's later steps are restored too.</summary>
+    /// <summary>Returns a run that branches off from this one after <c>step</c>, with <c>move</c> as the next event. If
+    /// the user has made the same choice before, the steps that followed it are restored too.</summary>
     public PlayedRun Choose(int step, Move move)
     {
         if (step < last.Number && Path[step + 1].Move == move) return this;
@@ -36,8 +36,8 @@ public sealed class PlayedRun(Moment last)
         return new(end);
     }
 
-    /// <summary>Returns a copy of this run in which the messages from one node to another are delivered last. Returns
-    /// null if the messages can't be delayed because every other possible event is a fault.</summary>
+    /// <summary>Returns a copy of this run in which the messages from node <c>from</c> to node <c>to</c> are delivered
+    /// last. Returns null if nothing except a fault could happen before their delivery.</summary>
     public PlayedRun? Delay(int step, int from, int to)
     {
         var (start, end) = (Path[step], Path[step]);

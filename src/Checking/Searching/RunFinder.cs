@@ -40,8 +40,9 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
 {
     private const int ReportEveryMs = 200, StatesBeforeRandomRuns = 300, LongestForPairs = 20;
 
-    /// <summary>An exhaustive search stops when the process uses more than <c>MostBytes</c> of memory. A search with at
-    /// most <c>FewStates</c> states continues anyway, because it uses little of that memory.</summary>
+    /// <summary>An exhaustive search stops when the process uses more than <c>MostBytes</c> of memory. The limit
+    /// applies only to searches with more than <c>FewStates</c> states, because smaller searches use little
+    /// memory.</summary>
     private const int MostBytes = 700 << 20, FewStates = 20_000;
 
     /// <summary>Whether an exception in a state machine counts as a broken invariant.</summary>
@@ -53,11 +54,11 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
     /// <summary>The fraction of the search time that is spent on random runs. It must be less than 1.</summary>
     public double RandomShare { get; init; } = 0.5;
 
-    /// <summary>The time for which only the exhaustive search runs. After this time, random runs are tried as
-    /// well.</summary>
+    /// <summary>How long the exhaustive search for a run works alone, before random runs are tried as well.</summary>
     public TimeSpan ExplorerAlone { get; init; }
 
-    /// <summary>Events that happen before the search begins. They aren't part of the result.</summary>
+    /// <summary>Events to carry out before the search begins. The run that the search returns doesn't include
+    /// them.</summary>
     public ImmutableArray<Move> Beginning { get; init; } = [];
 
     /// <inheritdoc/>
@@ -98,8 +99,8 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
             if (_isMemoryFull) _isMemoryFull = GC.GetTotalMemory(forceFullCollection: true) > MostBytes;
         }
 
-        /// <summary>Interrupts the exhaustive search to try random runs, which get the fraction <c>RandomShare</c> of
-        /// the total search time. Returns whether the exhaustive search should continue.</summary>
+        /// <summary>Pauses the exhaustive search to try random runs. <c>RandomShare</c> sets the fraction of the total
+        /// time that is spent on random runs. Returns whether the exhaustive search should continue.</summary>
         private bool TakeTurns(int depth, long states)
         {
             (_outcome.Depth, _outcome.States) = (depth, states);

@@ -1,7 +1,7 @@
 namespace Reference.Checking.Searching;
 
-/// <summary>Wraps a simulation, and reports an artificial broken invariant when the run meets given conditions. Tools
-/// that search for broken invariants can then search for these conditions instead.</summary>
+/// <summary>Wraps a simulation, and reports a fake invariant violation when a run meets the given conditions. This lets
+/// the bug-finding tools search for runs that meet the conditions.</summary>
 internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : class, IWorld<TWorld>
 {
     private static readonly Broken Met = new("WANTED", "no run meets the conditions", "this run meets them");
@@ -9,8 +9,8 @@ internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : c
     private readonly Wanted _wanted;
     private readonly Action<Broken?> _onStep;
 
-    /// <summary>Wraps a state of a simulation. After each step, <c>onStep</c> receives the invariant that the wrapped
-    /// simulation has broken, or null.</summary>
+    /// <summary>Wraps a simulation. After each step, the wrapper calls <c>onStep</c> with the violated invariant, or
+    /// with null if all invariants hold.</summary>
     public Watched(Guarded<TWorld> world, Wanted wanted, Action<Broken?> onStep, ulong reachedBefore = 0)
     {
         (_world, _wanted, _onStep) = (world, wanted, onStep);
@@ -43,8 +43,8 @@ internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : c
         return new(next, _wanted, _onStep, Reached);
     }
 
-    /// <summary>Returns a hash of the simulation's state. The hash includes which of the search's goals the run has
-    /// reached, so that runs with different progress aren't treated as equal.</summary>
+    /// <summary>Returns a hash of the simulation's state and of the search goals reached so far. Including the goals
+    /// keeps the search from merging runs that have made different progress.</summary>
     public ulong Fingerprint(ulong seed)
     {
         var hash = new Fingerprint(_world.Fingerprint(seed));

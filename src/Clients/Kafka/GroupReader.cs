@@ -33,7 +33,8 @@ public sealed record GroupReaderSettings
     /// <summary>Called after each rebalance, with the group's generation and all partitions of this member.</summary>
     public Action<int, IEnumerable<TopicPartition>>? Assigned { get; init; }
 
-    /// <summary>Records the member's steps for the command <c>replay</c>. The caller disposes the writer.</summary>
+    /// <summary>If set, records this group member's steps in a trace for the <c>replay</c> command. The caller must
+    /// dispose the <c>TraceWriter</c>.</summary>
     public TraceWriter? Trace { get; init; }
 }
 
@@ -287,8 +288,9 @@ public sealed class GroupReader : IAsyncDisposable
 
     private Task<KafkaConnection> Coordinator() => _coordination.ConnectionTo(_coordinator);
 
-    /// <summary>Starts and stops reading partitions after a rebalance. The consumer's partitions must not change during
-    /// a fetch, so each poll calls this method before and after it fetches records.</summary>
+    /// <summary>Applies a rebalance: starts reading newly assigned partitions, and stops reading revoked ones. Each
+    /// poll calls this method before and after fetching, because the assignment must not change during a
+    /// fetch.</summary>
     private async Task RunOrders()
     {
         while (TryNext() is { } order)
@@ -366,9 +368,9 @@ public sealed class GroupReader : IAsyncDisposable
         lock (_gate) return _core.State.Owned.Overlaps(partitions);
     }
 
-    /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
-    /// Gives up and returns null if this consumer loses all of these partitions. The next poll can then look for a new
-    /// coordinator.</summary>
+    /// <summary>Asks the group coordinator for the committed offsets of the given partitions. Retries after errors
+    /// while this consumer owns any of the partitions. Once it owns none, returns null, so that the next poll can look
+    /// for a new coordinator.</summary>
     private async Task<Dictionary<TopicPartition, long>?> CommittedAsync(ImmutableSortedSet<TopicPartition> partitions)
     {
         var request =

@@ -7,7 +7,8 @@ internal sealed class OneCaller(string what)
 {
     private int _running;
 
-    /// <summary>Marks the start of a call to a consumer. Dispose the returned object when the call ends.</summary>
+    /// <summary>Marks the start of a method call on a Kafka consumer, so that concurrent calls can be refused. Dispose
+    /// the returned object when the call ends.</summary>
     /// <exception cref="InvalidOperationException">Another call is running.</exception>
     public Turn Begin() => Interlocked.Exchange(ref _running, 1) == 0 ? new(this)
         : throw new InvalidOperationException($"{what} allows only one call at a time. Wait until the first has ended");

@@ -358,8 +358,8 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         Wake();
     }
 
-    /// <summary>Waits for the response of a partition leader. Stops waiting if the leader is silent and the cluster has
-    /// chosen new leaders for all partitions in the request.</summary>
+    /// <summary>Waits for a broker's response to a produce request. Gives up early if the broker no longer leads any of
+    /// the request's partitions.</summary>
     private async Task<ProduceResponse> AnswerFrom(int leader, Task<ProduceResponse> answer,
         List<(PartitionQueue Queue, Batch Batch)> batches)
     {
@@ -460,8 +460,8 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             Numbers = numbers.After(batch.Builder.Count);
         }
 
-        /// <summary>Called when a batch couldn't be delivered. Later batches of an idempotent producer then need a new
-        /// producer id.</summary>
+        /// <summary>Called when a batch couldn't be delivered. An idempotent producer must then use a new producer id
+        /// for later batches.</summary>
         public void GiveUp(Batch batch)
         {
             if (batch.Numbers is not null) Numbers = null;

@@ -19,8 +19,9 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     public long WallMs => _wallAtStartMs + NowMs;
 
-    /// <summary>Short timers fire only at multiples of this interval, so that retry loops need fewer simulation steps.
-    /// A timer is short if its delay is between 6 ms and this interval. The value 0 keeps all timers exact.</summary>
+    /// <summary>A coarse timer resolution, which saves simulation steps in retry loops. A timer with a delay between 6
+    /// ms and <c>CoarseMs</c> fires only at a multiple of <c>CoarseMs</c>. The value 0 keeps all timers
+    /// exact.</summary>
     public int CoarseMs { get; set; }
 
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't

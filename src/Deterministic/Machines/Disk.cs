@@ -22,7 +22,7 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
     /// <summary>Whether the disk is full. On a full disk, every write that would make a file longer fails.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>Before this simulated time, no asynchronous flush finishes.</summary>
+    /// <summary>The simulated time until which all asynchronous flushes are stalled, in microseconds.</summary>
     public long StalledUntilUs { get; set; }
 
     /// <summary>How much longer than usual each asynchronous flush takes.</summary>

@@ -31,8 +31,8 @@ internal static class Rewriter
         return bytes;
     }
 
-    /// <summary>Returns whether an IL instruction refers to a method and has no <c>constrained.</c> prefix. Calls with
-    /// this prefix never need to be rewritten.</summary>
+    /// <summary>Returns whether an IL instruction refers to a method and has no <c>constrained.</c> prefix. The
+    /// assembly rewriter can safely skip calls with this prefix.</summary>
     private static bool IsOrdinaryCall(Instruction i) =>
         i.Operand is MethodReference && i.Previous?.OpCode != OpCodes.Constrained;
 
@@ -58,8 +58,8 @@ internal static class Rewriter
         }
     }
 
-    /// <summary>Inserts an instruction before another one. Jumps to the old instruction then reach the new
-    /// one.</summary>
+    /// <summary>Inserts the IL instruction <c>added</c> before <c>old</c>. Jumps that targeted <c>old</c> are
+    /// redirected to the inserted instruction.</summary>
     private static void Precede(MethodDefinition method, Instruction old, Instruction added)
     {
         method.Body.SimplifyMacros();       // use long jumps, because inserted code moves jump targets farther away

@@ -15,17 +15,16 @@ internal sealed class Injector(ClusterRun run)
     private readonly List<long> _beginningsMs = [];
     private readonly List<(int Machine, FaultKind Kind)> _active = [];
 
-    /// <summary>The time in milliseconds until the test clients should next send at full speed, or a negative value if
-    /// they should do so now. They send at full speed from one second before a fault begins until one second
-    /// after.</summary>
+    /// <summary>Test clients send a burst of requests from one second before each fault begins until one second after.
+    /// This is the number of milliseconds until the next burst, and is negative during a burst.</summary>
     public long CalmMs => _beginningsMs.Select(at => at - run.Scheduler.NowUs / 1000).Where(left => left > -NearMs)
         .DefaultIfEmpty(Plan.MinuteMs).Min() - NearMs;
 
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
     public bool IsDataMissing => _lostData.Count > 0;
 
-    /// <summary>Forgets which servers have lost data, because the cluster has recovered. Injected faults are then
-    /// allowed to destroy the data of any server again.</summary>
+    /// <summary>Call this method when the cluster has recovered. It clears the list of servers that have lost data, so
+    /// that earlier losses no longer restrict which faults can be injected.</summary>
     public void Recovered() => _lostData.Clear();
 
     /// <summary>Waits until the fault's scheduled time, injects the fault, and later ends it.</summary>
@@ -75,9 +74,9 @@ internal sealed class Injector(ClusterRun run)
         server.Start();
     }
 
-    /// <summary>Kills a server and flips a bit on its disk. A broker doesn't notice the damage until it reads the
-    /// affected batch. Near the end of the current simulated minute, this method therefore erases a broker's disk if it
-    /// is still damaged. Unrepaired damage would let later faults destroy the only intact copies of the data.</summary>
+    /// <summary>Kills a server and flips a bit on its disk. A broker notices such damage only when it reads the
+    /// affected batch. If a broker's disk is still damaged near the end of the simulated minute, this method erases the
+    /// disk to force a repair. Otherwise, later faults could destroy the last intact copies of the data.</summary>
     private async Task Rot(Server server, Fault fault)
     {
         var replacement = Sleep(Math.Max(0, RottenUntilMs - fault.AtMs % Plan.MinuteMs));
@@ -136,8 +135,8 @@ internal sealed class Injector(ClusterRun run)
     private static (int, int)[] LinksOf(int machine) => [.. Enumerable.Range(1, Plan.Clients).Except([machine])
         .SelectMany(other => new[] { (machine, other), (other, machine) })];
 
-    /// <summary>Switches a fault on for a while. If several faults of the same kind overlap on a machine, the machine
-    /// recovers only when the last of them ends.</summary>
+    /// <summary>Injects a temporary fault into a simulated machine. If faults of the same kind overlap, the machine
+    /// stays faulty until all of them have ended.</summary>
     private Task Hold(Server server, Fault fault, string what, Action<bool> set) => Switch(server, fault, what, on =>
     {
         var key = (fault.Machine, fault.Kind);

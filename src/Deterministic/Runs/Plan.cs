@@ -29,7 +29,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     public const int MinuteMs = 60_000, PerKind = Chaos.FaultPlan.PerKind, Servers = 2 * PerKind, Clients = Servers + 1;
     private const int MinutesOfRun = 10, SeedsOfAttempt = 3, SlowDisksOneIn = 20, MostSlownessMs = 100;
 
-    /// <summary>How much longer than usual each flush of a broker takes, during the whole run.</summary>
+    /// <summary>An extra delay, in milliseconds, that is added to every disk flush on the brokers throughout the
+    /// run.</summary>
     public int DiskSlownessMs { get; init; }
 
     /// <summary>Divides the given simulated time into runs of at most ten minutes, and chooses random faults for each
@@ -48,8 +49,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     public static string NameOf(int machine) =>
         machine == Clients ? "clients" : machine <= PerKind ? $"server {machine}" : $"broker {machine - PerKind}";
 
-    /// <summary>Returns copies of this fault plan that are shorter or have fewer faults, simplest first. Each copy
-    /// comes with several random seeds, because removing a fault changes the timing and can hide a bug.</summary>
+    /// <summary>Returns shorter or simpler versions of this fault plan, simplest first. Each version is repeated with
+    /// several random seeds, because removing a fault changes the timing and can hide a bug.</summary>
     public IEnumerable<Plan> Simpler() =>
         Enumerable.Range(0, SeedsOfAttempt).SelectMany(more => Smaller().Select(p => p with { Seed = Seed + more }));
 

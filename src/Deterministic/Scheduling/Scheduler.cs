@@ -31,8 +31,8 @@ internal sealed class Scheduler(int seed)
         if (IsOnOwnThread()) _queue.Enqueue(work, NowUs + us);
     }
 
-    /// <summary>Returns whether the caller runs on the scheduler's thread. If not, the run fails, because the seed
-    /// doesn't determine what other threads do.</summary>
+    /// <summary>Returns whether the caller is on the scheduler's thread. A call from any other thread fails the
+    /// simulated run, because other threads aren't deterministic.</summary>
     public bool IsOnOwnThread()
     {
         if (Environment.CurrentManagedThreadId == _thread) return true;

@@ -8,8 +8,8 @@ namespace Reference.Deterministic.Scheduling;
 /// <remarks>The replacement of an instance method takes the instance as its first parameter.</remarks>
 public static class Substitutes
 {
-    /// <summary>Fails the simulated run, because a server or client has called a nondeterministic method that the
-    /// simulation doesn't replace.</summary>
+    /// <summary>Ends the simulated run as a failure. This method runs when a server or client calls a nondeterministic
+    /// method for which the simulation has no substitute.</summary>
     public static void Uncontrolled(string call) =>
         Process.Running.Scheduler.Fail($"{call}, which the scheduler doesn't control: add it to Substitutes.cs");
 

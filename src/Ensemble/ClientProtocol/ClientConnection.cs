@@ -188,8 +188,8 @@ public sealed class ClientConnection : IDisposable
         }
     }
 
-    /// <summary>Encodes a reply or a watch event just before it is sent. A request counts as in flight until its reply
-    /// is encoded, so a client that never reads replies reaches the request limit.</summary>
+    /// <summary>Encodes a reply or a watch event just before it is sent. A request counts as unanswered until its reply
+    /// is encoded. So a client that never reads its replies reaches the limit on unanswered requests.</summary>
     private void Encode(FrameBuffer frames, Effect effect)
     {
         switch (effect)
@@ -218,8 +218,8 @@ public sealed class ClientConnection : IDisposable
         if (Interlocked.Decrement(ref _outstanding) <= _settings.MaxOutstanding / 2) FreeRoom();
     }
 
-    /// <summary>Returns the request to which a reply belongs, and removes this request from the requests in flight.
-    /// Returns null for pings and other special requests, which the connection doesn't store.</summary>
+    /// <summary>Removes and returns the pending request with the id <c>xid</c>. Returns null for special requests such
+    /// as pings, because the connection doesn't store them.</summary>
     private Request? TakeUnderWay(int xid, long nowMs, out long receivedMs)
     {
         receivedMs = nowMs;

@@ -2,7 +2,7 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Peers;
 
-/// <summary>Detects that this server votes for a candidate that has stopped responding. TCP alone can't detect a frozen
+/// <summary>Detects when this server's chosen candidate stops responding during an election. TCP can't detect a frozen
 /// process, because the operating system keeps the connection alive.</summary>
 /// <remarks>A live candidate is never silent for long: it repeats its own vote, or responds to this server's vote. This
 /// class measures silence by counting timer events instead of reading a clock. So if this server itself is paused, it
@@ -19,8 +19,8 @@ internal sealed class CandidateWatch(AlarmTimes times)
         if (peer == _watched.Candidate) _repetitions = 0;
     }
 
-    /// <summary>Called each time that this server resends its vote. Returns the candidate named in the vote if that
-    /// candidate has been silent for longer than <c>syncLimit</c>, and otherwise null.</summary>
+    /// <summary>Returns the candidate for which this server votes, if that candidate has been silent for longer than
+    /// <c>syncLimit</c>. Otherwise, returns null. Call this method whenever the server resends its vote.</summary>
     [Rule("ZAB-ELECT-7")]
     public NodeId? OnVoteRepeated(NodeState s)
     {

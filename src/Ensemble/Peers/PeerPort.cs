@@ -173,8 +173,8 @@ public sealed class PeerPort : IDisposable
     private FrameReader NewReader(IConnection connection) =>
         new(connection, Math.Max(4 * 1024 * 1024, 2 * _settings.JuteMaxBuffer), ReadAhead);
 
-    /// <summary>Holds a callback that closes a connection when the port closes. Disposing this object unregisters the
-    /// callback, and doesn't wait if the callback is already running.</summary>
+    /// <summary>Closes a connection when the server's listening port is closed. <c>Dispose</c> unregisters the callback
+    /// that does this, without waiting for a running callback to finish.</summary>
     private readonly struct EndingWithPort(CancellationTokenRegistration registration) : IDisposable
     {
         public void Dispose() => registration.Unregister();

@@ -50,8 +50,8 @@ public sealed class EnsembleStorage : IDisposable
     /// them.</summary>
     public void Start() => _inbox.Wake();
 
-    /// <summary>Carries out writes until the storage is closed. Ends with an exception at the first disk error, because
-    /// after a failed sync nobody knows which data is on disk.</summary>
+    /// <summary>Writes queued changes to disk until the storage is closed. Throws at the first disk error, because a
+    /// failed sync leaves the disk's contents unknown.</summary>
     public async Task RunAsync()
     {
         while (await _inbox.DrainAsync().ConfigureAwait(false) is { } batch)

@@ -12,8 +12,8 @@ public static class EpochFile
 {
     private const string NoVote = " no vote";
 
-    /// <summary>Reads an epoch from its file, and whether the server has a vote in elections. Returns null if the file
-    /// doesn't exist.</summary>
+    /// <summary>Reads an epoch file, which stores an epoch and whether the server may vote in elections. Returns null
+    /// if the file doesn't exist.</summary>
     /// <exception cref="CorruptFileException">The epoch fails its checksum.</exception>
     /// <exception cref="MissingDataException">The file is empty.</exception>
     public static (int Epoch, bool HasVote)? Read(IDisk disk, string path)
@@ -31,7 +31,7 @@ public static class EpochFile
             : lines[0][..^NoVote.Length], NumberStyles.None, CultureInfo.InvariantCulture), hasVote);
     }
 
-    /// <summary>Replaces the epoch in its file, and waits until the new epoch is on disk.</summary>
+    /// <summary>Overwrites a file with the given epoch, and waits until the epoch is on disk.</summary>
     public static Task WriteAsync(IDisk disk, string path, int epoch, bool hasVote = true) =>
         AtomicFile.WriteAsync(disk, path, BytesOf(epoch, hasVote));
 

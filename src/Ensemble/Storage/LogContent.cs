@@ -68,8 +68,8 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
     public static CorruptFileException Corrupt(IDisk disk, string name, long offset, string what) =>
         new(Path.Combine(disk.Root, name), offset, what, Remedy);
 
-    /// <summary>Returns whether invalid bytes in a log file are followed by a valid record from a later flush. If so,
-    /// the invalid bytes are real damage, not the remains of an interrupted write.</summary>
+    /// <summary>Returns whether invalid bytes in a log file are corruption, rather than a write that a crash
+    /// interrupted. They are corruption if a later flush has written a valid record after them.</summary>
     private static bool IsVouchedFor(byte[] bytes, int at, int used)
     {
         for (var offset = at + LogFormat.Alignment; offset < used; offset += LogFormat.Alignment)

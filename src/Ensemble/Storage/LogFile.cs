@@ -93,8 +93,8 @@ public sealed class LogFile : IDisposable
         _end = end;
     }
 
-    /// <summary>Saves in a separate file how much of the log is on disk. The server doesn't sync this separate
-    /// file.</summary>
+    /// <summary>Records the position up to which the log is on disk. The position goes into a separate file, which the
+    /// server doesn't sync.</summary>
     public void NoteEnd() => _synced.Note(Sequence, _end);
 
     /// <inheritdoc/>

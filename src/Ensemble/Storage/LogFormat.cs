@@ -26,8 +26,8 @@ public enum LogRecordKind
 
 public readonly record struct LogRecord(LogRecordKind Kind, Zxid Zxid, ReadOnlyMemory<byte> Payload);
 
-/// <summary>Encodes and decodes the log files of an ensemble server. The name <c>log.ZXID</c> of a file contains the
-/// next unused zxid at the time when the file was created.</summary>
+/// <summary>Encodes and decodes the log files of an ensemble server. Each file is named <c>log.ZXID</c>, where ZXID was
+/// the next unused zxid when the file was created.</summary>
 /// <remarks>All numbers are big-endian. A file begins with a header of 32 bytes: <c>RFZLOG</c>, version int16 (1), the
 /// file's sequence number int64, the first zxid int64, four zero bytes, and the CRC-32C of the 28 bytes before. Then
 /// come the records. Each begins at a multiple of 8: payload length uint32, CRC-32C of everything else in the record,

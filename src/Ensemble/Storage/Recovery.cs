@@ -13,8 +13,8 @@ public sealed record Recovered(Durable Durable, ReadOnlyMemory<byte>? Snapshot, 
 /// <summary>Restores the state of an ensemble server from its newest snapshot and its log.</summary>
 public static class Recovery
 {
-    /// <summary>Restores the server's state from its data folder. If data is missing, the server sets the remaining
-    /// files aside under new names, and starts without the right to vote in elections.</summary>
+    /// <summary>Restores the server's state from its data folder. If some data is missing, the server renames the
+    /// remaining files and starts empty, without the right to vote.</summary>
     /// <exception cref="CorruptFileException">A file is damaged.</exception>
     [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
     public static Recovered Run(IDisk disk, ILogger log)
@@ -145,8 +145,8 @@ public static class Recovery
         }
     }
 
-    /// <summary>Returns the state that ZAB needs after a restart. A server with an empty disk may have lost data, so it
-    /// starts without the right to vote. The exception is a server whose <c>initialize</c> file marks the ensemble as
+    /// <summary>Returns the state that ZAB needs after a restart. An empty disk can mean lost data, so a server with an
+    /// empty disk starts as a non-voter. It may vote at once if a file named <c>initialize</c> marks the ensemble as
     /// new.</summary>
     private static Durable DurableOf(IDisk disk, (int Epoch, bool HasVote)? accepted, int? current, History history)
     {
@@ -170,8 +170,8 @@ public static class Recovery
         return new(found.Epoch, current ?? 0, history) { HasVote = found.HasVote };
     }
 
-    /// <summary>Renames the files in an incomplete data folder, so that the server starts empty and without the right
-    /// to vote. The files are kept because they could hold the last copy of some data.</summary>
+    /// <summary>Renames the remaining files in a data folder that has lost data. The server then starts empty, without
+    /// the right to vote. Deleting the files instead could destroy the last copy of some data.</summary>
     /// <remarks>The folder still contains an accepted epoch, which is above 0. Otherwise the other servers would take
     /// this server for a new one.</remarks>
     private static string SetAside(IDisk disk)

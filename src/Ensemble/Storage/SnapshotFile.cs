@@ -41,8 +41,8 @@ public sealed class SnapshotFile : IDisposable
     /// <summary>Creates a file for a snapshot of this server's own state.</summary>
     public static SnapshotFile Begin(IDisk disk, Zxid zxid) => new(disk, zxid, StorageNames.Temporary);
 
-    /// <summary>Creates a file for a snapshot from the leader. This server can write a snapshot of its own at the same
-    /// time, so the two files have different temporary names.</summary>
+    /// <summary>Creates a temporary file for a snapshot that the leader sends. The file's name has a special suffix,
+    /// because this server may be writing its own snapshot at the same time.</summary>
     public static SnapshotFile BeginInstall(IDisk disk, Zxid zxid) =>
         new(disk, zxid, ".install" + StorageNames.Temporary);
 

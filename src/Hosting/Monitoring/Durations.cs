@@ -54,7 +54,7 @@ public sealed class Durations
 /// <param name="QuantileMs">Returns the time within which a share of the recent operations ended, such as 0.99.</param>
 public sealed record DurationSummary(long Count, double SumMs, Func<double, double> QuantileMs)
 {
-    /// <summary>Returns three metrics: the quantiles, the count and the sum.</summary>
+    /// <summary>Returns three metrics for the recorded durations: their quantiles, their count and their sum.</summary>
     /// <param name="name">The name of the quantiles. The other two names end with <c>_count</c> and
     /// <c>_sum</c>.</param>
     /// <param name="what">The operations in words, such as "requests".</param>

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Reference.Hosting.Monitoring;
 
-/// <summary>Gives the admin port information about a server. No member of this interface changes the server.</summary>
+/// <summary>A read-only view of a server, which the HTTP admin port uses for monitoring.</summary>
 public interface IMonitored
 {
     /// <summary>The reason why the server isn't ready for clients, or null if the server is ready.</summary>
@@ -14,7 +14,7 @@ public interface IMonitored
     /// <summary>Returns the server's metrics. A name can occur several times, with different labels.</summary>
     Task<IEnumerable<Metric>> MetricsAsync();
 
-    /// <summary>Describes the states of the server's protocols. The result contains no passwords, records or data of
-    /// znodes.</summary>
+    /// <summary>Returns the server's protocol state as JSON. The result contains no passwords, Kafka records or znode
+    /// data.</summary>
     Task<JsonObject> StateAsync();
 }

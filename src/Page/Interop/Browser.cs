@@ -51,7 +51,7 @@ public static partial class Browser
     public static partial void Work(string job, string address,
         [JSMarshalAs<JSType.Function<JSType.String, JSType.String>>] Action<string, string> report);
 
-    /// <summary>Ends the job of the web worker, and makes sure that a worker is ready for the next job.</summary>
+    /// <summary>Stops the web worker's current job, and makes sure that an idle worker is available.</summary>
     [JSImport(Script + "rest")]
     public static partial void Rest();
 }

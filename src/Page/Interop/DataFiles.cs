@@ -7,8 +7,8 @@ public static class DataFiles
     /// wording, separated by tabs.</summary>
     public static string Rules { get => field ??= Browser.Loaded("rules.txt"); set; }
 
-    /// <summary>Precomputed data for the web site's start page. For each step of the example run, the data gives the
-    /// probability that an invariant violation follows.</summary>
+    /// <summary>Precomputed probabilities for the example run on the web site's start page. Each value estimates how
+    /// likely an invariant violation is if the run continues at random from a particular step.</summary>
     public static string Odds { get => field ??= Browser.Loaded("odds.txt"); set; }
 
     /// <summary>Returns where the specification defines a rule, and what the rule says.</summary>

@@ -80,9 +80,9 @@ public sealed partial class PlayView : IDisposable
         return true;
     }
 
-    /// <summary>Returns the events that the user can choose next. The current run's next event comes first, followed by
-    /// events that the user has tried before. When a tutorial asks a question, the order is alphabetical, so that it
-    /// doesn't reveal the answer.</summary>
+    /// <summary>Returns the events that the user can choose next. The event that continues the current run comes first,
+    /// followed by the user's earlier choices. During a tutorial question, the list is alphabetical to avoid revealing
+    /// the answer.</summary>
     private List<(Move Move, Choice Choice)> Choices()
     {
         if (Player.IsAsked)
@@ -100,8 +100,8 @@ public sealed partial class PlayView : IDisposable
         return choices;
     }
 
-    /// <summary>Returns a hint to show beside an event that the user can choose, or null. The hint says which invariant
-    /// violation the event leads to, or that the user has already tried the event.</summary>
+    /// <summary>Returns the hint to show beside an event in the user's list of choices, or null. A hint either
+    /// announces an upcoming invariant violation, or says that the user has already tried the event.</summary>
     private string? Outlook(Move move)
     {
         if (Player.IsAsked) return null;

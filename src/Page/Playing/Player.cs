@@ -9,12 +9,12 @@ namespace Reference.Page.Playing;
 /// <summary>Holds the simulated run that the web page shows, and the user's current step in this run.</summary>
 public sealed class Player
 {
-    /// <summary>The first state of each simulation that the user has opened. Each state references its successors, so
-    /// the user's earlier runs aren't lost.</summary>
+    /// <summary>The initial state of each simulation that the user has opened. States link to their successors, so this
+    /// dictionary also preserves the user's earlier runs.</summary>
     private readonly OrderedDictionary<Scenario, Moment> _starts = [];
 
-    /// <summary>The run's events from before the user switched a protocol rule on or off. A switch can make some events
-    /// impossible. This list restores them when the user undoes the switch.</summary>
+    /// <summary>The events that the run had before the user switched a protocol rule on or off. Switching a rule can
+    /// drop events from the run, so they are kept here in case the user switches back.</summary>
     private ImmutableArray<Move> _intended = [];
 
     public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.Start.Bug);
@@ -77,8 +77,9 @@ public sealed class Player
         (Story, At) = (story, step);
     }
 
-    /// <summary>Makes the given event the next step of the run. If a tutorial is asking a question, the event is the
-    /// user's answer. Otherwise, an open tutorial closes unless the event is the tutorial's own next step.</summary>
+    /// <summary>Makes the given event the next step of the run. If a tutorial is waiting for an answer, the event
+    /// counts as the answer. At other times, choosing an event that departs from the tutorial closes the
+    /// tutorial.</summary>
     public void Choose(Move move)
     {
         if (IsAsked) Show(new(Now.After(move)!), Story);
@@ -98,8 +99,8 @@ public sealed class Player
         Note = $"{message.Text} now waits, and the other steps of the run come first.";
     }
 
-    /// <summary>Switches a protocol rule on or off, and replays the current run. If the run passes all checks with the
-    /// rule off, returns a URL that shows or searches for a failing run. Otherwise, returns null.</summary>
+    /// <summary>Toggles a protocol rule, and replays the current run. If disabling the rule doesn't make this run fail,
+    /// returns a URL where the user can look for a run that does fail. Otherwise, returns null.</summary>
     public string? Switch(string rule)
     {
         var (intended, shown) = (_intended, ShownRules);

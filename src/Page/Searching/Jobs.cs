@@ -26,12 +26,13 @@ public static partial class Jobs
         return $"{run}&note={Uri.EscapeDataString(result.Says)}";
     }
 
-    /// <summary>Starts to estimate how likely an invariant is to break after each step of the given run.</summary>
+    /// <summary>Starts to estimate how the risk of an invariant violation changes over the steps of a simulated run.
+    /// The parameter <c>address</c> identifies the run.</summary>
     [JSExport]
     public static void BeginOdds(string address) => _odds = Reports(Address.Parse(address)).GetEnumerator();
 
-    /// <summary>Briefly continues the calculation that <see cref="BeginOdds"/> has started, and returns the improved
-    /// estimate. Returns null when the calculation has finished.</summary>
+    /// <summary>Simulates more random runs to improve the probability estimate started by <see cref="BeginOdds"/>.
+    /// Returns the new estimate, or null once enough runs have been simulated.</summary>
     [JSExport]
     public static string? NextOdds() => _odds!.MoveNext() ? $"{_odds.Current}" : null;
 

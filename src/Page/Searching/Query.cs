@@ -3,7 +3,7 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Page.Searching;
 
-/// <summary>A user's request for a run that meets some conditions.</summary>
+/// <summary>A user's request to find a simulated run that meets the given conditions.</summary>
 /// <param name="Scenario">The simulation, and the rules that are switched off.</param>
 /// <param name="Conditions">The names of the conditions.</param>
 /// <param name="StartsNow">Whether the search starts as soon as its address is opened.</param>

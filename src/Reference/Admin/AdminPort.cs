@@ -96,8 +96,8 @@ public sealed class AdminPort : HttpPort
         await Text(context, 200, "ok");
     }
 
-    /// <summary>Sends a page that can be many megabytes long. To limit its memory, the server works on only two such
-    /// pages at a time.</summary>
+    /// <summary>Sends an HTTP response that can be many megabytes long. To limit memory use, the server handles at most
+    /// two large responses at a time.</summary>
     private async Task LargePage<T>(HttpContext context, Func<Task<T>> read, Func<HttpContext, T, Task> write)
     {
         if (!await _largePages.WaitAsync(Patience, context.RequestAborted)) throw new TimeoutException();

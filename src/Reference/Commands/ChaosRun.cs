@@ -66,8 +66,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         return _judge.IsSatisfied && conforms;
     }
 
-    /// <summary>Replays the traces of all servers and group members, including the servers that were killed. Returns
-    /// true if the replay found no problem.</summary>
+    /// <summary>Replays the traces of all servers, including killed ones, and of all consumer group members. Returns
+    /// true if the replay finds no problem.</summary>
     public bool ReplayTraces()
     {
         Say("replaying the traces of all servers and group members");
@@ -120,8 +120,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         }
     }
 
-    /// <summary>Measures and prints the longest period without an acknowledged write. Only time during which most
-    /// servers were running counts. The result doesn't affect whether the test passes.</summary>
+    /// <summary>Measures and prints the longest period without an acknowledged write. The measurement pauses while more
+    /// than one ensemble server or more than one broker is down. The result never fails the test.</summary>
     private async Task Listen(CancellationToken over)
     {
         var (records, znodes) =
@@ -184,8 +184,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         await new Readback(Access, _judge).AllAsync(work);
     }
 
-    /// <summary>Deletes the older half of one partition's records on purpose. The final check must then report lost
-    /// records.</summary>
+    /// <summary>Deliberately deletes the older half of one partition's records, to prove that the chaos test detects
+    /// lost records.</summary>
     private async Task Lose(ClusterClient client)
     {
         var half = await new AdminClient(client).OffsetAsync(Workload.Plain, 0, -1) / 2;

@@ -5,7 +5,8 @@ namespace Reference.Commands;
 /// <summary>Says in words what has happened between two snapshots of a cluster.</summary>
 public static class ClusterChanges
 {
-    /// <summary>Returns one sentence for each change, with the most important changes first.</summary>
+    /// <summary>Describes each difference between two snapshots of a cluster in one sentence. The most important
+    /// differences come first.</summary>
     public static IEnumerable<string> Between(ClusterSnapshot before, ClusterSnapshot now) =>
     [
         .. now.Servers.Where((server, i) => server.Mode != before.Servers[i].Mode)

@@ -5,12 +5,12 @@ using Reference.Planning;
 
 namespace Reference.Commands;
 
-/// <summary>Measures what a topic with many partitions costs. The measurement kills a broker, so it uses a temporary
-/// cluster on this machine.</summary>
+/// <summary>Measures the overhead of a topic with many partitions. This benchmark has to kill a broker, so it starts
+/// its own temporary local cluster.</summary>
 internal static class CostSweep
 {
-    /// <summary>Measures the costs for each number of partitions. After a failure or Ctrl-C, the method returns the
-    /// costs that it has measured so far.</summary>
+    /// <summary>Measures open files, latency and other costs for each partition count in <c>counts</c>. After a failure
+    /// or Ctrl-C, returns the results so far.</summary>
     public static async Task<List<PartitionCosts>> RunAsync(IEnumerable<int> counts, PlannedLoad load,
         CancellationToken ending)
     {

@@ -5,8 +5,8 @@ using Reference.Live;
 
 namespace Reference.Commands;
 
-/// <summary>The command <c>demo</c> sends records, kills two leaders meanwhile, and reads all records back. It shows
-/// that no acknowledged record is lost.</summary>
+/// <summary>The command <c>demo</c> kills a partition's leader and the ensemble's leader while a producer is sending
+/// records. It then reads everything back, to show that no acknowledged record was lost.</summary>
 public static class DemoCommand
 {
     public static Command Make()

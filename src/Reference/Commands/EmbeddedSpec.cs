@@ -26,7 +26,8 @@ public static class EmbeddedSpec
         .SelectMany(page => SpecRule.Read(page.File, page.Lines))
         .ToImmutableSortedDictionary(rule => rule.Id, rule => rule, SpecRule.ById);
 
-    /// <summary>Returns the protocol rules whose violation no simulation detects, each with an explanation.</summary>
+    /// <summary>Returns the gaps in test coverage: the protocol rules that can be broken without any simulation
+    /// noticing. Each rule comes with an explanation.</summary>
     public static ImmutableSortedDictionary<string, string> Gaps() =>
         Worlds.Breaking.Gaps.Read(Pages().Where(page => page.File == "spec/gaps.md").SelectMany(page => page.Lines));
 }

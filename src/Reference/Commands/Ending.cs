@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Reference.Commands;
 
-/// <summary>Tells this process when it must stop. The reason is a signal such as SIGTERM, or the end of standard
-/// input.</summary>
+/// <summary>Notifies this process that it must stop when a signal such as SIGTERM arrives, or when standard input is
+/// closed.</summary>
 /// <remarks>The end of standard input counts only if the command <c>cluster</c> started this process.</remarks>
 public sealed class Ending : IDisposable
 {

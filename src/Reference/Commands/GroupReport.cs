@@ -29,13 +29,14 @@ public sealed record GroupReport(DescribedGroup Group, string Coordinator, Dicti
 
     public bool IsKnown => Group.State is not ("Dead" or Unavailable);
 
-    /// <summary>The number of records that the group hasn't committed yet, in all its partitions. Null if the
-    /// leader of one of these partitions doesn't respond.</summary>
+    /// <summary>The number of records beyond the group's committed offsets, summed over all partitions. Null if a
+    /// partition's leader doesn't respond.</summary>
     public long? Lag =>
         IsKnown && Committed.Keys.All(Ends.ContainsKey)
             ? Committed.Sum(c => Math.Max(0, Ends[c.Key] - c.Value)) : null;
 
-    /// <summary>The reason why the group isn't reading, or null if the group is stable.</summary>
+    /// <summary>Explains why the consumer group isn't consuming records. Null if the group is in the state
+    /// <c>Stable</c>.</summary>
     public string? Remark => Group.State switch
     {
         "Stable" => null,

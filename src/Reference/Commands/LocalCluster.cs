@@ -44,7 +44,7 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>The folder with the configuration, data and logs of all processes.</summary>
     public string Folder { get; }
 
-    /// <summary>The six processes, with the ensemble servers first.</summary>
+    /// <summary>The cluster's processes: first the three ensemble servers, and then the three brokers.</summary>
     public IReadOnlyList<ClusterProcess> Processes => _processes;
 
     public IEnumerable<ClusterProcess> Ensemble => _processes.Where(p => p.Kind == ServerKind.Ensemble);
@@ -57,7 +57,8 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>The addresses where ZooKeeper clients connect, such as <c>host:port,host:port</c>.</summary>
     public string EnsembleAddresses => string.Join(',', Ensemble.Select(s => s.Address));
 
-    /// <summary>Creates the folder and the six configuration files. No process starts yet.</summary>
+    /// <summary>Creates the cluster's folder, with a configuration file for each ensemble server and each broker.
+    /// Doesn't start any process.</summary>
     /// <exception cref="UserError">The folder can't be written.</exception>
     public static LocalCluster Prepare(string folder, int brokerPort, int ensemblePort, bool trace = false,
         bool checkInvariants = false)
@@ -125,7 +126,8 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts all six processes. The brokers wait until the ensemble is ready.</summary>
+    /// <summary>Starts the three ensemble servers and the three brokers. The brokers wait until the ensemble is
+    /// ready.</summary>
     /// <exception cref="UserError">A port is in use. In this case no process was started.</exception>
     public void Start()
     {

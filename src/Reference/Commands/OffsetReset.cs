@@ -44,8 +44,8 @@ internal sealed class OffsetReset
 
     private Option[] Targets => [_earliest, _latest, _current, _offset, _shift, _datetime, _duration, _file];
 
-    /// <summary>Computes the new offsets of all groups before it commits any. A mistake in the options therefore
-    /// changes no group.</summary>
+    /// <summary>Resets the offsets of the given consumer groups. All new offsets are computed before the first is
+    /// committed, so a wrong command-line option leaves every group unchanged.</summary>
     public async Task<int> RunAsync(ParseResult parsed, AdminClient admin, string[] groups)
     {
         if (parsed.OneOf(Targets) != _file) parsed.OneOf(_topic, _allTopics);

@@ -29,7 +29,8 @@ public static class Screen
         }
     }
 
-    /// <summary>Writes a table. Without a terminal, the columns are aligned with spaces.</summary>
+    /// <summary>Prints a table. If the output isn't a terminal, the table is plain text whose columns are aligned with
+    /// spaces.</summary>
     public static void Table(IReadOnlyList<string> headings, IReadOnlyList<IReadOnlyList<string>> rows)
     {
         if (IsTerminal)

@@ -1,7 +1,7 @@
 namespace Reference.Commands;
 
-/// <summary>Measures the longest time in which no write was acknowledged, although the service should have been
-/// available.</summary>
+/// <summary>Measures the longest unexpected outage: a period in which the cluster should have been available but
+/// acknowledged no write.</summary>
 /// <param name="acknowledged">Returns the number of acknowledgements so far.</param>
 public sealed class Silence(Func<long> acknowledged)
 {
@@ -12,8 +12,8 @@ public sealed class Silence(Func<long> acknowledged)
     /// <summary>The longest period so far in which the cluster acknowledged no write.</summary>
     public TimeSpan Longest { get; private set; }
 
-    /// <summary>Checks whether the cluster has acknowledged new writes since the last call, and updates the longest
-    /// wait for an acknowledgement. Ignores periods in which too many servers are down.</summary>
+    /// <summary>Updates the longest observed period in which the cluster acknowledged no write. Ignores periods in
+    /// which too many servers are down for the cluster to work.</summary>
     public void Look(TimeSpan now, bool shouldServe)
     {
         var count = acknowledged();

@@ -8,7 +8,8 @@ namespace Reference.Commands;
 /// <summary>Repeats and draws a failed run that the command <c>simulate</c> has saved.</summary>
 internal static class SimulationReplay
 {
-    /// <summary>Returns 1 if the saved run still fails, and 0 if it doesn't.</summary>
+    /// <summary>Replays a failed simulation run from a file. Returns the exit code: 1 if the run still fails, and
+    /// otherwise 0.</summary>
     public static int Run(string file, bool step, bool mermaid)
     {
         var report = Report.LoadFailed(file);

@@ -23,8 +23,8 @@ public sealed class ZooReport(bool tells, string? folder)
     private readonly List<(ZooBug ZooBug, bool Died)> _canaries = [];
     private readonly List<(ZooBug ZooBug, HuntResult Result)> _watched = [];
 
-    /// <summary>Whether the command <c>zoo</c> succeeded. It must find every known bug, refute every deliberately false
-    /// invariant, and report no error in correct code.</summary>
+    /// <summary>Whether the checks found every injected bug, refuted every deliberately false invariant, and reported
+    /// no error in correct code.</summary>
     public bool IsGood => _hunted.All(h => h.IsKilled) && _spared.All(s => s.Result.Found is null)
         && _canaries.All(c => c.Died) && _watched.All(w => w.Result.Found is null);
 
@@ -47,8 +47,8 @@ public sealed class ZooReport(bool tells, string? folder)
         if (shrunk is not null && tells) Story.Tell(bug.Stage, shrunk, Console.Out);
     }
 
-    /// <summary>Searches for bugs in a version of the protocol that has a harmless change. The search must not find any
-    /// broken invariant.</summary>
+    /// <summary>Checks that the bug search raises no false alarms. The search runs on a protocol with a harmless
+    /// change, and must find no invariant violation.</summary>
     public void Spare(ZooBug control)
     {
         var result = control.Hunt(1, new(1_000, 400_000));
@@ -71,8 +71,8 @@ public sealed class ZooReport(bool tells, string? folder)
                 + $"results there mean nothing");
     }
 
-    /// <summary>Runs each bug's simulation without the bug, to check that the correct protocol breaks no invariant.
-    /// These searches get ten times the usual limits.</summary>
+    /// <summary>Checks that no invariant is violated when the given bugs are switched off in their simulations. Each
+    /// check may try ten times as many runs or states as a normal bug search.</summary>
     public void Watch(IReadOnlyCollection<ZooBug> bugs)
     {
         foreach (var bug in bugs.Where(a => a.Engine == ZooBug.ByExplorer)) Watch(bug);
@@ -92,7 +92,8 @@ public sealed class ZooReport(bool tells, string? folder)
         }
     }
 
-    /// <summary>Prints a table if the output is a terminal, and then one line with the totals.</summary>
+    /// <summary>Prints one line with the totals of the search for known bugs. On a terminal, a table of the bugs comes
+    /// first.</summary>
     public void Print()
     {
         if (IsWatched)

@@ -8,8 +8,8 @@ internal sealed class ClusterHistory
 {
     private const int KeptMs = 5 * 60_000, MeasurementMs = 1000;
 
-    /// <summary>Limits the total number of partitions and sessions in all stored snapshots, to save memory. For a large
-    /// cluster, fewer snapshots are kept.</summary>
+    /// <summary>To save memory, the stored snapshots of the cluster may describe at most this many partitions and
+    /// sessions in total. The larger the cluster, the fewer snapshots are kept.</summary>
     private const int MostPartitionsAndSessions = 50_000;
 
     private readonly List<Entry> _entries = [];
@@ -31,8 +31,8 @@ internal sealed class ClusterHistory
         _entries.Add(new(moment, load, events, reading.All.ToDictionary(p => p.View.Name, p => p.Trace)));
     }
 
-    /// <summary>Returns the newest recorded state of the cluster at or before the given time. The state that the user
-    /// last selected stays available even when old states are discarded.</summary>
+    /// <summary>Returns the last cluster state that was recorded at or before the given time. A past state that the
+    /// user is viewing stays available even when other old states are discarded.</summary>
     public Entry At(long ms)
     {
         if (ms >= NewestMs) return _entries[^1];

@@ -6,8 +6,9 @@ namespace Reference.Live;
 /// <summary>Creates the URL of a simulation that starts from a snapshot of a real cluster.</summary>
 internal static class SimulatorLink
 {
-    /// <summary>Returns the URL of a simulation that starts from the state of real servers. Each server's state comes
-    /// from replaying its trace file, or from its admin port if it has no trace.</summary>
+    /// <summary>Returns the URL of a simulation that starts from the state of a running cluster. Gets each server's
+    /// state by replaying the server's trace file. For a server without a trace, uses the state reported on the admin
+    /// port.</summary>
     public static string To(ReplicatedLog log, Dictionary<string, TracePrefix?> traces)
     {
         List<LogCopy> copies = [];

@@ -9,8 +9,8 @@ internal sealed record TracePrefix(string Path, long Length)
     public static TracePrefix? Of(string? path) =>
         path is not null && new FileInfo(path) is { Exists: true } file ? new(path, file.Length) : null;
 
-    /// <summary>Replays the trace, and returns the server's copy of a log after the last step. Returns null if the
-    /// trace can't be replayed, or doesn't contain this log.</summary>
+    /// <summary>Replays a server's trace to reconstruct that server's copy of the named log. Returns null if the replay
+    /// fails or the trace doesn't contain the log.</summary>
     public LogCopy? ReplayCopy(string log, int id)
     {
         try

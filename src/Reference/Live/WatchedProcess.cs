@@ -34,7 +34,7 @@ public interface ILocalServer
 /// <param name="Trace">The part of the trace that the process has written so far, or null.</param>
 internal sealed record Reading(int Id, ProcessView View, CopyRole? Absence, JsonNode? State, TracePrefix? Trace);
 
-/// <summary>Reads the state of one process from its admin port. At most one request is in flight.</summary>
+/// <summary>Reads the state of a server process from its admin port, sending only one request at a time.</summary>
 internal sealed class WatchedProcess(string kind, ILocalServer server)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(100), Silence = TimeSpan.FromSeconds(1);

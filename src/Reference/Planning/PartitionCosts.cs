@@ -1,6 +1,6 @@
 namespace Reference.Planning;
 
-/// <summary>The measured costs of a topic with a certain number of partitions.</summary>
+/// <summary>The resource use and the delays measured for a topic with the given number of partitions.</summary>
 /// <param name="Partitions">The number of partitions.</param>
 /// <param name="OpenFiles">The open files and sockets of the broker that has the most.</param>
 /// <param name="Unavailable">The time from a broker's crash until all partitions accept records again.</param>
@@ -9,8 +9,8 @@ namespace Reference.Planning;
 public sealed record PartitionCosts(int Partitions, int OpenFiles, TimeSpan Unavailable, TimeSpan Latency,
     long ProducerBytes)
 {
-    /// <summary>The four kinds of cost that grow with the number of partitions, each with its label and number
-    /// format.</summary>
+    /// <summary>The costs that grow with the number of partitions: open files, downtime after a crash, latency and
+    /// producer memory. Each entry has a label and a number format for printing.</summary>
     public static readonly ImmutableArray<Cost> Kinds =
     [
         new("open files of a broker", "#,0", c => c.OpenFiles),

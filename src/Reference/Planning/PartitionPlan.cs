@@ -8,7 +8,7 @@ public sealed record Throughput(int Partitions, double Written, double Read)
     public double Carried => Math.Min(Written, Read);
 }
 
-/// <summary>Says how many partitions a topic needs for a wanted throughput.</summary>
+/// <summary>Calculates how many partitions a topic needs to reach a target throughput.</summary>
 /// <param name="Wanted">The wanted throughput in bytes per second.</param>
 /// <param name="Trials">The measured topics. The first topic has one partition.</param>
 public sealed record PartitionPlan(double Wanted, ImmutableArray<Throughput> Trials)
@@ -25,7 +25,8 @@ public sealed record PartitionPlan(double Wanted, ImmutableArray<Throughput> Tri
     /// <summary>The measurement with the highest throughput.</summary>
     public Throughput Best => Trials.MaxBy(trial => trial.Carried)!;
 
-    /// <summary>Whether any of the measured topics reached the target throughput.</summary>
+    /// <summary>Whether the best measured throughput is at least as high as the throughput that the user
+    /// wants.</summary>
     public bool IsReached => Best.Carried >= Wanted;
 
     /// <summary>Measures a topic's throughput with an increasing number of partitions. Stops when the throughput
@@ -47,7 +48,8 @@ public sealed record PartitionPlan(double Wanted, ImmutableArray<Throughput> Tri
         return plan;
     }
 
-    /// <summary>Returns the reasons for the plan in sentences. The last sentence gives the result.</summary>
+    /// <summary>Returns sentences that explain how the recommended number of partitions was calculated. The last
+    /// sentence gives the result.</summary>
     public IEnumerable<string> Explain()
     {
         var (p, c) = (Trials[0].Written, Trials[0].Read);

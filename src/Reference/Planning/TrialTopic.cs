@@ -6,7 +6,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Planning;
 
-/// <summary>Describes the records and the topic that a user plans for.</summary>
+/// <summary>The workload that a user expects: the record size, the replication factor and the producer's
+/// settings.</summary>
 public sealed record PlannedLoad(int RecordBytes, short ReplicationFactor, short Acks, Compression Codec,
     int BatchBytes);
 

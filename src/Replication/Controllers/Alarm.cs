@@ -27,8 +27,8 @@ public sealed partial record RebalanceLeaders : Alarm
     public override string ToString() => "rebalance leaders";
 }
 
-/// <summary>This timer limits how long a broker waits for another registration with the same broker id to disappear. If
-/// that registration still exists when the timer fires, the broker stops with an error.</summary>
+/// <summary>Limits how long a broker waits to register when its id is already registered in ZooKeeper. If the id is
+/// still taken when this timer fires, the broker stops with an error.</summary>
 public sealed partial record RegistrationDue : Alarm
 {
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ namespace Reference.Replication.Controllers;
 /// <summary>A client's request that waits for the controller's response.</summary>
 public abstract partial record Call : IFingerprinted;
 
-/// <summary>Says whether a client's request adds topics or partitions, or deletes topics.</summary>
+/// <summary>The goal of a client's request: either to create topics or partitions, or to delete topics.</summary>
 public enum TopicWish
 {
     /// <summary>The client's request creates topics or adds partitions.</summary>
@@ -31,13 +31,12 @@ public sealed partial record TopicsCall(
         wish, ImmutableSortedDictionary.Create<string, TopicResult>(StringComparer.Ordinal),
             ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal), [.. topics.Distinct()]);
 
-    /// <summary>Stores the result for one topic. After that, the client's request no longer waits for this
-    /// topic.</summary>
+    /// <summary>Marks one topic of a client's request as finished, and stores the topic's result.</summary>
     public TopicsCall End(TopicResult result) =>
         this with { Done = Done.SetItem(result.Topic, result), Waiting = Waiting.Remove(result.Topic) };
 
-    /// <summary>Adds a topic that this client request waits for. The controller responds only after it has finished
-    /// creating, extending or deleting the topic.</summary>
+    /// <summary>Makes the response to this request wait until the controller has finished creating the given topic,
+    /// adding partitions to it, or deleting it.</summary>
     public TopicsCall Await(string topic, int partitions) => this with { Waiting = Waiting.SetItem(topic, partitions) };
 }
 

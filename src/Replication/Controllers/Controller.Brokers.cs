@@ -35,8 +35,8 @@ public partial class Controller
         return (known is null ? Done(s) : OnBrokerGone(s, id)).Then(s => OnBrokerCame(s, found));
     }
 
-    /// <summary>Returns whether both values describe the same registration of a broker. A broker that registers again
-    /// gets a new broker epoch.</summary>
+    /// <summary>Returns whether two registrations of a broker have the same broker epoch. Different epochs mean that
+    /// the broker has registered again.</summary>
     [Rule("CTRL-BROKER-1")]
     protected virtual bool IsSameLife(RegisteredBroker known, RegisteredBroker found) => known.Epoch == found.Epoch;
 
@@ -79,8 +79,8 @@ public partial class Controller
     protected virtual bool HasLost(RegisteredBroker broker, PartitionId partition) =>
         broker.Registration.Lost.Contains(partition);
 
-    /// <summary>Checks whether a broker's replica may lack records. If so, the controller later removes this replica
-    /// from the ISR.</summary>
+    /// <summary>Marks a broker's replica for removal from the ISR if the broker may have lost records of the
+    /// partition.</summary>
     private PartitionView Examine(PartitionId id, PartitionView view, RegisteredBroker broker)
     {
         var hasLost = HasLost(broker, id);
@@ -89,22 +89,21 @@ public partial class Controller
             with { Doubtful = view.Doubtful.Add(broker.Id), Lost = hasLost ? view.Lost.Add(broker.Id) : view.Lost };
     }
 
-    /// <summary>A broker that may have lost records says so in its registration. When this broker has left every ISR,
-    /// the controller removes the warning from the registration. The broker can then lead and follow partitions
+    /// <summary>A broker that may have lost records puts a warning in its registration znode. The controller clears the
+    /// warning once the broker has left every ISR. After that, the broker can lead and follow partitions
     /// again.</summary>
     [Rule("CTRL-REBOOT-2")]
     protected virtual Step SettleTails(ControllerState s) =>
         s.Brokers.Values.Where(b => MustLeave(b) && IsSettled(s, b.Id)).Aggregate(
         Done(s), (step, b) => step.Then(s => Commit(s, new SettleTail(b.Id, b.Epoch), [ClearReport(b)])));
 
-    /// <summary>Returns the ZooKeeper write that updates a broker's registration, so that it no longer says that the
-    /// broker may have lost records.</summary>
+    /// <summary>Returns a ZooKeeper write that removes the data-loss warning from a broker's registration.</summary>
     [Rule("CTRL-REBOOT-4")]
     protected virtual SetEntry ClearReport(RegisteredBroker broker) =>
         new(MetadataKey.Broker(broker.Id), Cleared(broker), broker.Version);
 
-    /// <summary>Returns a copy of a broker's registration that no longer reports any lost records. The copy includes
-    /// the broker epoch, so readers can tell if it was accidentally written over a newer registration.</summary>
+    /// <summary>Returns a copy of a broker's registration without the warning that records may be lost. The copy names
+    /// its broker epoch, so that an accidental overwrite of a newer registration can be detected.</summary>
     protected static BrokerRegistration Cleared(RegisteredBroker broker) =>
         broker.Registration with { TailKept = true, Lost = LostLogs.None, ClearedFor = broker.Epoch };
 
@@ -114,9 +113,8 @@ public partial class Controller
         !s.Writes.Any(w => w is SettleTail m && m.Broker == id)
             && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.Known && !v.Busy));
 
-    /// <summary>Handles the controller's successful update of a broker's registration znode. If the broker registered
-    /// again in the meantime, the update has overwritten the new registration. In that case, the controller treats the
-    /// broker as unregistered.</summary>
+    /// <summary>Called after the controller has updated a broker's registration in ZooKeeper. If the update
+    /// accidentally overwrote a newer registration, the controller treats the broker as unregistered.</summary>
     [Rule("CTRL-REBOOT-4")]
     private Step OnTailSettled(ControllerState s, SettleTail m)
     {
@@ -167,16 +165,16 @@ public partial class Controller
         return Done(ForReplicas(StopFollowing(leaving, m.Broker), m.Broker, view => view));
     }
 
-    /// <summary>A broker is about to stop. The controller stops those replicas of the broker that aren't in the ISR, so
-    /// that they can't join the ISR any more.</summary>
+    /// <summary>Stops the out-of-sync replicas on a broker that is shutting down, so that they can no longer join the
+    /// ISR.</summary>
     private static ControllerState StopFollowing(ControllerState s, BrokerId id) => s.Partitions
         .Where(p => p.Value.State is { } state && p.Value.Replicas.Contains(id) && !state.Isr.Contains(id)
             && !s.Topics[p.Key.Topic].Deleting)
         .Aggregate(s,
             (s, p) => Post(s, id, outbox => outbox.Stop(new(p.Key, p.Value.State!.LeaderEpoch, Delete: false))));
 
-    /// <summary>Changes the controller's information about each partition that the broker stores. The controller then
-    /// checks whether these partitions need another leader.</summary>
+    /// <summary>Applies <c>change</c> to the controller's view of each partition that has a replica on the given
+    /// broker. The controller later checks whether these partitions need a new leader.</summary>
     private static ControllerState ForReplicas(ControllerState s, BrokerId id,
         Func<PartitionView, PartitionView> change) => ForReplicas(s, id, (_, view) => change(view));
 

@@ -71,13 +71,13 @@ public partial class Controller
                 raise])]);
     }
 
-    /// <summary>Returns whether the current controller refuses connections. If so, this broker deletes the znode
-    /// <c>/controller</c>, so that a new controller can be elected.</summary>
+    /// <summary>Returns whether the current controller seems dead because connections to it are refused. In that case,
+    /// this broker deletes the znode <c>/controller</c> to start a new election.</summary>
     [Rule("CTRL-SEAT-5")]
     protected virtual bool IsSeatOfTheDead(ControllerState s, BrokerId holder) => s.Doubted.Contains(holder);
 
-    /// <summary>Deletes the znode <c>/controller</c> that a dead broker, or an earlier session of this broker, has left
-    /// behind. The deletion fails if another controller has been elected in the meantime.</summary>
+    /// <summary>Deletes a stale <c>/controller</c> znode, which belongs to a dead broker or to an earlier session of
+    /// this broker. The deletion fails if a new controller has been elected in the meantime.</summary>
     [Rule("CTRL-SEAT-2")]
     protected virtual Step ClearSeatOf(ControllerState s, MetadataNode? term)
     {

@@ -58,9 +58,9 @@ public partial class Controller
     private PartitionState? Decide(ControllerState s, PartitionId id, PartitionView view) =>
         view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
 
-    /// <summary>Returns the first state of a new partition, or null if none of its brokers is live. The log is still
-    /// empty, so the live replicas form the ISR. A broker that must leave all ISRs after a power failure is included
-    /// only if no other broker can lead.</summary>
+    /// <summary>Returns the first state of a new partition, or null if it has no live replica. The log is still empty,
+    /// so the live replicas form the ISR. A broker that reports possible data loss is left out, unless no other broker
+    /// can lead.</summary>
     [Rule("CTRL-LEAD-2")]
     protected virtual PartitionState? FirstState(ControllerState s, PartitionView view)
     {
@@ -84,8 +84,8 @@ public partial class Controller
             + 1) { LastKnown = leader == BrokerId.None ? lastKnown : BrokerSet.Empty };
     }
 
-    /// <summary>Returns whether the partition would stay without a leader even if all its brokers returned. In this
-    /// case, an operator must act.</summary>
+    /// <summary>Returns whether a partition needs an operator's help, because no leader could be elected even if all
+    /// replicas were running.</summary>
     private static bool IsAbandoned(PartitionState state) =>
         state.Leader == BrokerId.None && state.Isr.IsEmpty && state.Elr.IsEmpty && state.LastKnown.IsEmpty;
 
@@ -113,9 +113,9 @@ public partial class Controller
         view.Replicas is [var preferred, ..] && isr.Contains(preferred) && IsLive(s, preferred)
             && !s.Leaving.Contains(preferred);
 
-    /// <summary>Returns the next leader, or <see cref="BrokerId.None"/> if no live replica can lead. The controller
-    /// prefers members of the ISR, then eligible leader replicas, and then replicas that may have lost
-    /// records.</summary>
+    /// <summary>Chooses a partition's next leader, or returns <see cref="BrokerId.None"/> if no live replica can lead.
+    /// ISR members have priority, followed by former ISR members that have all committed records. Replicas that may
+    /// have lost records come last.</summary>
     /// <remarks>In each set, the first replica of the assignment wins, but brokers that are about to stop come last.
     /// With <c>unclean.leader.election.enable</c>, any live replica may lead. Replicas with a damaged log then come
     /// last.</remarks>
@@ -148,8 +148,8 @@ public partial class Controller
         return BrokerSet.Of(isr.Where(r => r == leader || (IsLive(s, r) && !s.Leaving.Contains(r))));
     }
 
-    /// <summary>Returns the eligible leader replicas for a partition's next state. A replica that leaves the ISR stays
-    /// eligible to lead if the new ISR is smaller than <c>min.insync.replicas</c>.</summary>
+    /// <summary>Returns the replicas that are outside a partition's new ISR, but may still become leader. A replica
+    /// keeps this right on leaving the ISR if fewer than <c>min.insync.replicas</c> members remain.</summary>
     [Rule("CTRL-ELR-1")]
     protected virtual BrokerSet ElrUnder(ControllerState s, PartitionId id, BrokerId leader, BrokerSet isr,
         BrokerSet elr, BrokerSet nextIsr)
@@ -160,8 +160,8 @@ public partial class Controller
             : isr.Union(elr).Except(nextIsr);
     }
 
-    /// <summary>Returns the next leader epoch. Each change by the controller starts a new leader epoch, so that brokers
-    /// can refuse late requests.</summary>
+    /// <summary>Returns a partition's next leader epoch. The controller increases the epoch whenever it changes the
+    /// partition's state, so that brokers can refuse outdated requests.</summary>
     [Rule("CTRL-LEAD-7")]
     protected virtual LeaderEpoch EpochAfter(PartitionState now) => now.LeaderEpoch.Next;
 
@@ -210,8 +210,8 @@ public partial class Controller
         return Read(again, m.Changes.Skip(culprit).Take(1).Select(c => MetadataKey.Partition(c.Partition)));
     }
 
-    /// <summary>Returns whether a change replaces a partition's leader. The controller may withhold commands from a
-    /// leader that is being replaced, so it must start a new leader epoch even if the change fails.</summary>
+    /// <summary>Returns whether a change replaces a partition's leader. If so, the controller must start a new leader
+    /// epoch even if the change fails, because the old leader may have missed commands in the meantime.</summary>
     [Rule("CTRL-BROKER-4")]
     private static bool ReplacesLeader(Change change, PartitionView view) =>
         view.State is { } old && old.Leader != change.State.Leader;
@@ -223,8 +223,8 @@ public partial class Controller
             (step, entry) => step.Then(s => Done(StateRead(s, entry.Key.PartitionId, entry.Node))));
     }
 
-    /// <summary>Stores a partition state that the controller has read from the ensemble. This state can be new to the
-    /// controller, for example because a leader has changed the ISR.</summary>
+    /// <summary>Updates the controller's copy of a partition's state with the value read from ZooKeeper. The two can
+    /// differ, for example because the partition's leader has changed the ISR.</summary>
     private ControllerState StateRead(ControllerState s, PartitionId id, MetadataNode? node)
     {
         if (!s.Partitions.TryGetValue(id, out var view)) return s;
@@ -245,8 +245,8 @@ public partial class Controller
         return Done(Want(s, partitions.IsEmpty ? s.Partitions.Keys : partitions));
     }
 
-    /// <summary>The controller balances leadership among the brokers. If a broker leads too few of the partitions for
-    /// which it is the preferred replica, the controller hands those partitions back to it.</summary>
+    /// <summary>The controller balances leadership among the brokers. Each partition has a preferred leader. A broker
+    /// gets its preferred partitions back if other brokers lead too many of them.</summary>
     [Rule("CTRL-LEAD-8")]
     protected virtual Step OnRebalance(ControllerState s)
     {

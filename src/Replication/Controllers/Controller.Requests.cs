@@ -28,8 +28,8 @@ public partial class Controller
             ? step.Then(new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs)) : step;
     }
 
-    /// <summary>Compares a partition state with the registrations of the brokers. The comparison shows whether the
-    /// leader has restarted, and which replicas may lack records.</summary>
+    /// <summary>Determines whether a partition's leader has restarted, and which replicas may lack records. To find
+    /// out, the controller compares the partition's state with the brokers' registrations in ZooKeeper.</summary>
     private PartitionView AsLoaded(ControllerState s, PartitionId id, PartitionView view)
     {
         if (view.State is not { } state) return view;
@@ -44,8 +44,8 @@ public partial class Controller
         view.Replicas.Aggregate(view, (view, replica) => s.Brokers.TryGetValue(replica, out var broker)
             ? Examine(id, view, broker) : view);
 
-    /// <summary>Returns whether a partition's leader registered in ZooKeeper after the partition state was written. If
-    /// so, the leader may have restarted, and the partition needs a new leader epoch.</summary>
+    /// <summary>Returns whether the leader's broker registration in ZooKeeper is newer than the partition state. If so,
+    /// the leader may have restarted, and the partition needs a new leader epoch.</summary>
     [Rule("CTRL-LOAD-3")]
     protected virtual bool HasBeenAway(RegisteredBroker leader, PartitionView view) =>
         leader.Epoch.Value > view.WrittenIn;
@@ -67,8 +67,8 @@ public partial class Controller
         return outbox;
     }
 
-    /// <summary>Returns whether the broker leads the partition, but the partition is about to get a new leader epoch.
-    /// Until the new epoch begins, the controller sends this broker no command about the partition.</summary>
+    /// <summary>Returns whether the broker leads the partition in a leader epoch that is about to end. If so, the
+    /// controller sends the broker no command for this partition until the next epoch begins.</summary>
     [Rule("CTRL-BROKER-4")]
     protected virtual bool WasElectedBefore(RegisteredBroker broker, PartitionView view) =>
         view.State!.Leader == broker.Id && (view.Refresh || view.Busy);
@@ -103,7 +103,8 @@ public partial class Controller
     private static ControllerState Post(ControllerState s, BrokerId to, Func<Outbox, Outbox> change) =>
         s.Outboxes.TryGetValue(to, out var outbox) ? s with { Outboxes = s.Outboxes.SetItem(to, change(outbox)) } : s;
 
-    /// <summary>Sends the next request to each broker that has no unanswered request.</summary>
+    /// <summary>Sends each broker its next queued request, unless the controller is still waiting for a response from
+    /// that broker.</summary>
     private Step Speak(ControllerState s)
     {
         var step = Done(s);
@@ -147,8 +148,8 @@ public partial class Controller
             new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values]),
     };
 
-    /// <summary>Returns whether the controller has yet to send the broker any cluster metadata. A broker must get the
-    /// metadata before its first command.</summary>
+    /// <summary>Returns true if the controller hasn't sent any cluster metadata to a broker yet. The controller must
+    /// send the metadata before it sends any command to that broker.</summary>
     [Rule("CTRL-META-2")]
     protected virtual bool KnowsFirst(Outbox outbox) => outbox.IsUntold;
 
@@ -157,8 +158,8 @@ public partial class Controller
     [Rule("CTRL-META-3")]
     protected virtual bool MayInform(ControllerState s) => s.Brokers.ContainsKey(settings.Me);
 
-    /// <summary>Returns whether the controller is allowed to make the broker a leader or a follower. If the broker has
-    /// lost records, the controller must first remove it from every ISR.</summary>
+    /// <summary>Returns whether the controller may tell the given broker to lead or follow partitions. A broker that
+    /// has lost records must first be removed from every ISR.</summary>
     [Rule("CTRL-REBOOT-2")]
     protected virtual bool MayServe(RegisteredBroker broker) => !MustLeave(broker);
 
@@ -217,8 +218,8 @@ public partial class Controller
         return s;
     }
 
-    /// <summary>Returns the partition state that the controller is writing to the ensemble, or null if there is
-    /// none.</summary>
+    /// <summary>Returns the partition's new state if the controller is currently writing one to ZooKeeper. Otherwise,
+    /// returns null.</summary>
     private static PartitionState? StateInFlight(ControllerState s, PartitionId id) =>
         s.Writes.OfType<ChangeLeaders>().SelectMany(w => w.Changes)
             .Where(c => c.Partition == id).Select(c => c.State).LastOrDefault();

@@ -123,8 +123,8 @@ public partial class Controller
             : new CreateEntry(MetadataKey.TopicSettings(topic.Topic), topic.Settings),
     ]);
 
-    /// <summary>The controller's attempt to create a topic in ZooKeeper has failed. If leftover settings for this topic
-    /// name caused the failure, the controller tries again and overwrites them.</summary>
+    /// <summary>Handles a failed attempt to create a topic in ZooKeeper. If the attempt failed because ZooKeeper still
+    /// had old settings under the topic's name, the controller retries and overwrites those settings.</summary>
     private Step OnTopicRefused(ControllerState s, CreateTopic m, Wrote answer)
     {
         var aboutSettings = answer.Culprit == Fence(s).Length + 1;
@@ -166,8 +166,8 @@ public partial class Controller
         return step.Then(s => Await(s, m.Call, call, m.TimeoutMs));
     }
 
-    /// <summary>Creates a znode for each topic that a client wants to delete. If this controller fails, the next
-    /// controller finds the znode and continues the deletion.</summary>
+    /// <summary>Marks the requested topics for deletion, by creating a marker znode for each. If this controller fails,
+    /// its successor finds the markers and finishes the deletion.</summary>
     [Rule("CTRL-DELETE-3")]
     protected virtual Step OnDeleteTopics(ControllerState s, DeleteTopics m)
     {

@@ -60,8 +60,7 @@ public partial class Controller(ControllerSettings settings)
         keys.ToImmutableArray() is { IsEmpty: false } all ? new(s with { Awaited = s.Awaited + 1 }, [new Read(all)])
             : new(s, []);
 
-    /// <summary>Sets a watch on znodes, and then reads these znodes or lists their children. The watch reports the next
-    /// change.</summary>
+    /// <summary>Sets a one-time watch on the given znodes, and then reads their data or lists their children.</summary>
     private Step Look(ControllerState s, params ImmutableArray<MetadataKey> keys) =>
         keys.IsEmpty ? new(s, [])
             : new(s with { Awaited = s.Awaited + 1 }, keys[0].IsFolder ? WatchAndRead(new(keys), new List(keys[0]))

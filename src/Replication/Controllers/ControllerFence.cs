@@ -41,8 +41,8 @@ public class ControllerFence
             ? obeyed with { ToldInTerm = request.ControllerEpoch, ToldInLife = request.BrokerEpoch } : obeyed);
     }
 
-    /// <summary>Returns whether an UpdateMetadata request replaces all of the broker's metadata. This is true only for
-    /// the first request after a new controller is elected or the broker registers.</summary>
+    /// <summary>Returns whether an UpdateMetadata request replaces all of the broker's metadata. Only the first request
+    /// in each controller epoch or broker epoch does so.</summary>
     /// <param name="seen">The broker's memory of earlier requests, from before this request.</param>
     /// <param name="request">A request that the broker obeys.</param>
     [Rule("CTRL-SEND-3")]
@@ -55,8 +55,8 @@ public class ControllerFence
     protected virtual bool IsOfEarlierController(ControllerSeen seen, int controllerEpoch) =>
         controllerEpoch < seen.ControllerEpoch;
 
-    /// <summary>Returns whether the controller epoch in a request is higher than any epoch that the broker has read
-    /// from ZooKeeper. Such a request may be forged.</summary>
+    /// <summary>Returns whether a request's controller epoch is higher than the latest one that the broker has read
+    /// from ZooKeeper. If so, the request may be forged.</summary>
     /// <remarks>The controller may have been elected a moment ago. The host therefore reads <c>/controller_epoch</c>
     /// again before it judges such a request.</remarks>
     /// <param name="controllerEpoch">The controller epoch in the request.</param>
@@ -64,8 +64,8 @@ public class ControllerFence
     [Rule("CTRL-FENCE-6")]
     public virtual bool IsNeverGranted(int controllerEpoch, int granted) => controllerEpoch > granted;
 
-    /// <summary>Returns whether a request's broker epoch differs from this broker's current one. Always true while this
-    /// broker isn't registered.</summary>
+    /// <summary>Returns true if this broker isn't registered, or if the broker epoch in a request isn't this broker's
+    /// current epoch.</summary>
     [Rule("CTRL-FENCE-5")]
     protected virtual bool IsForOtherLife(BrokerEpoch named, BrokerEpoch mine) =>
         mine == BrokerEpoch.Unknown || named != mine;
@@ -76,8 +76,8 @@ public class ControllerFence
     protected virtual bool CameLate(ControllerSeen seen, int controllerEpoch, int correlation) =>
         controllerEpoch == seen.ControllerEpoch && correlation <= seen.Correlation;
 
-    /// <summary>Returns an error if a command to lead or follow a partition is out of date, because the replica already
-    /// has a later leader epoch.</summary>
+    /// <summary>Returns an error if the controller's command for a partition is stale. A command is stale if its leader
+    /// epoch is older than the replica's.</summary>
     /// <param name="order">The controller's command for one partition.</param>
     /// <param name="known">The partition state that the replica has obeyed, or null if the broker has no such
     /// replica.</param>

@@ -38,9 +38,8 @@ public sealed record ControllerSettings(BrokerId Me)
     /// partitions (<c>leader.imbalance.check.interval.seconds</c>).</summary>
     public int LeaderImbalanceCheckMs { get; init; } = 300_000;
 
-    /// <summary>The percentage of a broker's preferred partitions that other brokers may lead
-    /// (<c>leader.imbalance.per.broker.percentage</c>). Above this limit, the controller moves the leadership back to
-    /// the preferred leader.</summary>
+    /// <summary>The leader imbalance that the controller tolerates (<c>leader.imbalance.per.broker.percentage</c>). A
+    /// broker gets its preferred partitions back if other brokers lead more than this percentage of them.</summary>
     public int LeaderImbalancePercent { get; init; } = 10;
 
     /// <summary>How long the controller waits before it sends a failed request again, in milliseconds.</summary>

@@ -1,7 +1,7 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>An action that a broker's controller code or registration code requests, such as a write to ZooKeeper. The
-/// broker carries out these actions in the given order.</summary>
+/// <summary>An action, such as a write to ZooKeeper, that a broker performs for its controller or registration state
+/// machine. The broker performs the actions in the order in which they were requested.</summary>
 public abstract partial record Effect : IFingerprinted;
 
 /// <summary>The broker sets a watch on each of the given znodes, even if the znode doesn't exist yet. When the znode
@@ -57,8 +57,8 @@ public sealed partial record Reach(RegisteredBroker Broker) : Effect
     public override string ToString() => $"connect to {Broker}";
 }
 
-/// <summary>A broker is no longer registered, so the controller closes its connection to this broker. If a request is
-/// in flight, the controller gets no result.</summary>
+/// <summary>Closes the controller's connection to a broker that is no longer registered. The controller gets no
+/// response to a request that is still in flight to that broker.</summary>
 public sealed partial record Forget(BrokerId Broker) : Effect
 {
     /// <inheritdoc/>
@@ -98,8 +98,8 @@ public sealed partial record Abandon(PartitionId Partition, ImmutableArray<Broke
     public override string ToString() => $"every replica of {Partition} may lack acknowledged records";
 }
 
-/// <summary>No broker can become the controller. This broker logs a message that tells the operator what to
-/// do.</summary>
+/// <summary>Tells this broker to log advice for the operator, because no broker is able to become the
+/// controller.</summary>
 public sealed partial record CannotElect : Effect
 {
     /// <inheritdoc/>
@@ -130,8 +130,8 @@ public sealed partial record Registered(BrokerEpoch Epoch) : Effect
     public override string ToString() => $"registered, broker epoch {Epoch}";
 }
 
-/// <summary>This broker's registration has ended, so the broker registers again. The broker keeps its partitions until
-/// a controller decides otherwise.</summary>
+/// <summary>This broker has lost its registration in ZooKeeper, and will register again. It keeps its role in each
+/// partition until a controller changes that role.</summary>
 public sealed partial record Unregistered(string Why) : Effect
 {
     /// <inheritdoc/>
@@ -153,8 +153,8 @@ public sealed partial record JoinCluster(string Id) : Effect
     public override string ToString() => $"join cluster {Id}";
 }
 
-/// <summary>Tells the broker to save the machine's boot id in the data folder. After a broker crash, an unchanged boot
-/// id proves that the machine kept running, so unflushed records have survived (CTRL-REBOOT-2).</summary>
+/// <summary>Tells the broker to save the machine's boot id in the data folder. If the id is the same after a broker
+/// crash, the machine hasn't rebooted, and unflushed records have survived (CTRL-REBOOT-2).</summary>
 public sealed partial record MarkTailKept : Effect
 {
     /// <inheritdoc/>

@@ -1,6 +1,7 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>An event for a broker's controller code or registration code, such as a response from ZooKeeper.</summary>
+/// <summary>An event, such as a response from ZooKeeper, that a broker passes to its <c>Controller</c> or
+/// <c>Registrar</c> state machine.</summary>
 /// <remarks>The host carries out the effects <see cref="Watch"/>, <see cref="Read"/>, <see cref="List"/> and
 /// <see cref="Write"/> in order. It returns the responses <see cref="Found"/>, <see cref="Listed"/> and
 /// <see cref="Wrote"/> in the same order. A <see cref="Changed"/> comes before any response that may show the change.

@@ -43,8 +43,8 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
         return (after, new(after.Zxid), changed.ToImmutable());
     }
 
-    /// <summary>Returns the parent of a znode that represents a broker, a topic, a deletion request or an ISR change.
-    /// Returns null for all other znodes.</summary>
+    /// <summary>Returns the parent of the given znode. Works only for the znodes of brokers, topics, deletion requests
+    /// and ISR changes, and returns null for all others.</summary>
     public static MetadataKey? FolderOf(MetadataKey key) => key.Kind switch
     {
         MetadataKind.Broker => MetadataKey.Brokers,

@@ -53,19 +53,18 @@ public sealed partial record BrokerRegistration(
     ImmutableArray<Endpoint> Endpoints, bool TailKept = true, string Directory = "", int JmxPort = -1,
     [NotInFingerprint("for people only: no rule reads it")] long TimestampMs = 0) : MetadataValue
 {
-    /// <summary>The partitions whose logs lack acknowledged records. After the broker has left the ISRs of these
-    /// partitions, the controller clears this list.</summary>
+    /// <summary>The partitions for which this broker has lost acknowledged records. The controller clears the list once
+    /// the broker has left the ISRs of these partitions.</summary>
     /// <remarks>The znode stores the list in the extra key <c>lost</c>.</remarks>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
-    /// <summary>The controller sets this value when it removes a data-loss warning from a broker's registration. It is
-    /// the broker epoch of the registration that the controller intended to change. Brokers themselves leave it at
-    /// <see cref="BrokerEpoch.Unknown"/>.</summary>
+    /// <summary>The broker epoch of the registration from which the controller meant to remove a report of lost data.
+    /// In a registration written by the broker itself, the value is <see cref="BrokerEpoch.Unknown"/>.</summary>
     /// <remarks>The znode stores this epoch in the extra key <c>cleared_for</c>.</remarks>
     public BrokerEpoch ClearedFor { get; init; } = BrokerEpoch.Unknown;
 
-    /// <summary>Whether the broker may lead and follow partitions. False if the broker has reported a possible loss of
-    /// records, and the controller hasn't yet removed it from the affected ISRs.</summary>
+    /// <summary>Whether the broker is allowed to act as a leader or follower. A broker that reports possible data loss
+    /// must wait until the controller has removed it from the affected ISRs.</summary>
     public bool IsSettled => TailKept && Lost.IsNone;
 
     /// <inheritdoc/>
@@ -96,8 +95,8 @@ public sealed partial record TopicOverrides(ImmutableSortedDictionary<string, st
     public override string ToString() => $"settings {{{string.Join(", ", Values.Select(v => $"{v.Key}={v.Value}"))}}}";
 }
 
-/// <summary>The content of a partition's <c>state</c> znode. The znode's data doesn't include the version number of
-/// <paramref name="State"/>.</summary>
+/// <summary>The content of a partition's <c>state</c> znode. The version number in <paramref name="State"/> is the
+/// znode's own version, so it isn't stored in the znode's data.</summary>
 public sealed partial record PartitionEntry(PartitionState State) : MetadataValue
 {
     /// <inheritdoc/>
@@ -130,8 +129,8 @@ public sealed partial record EmptyEntry : MetadataValue
 public sealed partial record MetadataNode(MetadataValue Value, int Version, long Czxid, long Owner, long Mzxid = 0)
     : IFingerprinted
 {
-    /// <summary>Returns whether the controller has overwritten this broker registration by mistake. That happens if a
-    /// broker registers again while the controller is still writing to the old registration.</summary>
+    /// <summary>Returns whether the controller has overwritten this broker registration by mistake. A delayed write
+    /// meant for a broker's old registration can hit its new one.</summary>
     [Rule("CTRL-REBOOT-4")]
     public bool IsOverwrittenRegistration() =>
         Value is BrokerRegistration { ClearedFor: var epoch } && epoch != BrokerEpoch.Unknown && epoch.Value != Czxid;

@@ -39,7 +39,7 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public Outbox Stop(StopOrder stop) =>
         this with { Stops = Stops.SetItem(stop.Partition, stop), Orders = Orders.Remove(stop.Partition) };
 
-    /// <summary>Adds a command to lead or follow a partition.</summary>
+    /// <summary>Queues a command that tells the broker to become a partition's leader or follower.</summary>
     public Outbox Order(PartitionOrder order) => this with { Orders = Orders.SetItem(order.Partition, Newer(order)) };
 
     /// <summary>Adds the metadata of a partition to the requests for the broker.</summary>
@@ -49,8 +49,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public Outbox Acknowledged() =>
         this with { UnderWay = null, IsUntold = IsUntold && UnderWay is not UpdateMetadata };
 
-    /// <summary>Puts the commands of a failed request back into the outbox, so that the controller sends them again. A
-    /// command is dropped if the outbox has a newer one of the same kind for the same partition.</summary>
+    /// <summary>Puts the commands of a failed request back into the outbox, so that the controller sends them again.
+    /// Skips any command that a newer command in the outbox has superseded.</summary>
     public Outbox Unsaid() => UnderWay switch
     {
         StopReplica stop =>
@@ -86,8 +86,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
             _ => false,
         };
 
-    /// <summary>Returns the command to queue for a partition. The new command inherits the <c>IsNew</c> flag from any
-    /// unsent command that it replaces.</summary>
+    /// <summary>Returns the command to queue for a partition. If an unsent command marks the partition as newly created
+    /// (<c>IsNew</c>), the replacement keeps that mark.</summary>
     private PartitionOrder Newer(PartitionOrder order) =>
         Orders.TryGetValue(order.Partition, out var older) && older.IsNew ? order with { IsNew = true } : order;
 }

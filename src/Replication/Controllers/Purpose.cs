@@ -1,7 +1,7 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>The purpose of a write to the ensemble. The controller remembers the purpose, because the ensemble's
-/// response doesn't repeat the operations.</summary>
+/// <summary>The reason why the controller sent a write to ZooKeeper. The controller must remember it, because
+/// ZooKeeper's response doesn't say what was written.</summary>
 public abstract partial record Purpose : IFingerprinted;
 
 /// <summary>A write to ZooKeeper that makes this broker the controller and raises the controller epoch.</summary>
@@ -37,14 +37,14 @@ public sealed partial record WishDeletion(CallId Call, string Topic) : Purpose;
 /// <param name="Entries">The topic's znodes, in the order of the write's operations.</param>
 public sealed partial record RemoveTopic(string Topic, ImmutableArray<MetadataKey> Entries) : Purpose;
 
-/// <summary>A write to ZooKeeper that deletes notification znodes, such as those about changed ISRs, after the
-/// controller has processed them. If the write fails, the controller reads these znodes again.</summary>
+/// <summary>A write to ZooKeeper that deletes processed notifications, such as the znodes that announce ISR changes. If
+/// the write fails, the controller reads the notifications again.</summary>
 public sealed partial record TakeDown(MetadataKey From) : Purpose;
 
-/// <summary>Marks a write that removes the data-loss warning from a broker's registration, once the broker has left
-/// every ISR. Afterwards, the broker can lead and follow partitions again.</summary>
+/// <summary>Identifies a ZooKeeper write that clears a broker's "may have lost records" flag, so that the broker can
+/// lead and follow partitions again. The controller sends this write once the broker has left every ISR.</summary>
 public sealed partial record SettleTail(BrokerId Broker, BrokerEpoch Epoch) : Purpose;
 
-/// <summary>Marks a write that this broker sent before it stopped being the controller. The broker ignores the
-/// result.</summary>
+/// <summary>Marks a pending ZooKeeper write from the time when this broker was still the controller. The broker ignores
+/// the write's result.</summary>
 public sealed partial record Bygone : Purpose;

@@ -93,13 +93,13 @@ public class Registrar(RegistrarSettings settings)
             : gone.Then(s => AwaitNamesake(s, registration));
     }
 
-    /// <summary>Returns whether the broker's current session owns the registration. A registration of any other session
-    /// disappears when that session ends.</summary>
+    /// <summary>Returns whether the broker's registration znode belongs to its current ZooKeeper session. The znode is
+    /// ephemeral, so it lasts only as long as the session that created it.</summary>
     [Rule("CTRL-REG-2")]
     protected virtual bool IsOwn(RegistrarState s, MetadataNode node) => node.Owner == s.Session;
 
-    /// <summary>Returns whether this broker created the given registration in an earlier session. This is the case if
-    /// the registration names this broker's data folder.</summary>
+    /// <summary>Returns whether this broker created the given registration in an earlier ZooKeeper session. A broker
+    /// recognizes its own registrations by the data folder that they name.</summary>
     [Rule("CTRL-REG-3")]
     protected virtual bool IsFormer(BrokerRegistration registration) =>
         settings.Directory.Length > 0 && registration.Directory == settings.Directory;
@@ -111,8 +111,8 @@ public class Registrar(RegistrarSettings settings)
         new(s with { Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.FormerFound) },
             [new Write([new RemoveEntry(Own, node.Version)])]);
 
-    /// <summary>Another registration uses this broker's id. This broker waits for some time, because the other
-    /// registration may be about to disappear.</summary>
+    /// <summary>Makes this broker wait for a while, because its broker id is already registered in ZooKeeper. The
+    /// existing registration may be about to disappear.</summary>
     [Rule("CTRL-REG-4")]
     protected virtual Step AwaitNamesake(RegistrarState s, BrokerRegistration registration)
     {
@@ -131,7 +131,7 @@ public class Registrar(RegistrarSettings settings)
     private static Step Refuse(RegistrarState s, string why) =>
         new(s with { Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.Conflict) }, [new Refuse(why)]);
 
-    /// <summary>Creates this broker's registration. The registration also lists the partitions whose logs lack
+    /// <summary>Registers this broker in ZooKeeper. The registration lists any partitions for which the broker has lost
     /// records.</summary>
     [Rule("CTRL-REG-5")]
     protected virtual Step Register(RegistrarState s)
@@ -158,16 +158,16 @@ public class Registrar(RegistrarSettings settings)
         _ => new(s, [], "no write was in flight"),
     };
 
-    /// <summary>The broker has created its registration. The broker then sets a watch and reads the registration, so
-    /// that it notices later changes.</summary>
+    /// <summary>Called when the broker has created its registration znode. The broker reads the znode back, and watches
+    /// it for changes.</summary>
     private Step OnCreated(RegistrarState s, BrokerEpoch epoch)
     {
         var created = s with { Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.Uncertain), Epoch = epoch };
         return new Step(created, [new Registered(epoch)]).Then(Look);
     }
 
-    /// <summary>Called when the broker finds its own registration in ZooKeeper. The broker updates its state from that
-    /// znode, because the controller may have changed the znode.</summary>
+    /// <summary>Called when the broker finds its own registration znode in ZooKeeper. The broker adopts the znode's
+    /// contents, which the controller may have changed.</summary>
     private Step OnStanding(RegistrarState s, BrokerEpoch epoch, BrokerRegistration registration)
     {
         var standing = s

@@ -43,13 +43,15 @@ public enum RegistrarTrigger
     /// <summary>The cluster has no id yet.</summary>
     NoCluster,
 
-    /// <summary>The broker has found that its registration is from an earlier session, or was overwritten.</summary>
+    /// <summary>The broker has found that its registration znode belongs to an earlier ZooKeeper session, or was
+    /// overwritten.</summary>
     FormerFound,
 
     /// <summary>The broker has found another broker's registration with the same broker id.</summary>
     NamesakeFound,
 
-    /// <summary>The broker has found no registration with its broker id.</summary>
+    /// <summary>The broker has looked up its own broker id in ZooKeeper, and found that no broker is registered under
+    /// it.</summary>
     NothingFound,
 
     /// <summary>The broker has found its own registration from the current session.</summary>

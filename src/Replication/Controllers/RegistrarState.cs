@@ -35,8 +35,8 @@ public sealed partial record RegistrarState(RegistrarPhase Phase, long Session, 
         new(RegistrarPhase.Unconnected, 0, cluster, tailKept, false, BrokerEpoch.Unknown, false) { Lost = lost
             ?? LostLogs.None };
 
-    /// <summary>The partitions whose logs lack acknowledged records. After the broker has left the ISRs of these
-    /// partitions, the list becomes empty (CTRL-DISK-1).</summary>
+    /// <summary>The partitions for which this broker has lost acknowledged records. The list is cleared after the
+    /// broker has left the ISRs of these partitions (CTRL-DISK-1).</summary>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
     /// <inheritdoc/>

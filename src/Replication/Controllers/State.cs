@@ -27,20 +27,20 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// <summary>Whether the partition needs a new leader epoch, because its leader may have restarted.</summary>
     public bool Refresh { get; init; }
 
-    /// <summary>The zxid of the transaction that last wrote the partition's state. A new controller needs this value
-    /// only while it loads the cluster's metadata, and then sets it to 0.</summary>
+    /// <summary>The zxid of the transaction that last wrote the partition's state. A new controller resets this value
+    /// to 0 once it has loaded the cluster's metadata.</summary>
     public long WrittenIn { get; init; }
 
     /// <summary>Whether the controller should make the preferred replica the leader as soon as this replica can
     /// lead.</summary>
     public bool WantsPreferred { get; init; }
 
-    /// <summary>The replicas that may lack acknowledged records. The controller must remove these replicas from the ISR
-    /// and from the eligible leader replicas (ELR).</summary>
+    /// <summary>The replicas that may be missing acknowledged records. The controller must remove them from the ISR,
+    /// and from the set of replicas that are eligible to become leader.</summary>
     public BrokerSet Doubtful { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The replicas that have lost records although these records were already flushed to disk. Only an
-    /// unclean leader election can choose such a replica.</summary>
+    /// <summary>The replicas whose disks have lost flushed records. These replicas can become leader only in an unclean
+    /// leader election.</summary>
     public BrokerSet Lost { get; init; } = BrokerSet.Empty;
 
     /// <summary>The replicas that haven't confirmed the deletion of their data yet. The set is empty unless the
@@ -74,7 +74,8 @@ public sealed partial record ControllerState : IFingerprinted
     /// ignores the responses.</summary>
     public int Stale { get; init; }
 
-    /// <summary>The purpose of each write to which the ensemble hasn't responded yet, oldest first.</summary>
+    /// <summary>The controller's pending writes to ZooKeeper, oldest first. Each entry says why the write was
+    /// made.</summary>
     public Sequence<Purpose> Writes { get; init; } = [];
 
     [NotInFingerprint("each key is its broker's id", Part = "Key")]
@@ -84,8 +85,8 @@ public sealed partial record ControllerState : IFingerprinted
     /// <summary>The brokers that are about to stop.</summary>
     public BrokerSet Leaving { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The registered brokers that refuse connections from this broker. The controller tracks all brokers
-    /// here, but other brokers track only the controller.</summary>
+    /// <summary>The registered brokers that refuse connections from this broker. Unless this broker is the controller,
+    /// the set can contain only the controller.</summary>
     public BrokerSet Doubted { get; init; } = BrokerSet.Empty;
 
     public ImmutableSortedDictionary<string, TopicView> Topics { get; init; } =

@@ -49,8 +49,8 @@ public partial class Coordinator
     [Rule("GROUP-JOIN-3")]
     protected virtual bool MustBeToldItsId(JoinRequested i) => i.MustKnowId && i.Instance is null;
 
-    /// <summary>The coordinator sends a new member its id. The next rebalance waits until the member joins with this
-    /// id, or until the member's session timeout ends.</summary>
+    /// <summary>Sends a member id to a consumer that is new to the group. The next rebalance waits for the consumer to
+    /// join with this id, for at most the consumer's session timeout.</summary>
     [Rule("GROUP-JOIN-3")]
     protected virtual Step TellId(CoordinatorState s, Group group, JoinRequested i)
     {
@@ -81,8 +81,9 @@ public partial class Coordinator
             : PutInPlace(s, group, former, i, i.NowMs)
                 .Then(after => PrepareRebalance(after, after.Groups[group.Name], i.NowMs));
 
-    /// <summary>Returns a log record of the group in which a restarted static member has its new member id. The record
-    /// replaces all earlier ones, so it also includes other members' new ids that are still being written.</summary>
+    /// <summary>Builds the log record that stores a group after a static member has restarted with a new member id. The
+    /// record supersedes the group's earlier records, so it also repeats any id changes that are still being
+    /// written.</summary>
     private static GenerationRecord WithNewIds(CoordinatorState s, Group group, JoinRequested i)
     {
         var earlier = s.Appends.Values.OfType<StoreReplacement>().Where(p => p.Group == i.Group).Select(p => p.Join);

@@ -31,8 +31,8 @@ public partial class Coordinator
             [.. i.Offsets.Select(o => new OffsetRecord(i.Group, o.Key, o.Value))]));
     }
 
-    /// <summary>The offsets that a client committed are now in the coordinator's log, so clients can fetch these
-    /// offsets.</summary>
+    /// <summary>Completes an offset commit after it has been stored in the coordinator's log. From now on, clients can
+    /// fetch the committed offsets.</summary>
     [Rule("GROUP-COMMIT-2")]
     protected virtual Step OnOffsetsStored(CoordinatorState s, Group group, StoreOffsets p) =>
         new(s.With(group with { Offsets = group.Offsets.SetItems(p.Offsets) }),

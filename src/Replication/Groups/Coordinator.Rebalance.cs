@@ -5,8 +5,8 @@ namespace Reference.Replication.Groups;
 
 public partial class Coordinator
 {
-    /// <summary>The group starts a rebalance, and waits until all members have joined again. A group that was empty
-    /// waits only a short time for more members.</summary>
+    /// <summary>Starts a rebalance, in which the coordinator waits for all members of the group to join again. If the
+    /// group was empty, the coordinator instead waits briefly for more members to arrive.</summary>
     [Rule("GROUP-REBALANCE-1")]
     protected virtual Step PrepareRebalance(CoordinatorState s, Group group, long nowMs)
     {
@@ -68,8 +68,8 @@ public partial class Coordinator
     private static Step Await(CoordinatorState s, Group group, long due) =>
         new(s.With(group with { RebalanceMs = due }), [new SetRebalanceAlarm(group.Name, due)]);
 
-    /// <summary>Some members haven't sent SyncGroup in time. The coordinator removes these members, even static ones,
-    /// because they would block the whole group.</summary>
+    /// <summary>The coordinator removes all members that haven't sent SyncGroup in time, because they would block the
+    /// whole group. Static members are removed too.</summary>
     private Step OnSyncDue(CoordinatorState s, Group group, long nowMs)
     {
         if (s.IsAppending(group.Name)) return Await(s, group, nowMs + group.RebalanceTimeoutMs);
@@ -93,8 +93,8 @@ public partial class Coordinator
         return SaveEmpty(s, empty);
     }
 
-    /// <summary>Retries writing the log record that marks a group as empty. If the group is being deleted, the retry is
-    /// postponed, because the record would recreate the group.</summary>
+    /// <summary>Retries writing the log record that marks a group as empty. The retry is postponed while the group is
+    /// being deleted, since writing the record would bring the group back.</summary>
     private Step SaveEmptyAgain(CoordinatorState s, Group empty, long nowMs) => empty.Deleting
         ? new(s, [new SetRebalanceAlarm(empty.Name, nowMs + settings.StoreRetryMs)]) : SaveEmpty(s, empty);
 

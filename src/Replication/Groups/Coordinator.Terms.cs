@@ -6,8 +6,8 @@ namespace Reference.Replication.Groups;
 
 public partial class Coordinator
 {
-    /// <summary>This broker has become the coordinator of some groups. The coordinator reads these groups from its log,
-    /// and forgets all older information about them.</summary>
+    /// <summary>Handles this broker's election as a group coordinator. The coordinator discards its in-memory state,
+    /// and starts to load its consumer groups from its log.</summary>
     [Rule("GROUP-LOAD-2")]
     protected virtual Step OnElected(CoordinatorState s, Elected i)
     {
@@ -57,8 +57,8 @@ public partial class Coordinator
             [new(stored.Protocol ?? "", m.Subscription)], m.Assignment, null, null, 0)))),
     };
 
-    /// <summary>The coordinator has read its whole log, and starts to serve its groups. Each member must find the new
-    /// coordinator within its session timeout.</summary>
+    /// <summary>Called when a new coordinator has read its whole log. The coordinator starts to serve its groups, and
+    /// gives each member one session timeout to reconnect.</summary>
     [Rule("GROUP-LOAD-3")]
     protected virtual Step OnLogRead(CoordinatorState s, LogRead i)
     {

@@ -35,7 +35,8 @@ public sealed record JoinAnswer(GroupError Error, int Generation, string? Protoc
     public static JoinAnswer Refused(GroupError error, string member) => new(error, -1, null, null, member, []);
 }
 
-/// <summary>A member of a new generation. The group leader needs this information to divide the partitions.</summary>
+/// <summary>Describes a member that has joined a consumer group. The group leader uses these descriptions to assign
+/// partitions to the members.</summary>
 public sealed record JoinedMember(string Id, string? Instance, Opaque Metadata);
 
 /// <summary>The response to a SyncGroup request, which contains the member's partitions.</summary>

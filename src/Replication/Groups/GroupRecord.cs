@@ -10,7 +10,8 @@ public abstract record GroupRecord(string Group);
 /// deleted.</summary>
 public sealed record OffsetRecord(string Group, TopicPartition Partition, CommittedOffset? Value) : GroupRecord(Group);
 
-/// <summary>A group's current generation, with its members. The value is null if the group was deleted.</summary>
+/// <summary>A log record that stores a consumer group's current generation and members. <c>Value</c> is null if the
+/// group was deleted.</summary>
 public sealed record GenerationRecord(string Group, StoredGeneration? Value) : GroupRecord(Group);
 
 /// <summary>A generation of a group, as the coordinator's log stores it.</summary>
@@ -24,7 +25,7 @@ public sealed record GenerationRecord(string Group, StoredGeneration? Value) : G
 public sealed record StoredGeneration(string? ProtocolType, int Generation, string? Protocol, string? Leader,
     long SinceMs, ImmutableArray<StoredMember> Members);
 
-/// <summary>A member of a consumer group, as it is stored in the coordinator's log. A member sends one subscription for
-/// each assignment strategy, but only the subscription for the group's current strategy is stored.</summary>
+/// <summary>A member of a consumer group, as stored in the coordinator's log. Of the member's subscriptions, the log
+/// keeps only the one for the group's current assignment strategy.</summary>
 public sealed record StoredMember(string Id, string? Instance, string ClientId, string ClientHost, int SessionTimeoutMs,
     int RebalanceTimeoutMs, Opaque Subscription, Opaque Assignment);

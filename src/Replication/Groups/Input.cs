@@ -3,8 +3,8 @@ namespace Reference.Replication.Groups;
 /// <summary>An event for a coordinator, such as a request that has arrived.</summary>
 public abstract record GroupInput;
 
-/// <summary>This broker has become a group coordinator, because it now leads the partition of <c>__consumer_offsets</c>
-/// that stores the groups.</summary>
+/// <summary>This broker now leads a partition of <c>__consumer_offsets</c>, and therefore coordinates the consumer
+/// groups stored in that partition.</summary>
 public sealed record Elected(int Epoch) : GroupInput;
 
 /// <summary>This broker no longer leads the partition with the coordinator's log, so it stops being the
@@ -17,8 +17,8 @@ public sealed record RecordsRead(int Epoch, ImmutableArray<GroupRecord> Records)
 /// <summary>The coordinator has read its log to the end, and all records in the log are committed.</summary>
 public sealed record LogRead(int Epoch, long NowMs) : GroupInput;
 
-/// <summary>The coordinator's log has committed the records of an earlier <see cref="Append"/>. If several appends are
-/// in progress, their results arrive in the order in which the appends began.</summary>
+/// <summary>Tells the coordinator that the records of an <see cref="Append"/> are committed in its log. The coordinator
+/// gets the results of its appends in the order in which it started them.</summary>
 public sealed record Appended(long Append, long NowMs) : GroupInput;
 
 /// <summary>The broker failed to write the records of an <see cref="Append"/> effect to the coordinator's log, or

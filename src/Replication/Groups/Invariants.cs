@@ -34,8 +34,8 @@ public sealed partial record CoordinatorState
         [GenerationNeverGoesBack];
 }
 
-/// <summary>The invariants that a test can't check with the coordinator's state alone. The test must also know the
-/// group's members or the coordinator's log.</summary>
+/// <summary>The invariants of a consumer group that involve its members or the coordinator's log. They can't be checked
+/// from the coordinator's state alone.</summary>
 public static class GroupInvariants
 {
     [Rule("GROUP-INV-4")]

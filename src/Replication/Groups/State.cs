@@ -85,8 +85,8 @@ public abstract partial record Purpose(string Group) : IFingerprinted;
 public sealed partial record StoreAssignment(
     string Group, int Generation, ImmutableSortedDictionary<string, Opaque> Assignments) : Purpose(Group);
 
-/// <summary>A pending write to the coordinator's log that stores the new id of a restarted static member. The member's
-/// JoinGroup request waits until the write is committed.</summary>
+/// <summary>A pending write to the coordinator's log. It stores the new member id that a static member gets after a
+/// restart. The member's JoinGroup request waits until the write is committed.</summary>
 public sealed partial record StoreReplacement(string Group, int Generation, string Former, JoinRequested Join)
     : Purpose(Group);
 
@@ -98,8 +98,8 @@ public sealed partial record StoreEmpty(string Group) : Purpose(Group);
 public sealed partial record StoreOffsets(
     string Group, long Token, ImmutableSortedDictionary<TopicPartition, CommittedOffset> Offsets) : Purpose(Group);
 
-/// <summary>The coordinator is writing to its log that a group is deleted. The client that asked for the deletion waits
-/// for the response.</summary>
+/// <summary>A pending write to the coordinator's log, which deletes a group. A client is waiting for the
+/// result.</summary>
 public sealed partial record StoreDeletion(string Group, long Token) : Purpose(Group);
 
 /// <summary>A pending write to the coordinator's log, which removes a group's expired offsets. If no offsets remain,

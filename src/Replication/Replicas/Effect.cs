@@ -82,9 +82,8 @@ public sealed partial record CheckpointHighWatermark(long Offset) : ReplicaEffec
     public override string ToString() => $"checkpoint hw {Offset}";
 }
 
-/// <summary>The leader needs information about the idempotent producers in its log. The broker reads this information
-/// from the log, and returns it as the input <see cref="ProducersRead"/>. A step with this effect has no other
-/// effects.</summary>
+/// <summary>Asks the broker to read the state of idempotent producers from the leader's log. The broker replies with
+/// the input <see cref="ProducersRead"/>. The replica never returns this effect together with other effects.</summary>
 /// <param name="Waiting">The producer's request that the leader can't judge yet.</param>
 /// <remarks>The replica gets no other input in the meantime. Otherwise, a later batch could overtake this
 /// one.</remarks>

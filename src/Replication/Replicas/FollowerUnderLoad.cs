@@ -1,6 +1,7 @@
 namespace Reference.Replication.Replicas;
 
-/// <summary>The behaviour of a follower while producers keep writing records, as a simulation observes it.</summary>
+/// <summary>Says whether a simulated follower keeps up with a constant stream of records, and whether the leader
+/// removes it from the ISR.</summary>
 /// <param name="TakesAll">Whether the follower has fetched in each half of replica.lag.time.max.ms, and got every
 /// record each time.</param>
 /// <param name="IsExpelled">Whether the leader writes an ISR without this follower.</param>

@@ -92,8 +92,8 @@ public sealed partial record FetchReceived(BrokerId Replica, BrokerEpoch BrokerE
     long Offset,
     long NowMs) : ReplicaInput
 {
-    /// <summary>The broker epoch that the controller has last reported for the follower's broker. The value is
-    /// <see cref="BrokerEpoch.Unknown"/> if the controller hasn't reported any.</summary>
+    /// <summary>The follower's broker epoch, as last reported by the controller. <see cref="BrokerEpoch.Unknown"/> if
+    /// the controller hasn't reported it.</summary>
     public BrokerEpoch Registered { get; init; } = BrokerEpoch;
 
     /// <inheritdoc/>
@@ -149,8 +149,8 @@ public sealed partial record IsrWritten(LeaderEpoch LeaderEpoch, int Version) : 
     public override string ToString() => $"ISR WRITTEN in epoch {LeaderEpoch} v{Version}";
 }
 
-/// <summary>The leader's change of the ISR has failed, or its result is unknown. The leader then reads the stored
-/// partition state.</summary>
+/// <summary>The leader tried to write a new ISR, but the write failed or its result is unknown. The leader reacts by
+/// reading the stored partition state.</summary>
 /// <param name="LeaderEpoch">The leader epoch that <see cref="WriteIsr"/> named.</param>
 public sealed partial record IsrWriteFailed(LeaderEpoch LeaderEpoch) : ReplicaInput
 {
@@ -158,8 +158,8 @@ public sealed partial record IsrWriteFailed(LeaderEpoch LeaderEpoch) : ReplicaIn
     public override string ToString() => $"ISR WRITE FAILED in epoch {LeaderEpoch}";
 }
 
-/// <summary>The leader has read the partition state from the metadata store. By now, each earlier ISR write of this
-/// leader has either succeeded or failed for good.</summary>
+/// <summary>The leader has read the partition state from the metadata store. None of the leader's earlier ISR writes
+/// can take effect after this read.</summary>
 /// <param name="LeaderEpoch">The leader epoch that <see cref="ReadState"/> named.</param>
 /// <param name="State">The partition state, or null if the partition no longer exists.</param>
 public sealed partial record StateRead(LeaderEpoch LeaderEpoch, PartitionState? State) : ReplicaInput

@@ -133,8 +133,8 @@ public sealed partial record PartitionHistory(
             .Any()),
     ];
 
-    /// <summary>Returns whether a record that must not be lost is in the log of every leader from <c>promise.Epoch</c>
-    /// onwards. Records deleted by retention count as kept.</summary>
+    /// <summary>Returns whether the given record is in the log of every leader whose leader epoch is at least
+    /// <c>promise.Epoch</c>. A record that was deleted by retention counts as present.</summary>
     private bool IsKept(Promise promise) => Replicas.All(r =>
         !r.IsUp || r.State.Lead is null || r.State.Partition!.LeaderEpoch < promise.Epoch
             || promise.Offset < r.State.Log.Start || r.At(promise.Offset) == promise.Record);

@@ -30,7 +30,7 @@ public enum ReplicaTrigger
     /// <summary>The controller has made this replica the leader.</summary>
     Elected,
 
-    /// <summary>The controller has made another replica the leader.</summary>
+    /// <summary>The controller has told this replica to follow a leader on a different broker.</summary>
     LeaderNamed,
 
     /// <summary>The controller has reported that the partition has no leader.</summary>

@@ -56,8 +56,8 @@ public sealed partial record Producers(ImmutableSortedDictionary<long, ProducerS
     /// producers.</summary>
     public static readonly Producers None = new(ImmutableSortedDictionary<long, ProducerState>.Empty);
 
-    /// <summary>Updates the known producers with the next batch of the log. If the batch has another producer epoch,
-    /// the producer's earlier batches are forgotten.</summary>
+    /// <summary>Records a batch in the state of the producer that sent it. If the producer's epoch has changed, its
+    /// earlier batches are forgotten.</summary>
     [Rule("REPL-IDEM-6")]
     public Producers With(ProducerBatch batch)
     {
@@ -74,7 +74,8 @@ public sealed partial record Producers(ImmutableSortedDictionary<long, ProducerS
 /// <summary>The rules by which a leader accepts or refuses the batches of idempotent producers.</summary>
 public class ProducerRules
 {
-    /// <summary>The correct rules. Some tests replace them with rules that contain a deliberate bug.</summary>
+    /// <summary>The correct implementation of the rules for idempotent producers. Some tests use a subclass with a
+    /// deliberate bug instead.</summary>
     public static readonly ProducerRules Standard = new();
 
     /// <summary>Collects information about all idempotent producers that have batches in a partition's log.</summary>
@@ -113,7 +114,7 @@ public class ProducerRules
             : ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence);
     }
 
-    /// <summary>If the producer has sent the batch before, returns the copy in the log. Otherwise, returns
+    /// <summary>If a producer's batch is a duplicate, returns the original batch from the log. Otherwise, returns
     /// null.</summary>
     [Rule("REPL-IDEM-2")]
     protected virtual ProducerBatch? DuplicateOf(ProducerState state, ProducerBatch batch)

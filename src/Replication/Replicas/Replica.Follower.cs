@@ -7,15 +7,16 @@ namespace Reference.Replication.Replicas;
 /// fetches the records that it lacks.</summary>
 public partial class Replica
 {
-    /// <summary>If the disk has lost records, the follower deletes its whole log and copies the leader's log.</summary>
+    /// <summary>If a follower has lost records from its disk, it deletes its whole log so that it can copy the leader's
+    /// log from the start.</summary>
     /// <remarks>The lost records may leave a hole in the middle of the log. A comparison of leader epochs wouldn't show
     /// this hole.</remarks>
     [Rule("REPL-DISK-1")]
     protected virtual Step DropIncomplete(ReplicaState s) =>
         s.IsIncomplete ? BeginAnew(s with { IsIncomplete = false }, 0) : new(s, []);
 
-    /// <summary>In a new leader epoch, a follower first asks the leader where the last epoch in the follower's log
-    /// ends. The follower keeps all its records until the leader has responded.</summary>
+    /// <summary>Starts to find where a follower's log diverges from the leader's, by asking the leader where the
+    /// follower's last epoch ends. The follower deletes no records before it has the response.</summary>
     [Rule("REPL-TRUNC-1")]
     protected virtual Step BeginTruncation(ReplicaState s) => s.Log.Epochs.Last == LeaderEpoch.None ? Agree(s) : Ask(s);
 
@@ -39,8 +40,9 @@ public partial class Replica
         return TruncateBy(s, i.End);
     }
 
-    /// <summary>The follower removes the records that the leader doesn't have. If the two logs can still differ, the
-    /// follower asks the leader where an earlier epoch ends.</summary>
+    /// <summary>The follower truncates its log to remove records that the leader doesn't have. If the remaining records
+    /// might still differ from the leader's, the follower asks the leader for the end offset of an earlier
+    /// epoch.</summary>
     [Rule("REPL-TRUNC-2")]
     protected virtual Step TruncateBy(ReplicaState s, EpochEnd leaders)
     {
@@ -53,8 +55,8 @@ public partial class Replica
         return last == leaders.Epoch || last == LeaderEpoch.None ? cut.Then(Agree) : cut.Then(Ask);
     }
 
-    /// <summary>The leader doesn't know where the requested epoch ends, so the follower truncates its log to its high
-    /// watermark. With a correct leader, this never happens (REPL-LEAD-1).</summary>
+    /// <summary>Truncates a follower's log to its high watermark when the leader can't say where the follower's last
+    /// epoch ends. With a correct leader, this never happens (REPL-LEAD-1).</summary>
     [Rule("REPL-TRUNC-5")]
     protected virtual Step TruncateBlindly(ReplicaState s) => CutTo(s, s.HighWatermark).Then(Agree);
 
@@ -116,14 +118,15 @@ public partial class Replica
         return Receive(s, i.Batches).Then(next => Learn(next, i.HighWatermark, i.LogStart)).Then(FetchNext);
     }
 
-    /// <summary>Starts the follower's log anew at the first offset of a fetched batch. This is needed because followers
-    /// append only whole batches, while DeleteRecords can make the leader's log start in the middle of one.</summary>
+    /// <summary>Replaces the follower's log with a new log that starts at the first offset of a fetched batch. After a
+    /// DeleteRecords request, the leader's log may start inside a batch, but followers can append only whole
+    /// batches.</summary>
     [Rule("REPL-TRUNC-4")]
     private Step BeginAtBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
         BeginAnew(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
 
-    /// <summary>Handles a fetch offset that is out of the leader's range. If the follower's log is empty or too old,
-    /// the follower starts a new log where the leader's log starts.</summary>
+    /// <summary>Called when a follower has tried to fetch an offset outside the leader's log. If the follower's log is
+    /// empty or ends before <c>leaderStart</c>, the follower starts a new log at <c>leaderStart</c>.</summary>
     /// <remarks>If the follower's log is neither empty nor too old, the follower compares it with the leader's log
     /// again.</remarks>
     [Rule("REPL-TRUNC-4")]
@@ -151,9 +154,9 @@ public partial class Replica
         return true;
     }
 
-    /// <summary>Appends fetched batches to the follower's log. Each new leader epoch is recorded as starting where the
-    /// previous batch ends. The epoch's first fetched batch may start later, because compaction can remove
-    /// records.</summary>
+    /// <summary>Appends fetched batches to the follower's log. If a batch has a new leader epoch, the follower records
+    /// the previous batch's end offset as the start of that epoch. The new batch itself may start later, because
+    /// compaction leaves gaps.</summary>
     private static Step Receive(ReplicaState s, ImmutableArray<Batch> batches)
     {
         if (batches.IsEmpty) return new(s, []);

@@ -56,8 +56,8 @@ public partial class Replica
         ]);
     }
 
-    /// <summary>Returns the version that the stored partition state must have. If the stored state has another version,
-    /// the write of the new ISR fails.</summary>
+    /// <summary>Returns the expected version of the partition state for a conditional ISR write. The write fails if the
+    /// metadata store holds a different version.</summary>
     [Rule("REPL-ISR-5")]
     protected virtual int ExpectedVersion(ReplicaState s) => s.Partition!.Version;
 
@@ -69,8 +69,8 @@ public partial class Replica
     protected virtual BrokerSet EligibleBeside(ReplicaState s, BrokerSet isr) =>
         isr.Count >= EffectiveMinInSync(s) ? BrokerSet.Empty : s.Partition!.Isr.Union(s.Partition.Elr).Except(isr);
 
-    /// <summary>When the ISR is large enough again, the leader clears the list of eligible leader replicas. The leader
-    /// commits no records until this list is empty.</summary>
+    /// <summary>Once the ISR has enough members for <c>min.insync.replicas</c>, the leader clears the list of replicas
+    /// that may be elected from outside the ISR. The leader commits no records until this list is empty.</summary>
     [Rule("REPL-ISR-6")]
     protected virtual Step ForgetEligible(ReplicaState s) =>
         s.Lead!.Change is null && !EligibleBeside(s, s.Partition!.Isr).Equals(s.Partition.Elr)
@@ -116,8 +116,8 @@ public partial class Replica
         return Settle(s, i.State);
     }
 
-    /// <summary>The leader now knows whether its ISR change succeeded, and continues with the ISR that the metadata
-    /// store has.</summary>
+    /// <summary>Ends the leader's attempt to change the ISR, once the outcome is known. The leader adopts the ISR from
+    /// the metadata store.</summary>
     private Step Settle(ReplicaState s, PartitionState partition) =>
         Advance(s with { Partition = partition, Lead = s.Lead! with { Change = null } }).Then(ForgetEligible);
 

@@ -103,8 +103,8 @@ public partial class Replica
             : new(s with { HighWatermark = highWatermark }, [new HighWatermarkAdvanced(highWatermark)]);
     }
 
-    /// <summary>Returns the lowest end offset among the logs of the leader and of all replicas that may be in the
-    /// ISR.</summary>
+    /// <summary>Returns the lowest log end offset in the ISR, including the leader's. While the ISR is changing, both
+    /// its old and its new members count.</summary>
     [Rule("REPL-HW-1")]
     protected virtual long HighWatermarkOf(ReplicaState s) =>
         HighWatermark.Of(AcknowledgedEnd(s), me, MaximalIsr(s), s.Lead!.Followers);
@@ -115,8 +115,8 @@ public partial class Replica
     protected virtual BrokerSet MaximalIsr(ReplicaState s) =>
         s.Lead!.Change is { } change ? s.Partition!.Isr.Union(change.Isr) : s.Partition!.Isr;
 
-    /// <summary>Returns whether the leader can commit records. The ISR must have enough members, and the list of
-    /// eligible leader replicas must be empty.</summary>
+    /// <summary>Returns whether the leader can commit records. The ISR must have its minimum size, and no replica
+    /// outside the ISR may be listed as eligible to become leader.</summary>
     [Rule("REPL-ACK-2")]
     protected virtual bool HasMinInSync(ReplicaState s) =>
         s.Partition!.Isr.Count >= EffectiveMinInSync(s) && s.Partition.Elr.IsEmpty;

@@ -12,8 +12,8 @@ public partial class Replica
     /// <param name="log">The batches of idempotent producers, in the order of the log.</param>
     public Producers ProducersIn(IEnumerable<ProducerBatch> log) => producers.Of(log);
 
-    /// <summary>Resumes a produce request that had to wait while the broker read the state of the idempotent producers
-    /// from the log.</summary>
+    /// <summary>Resumes a waiting produce request after the broker has loaded the idempotent producers' state from the
+    /// log.</summary>
     [Rule("REPL-IDEM-6")]
     protected virtual Step OnProducersRead(ReplicaState s, ProducersRead i) =>
         OnProduceReceived(s with { Lead = s.Lead! with { Producers = i.Producers } }, i.Waiting);

@@ -105,8 +105,8 @@ public partial class Replica
     [Rule("REPL-FENCE-2")]
     protected virtual ReplicaError QuestionEpochError(ReplicaState s, LeaderEpoch epoch) => EpochError(s, epoch);
 
-    /// <summary>Returns an error if this replica isn't the leader, or if the request names another leader epoch.
-    /// Requests of old consumers name no leader epoch, and are accepted.</summary>
+    /// <summary>Returns an error if this replica isn't the leader, or if the request's leader epoch differs from the
+    /// replica's. Older consumer versions send no leader epoch, so the comparison is skipped for them.</summary>
     private static ReplicaError EpochError(ReplicaState s, LeaderEpoch epoch)
     {
         if (FenceError(s, epoch) is var error && error != ReplicaError.None) return error;

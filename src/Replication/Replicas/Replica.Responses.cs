@@ -4,11 +4,12 @@ using Step =
 
 namespace Reference.Replication.Replicas;
 
-/// <summary>The leader's responses to producers. A producer waits until enough replicas have its records.</summary>
+/// <summary>This part of the class decides when a leader responds to produce requests. A producer waits until enough
+/// replicas have stored its records.</summary>
 public partial class Replica
 {
-    /// <summary>Adds a producer to the producers that wait for a response. With acks=0, a producer gets no response, so
-    /// this method adds nothing.</summary>
+    /// <summary>Records that a producer is waiting for a response. Does nothing for <c>acks=0</c>, because such
+    /// requests get no response.</summary>
     private static Leadership Await(Leadership lead, ProduceReceived i, long baseOffset, long lastOffset)
     {
         var waiter = new Waiter(i.Token, baseOffset, lastOffset + 1);
@@ -20,7 +21,7 @@ public partial class Replica
         };
     }
 
-    /// <summary>Producers with acks=1 get their responses when the leader has stored their records.</summary>
+    /// <summary>Responds to each produce request with acks=1 whose records the leader has stored.</summary>
     [Rule("REPL-ACK-4")]
     private Step AcknowledgeStored(Step step)
     {
@@ -77,8 +78,8 @@ public partial class Replica
     private static Step RefuseProduce(ReplicaState s, ProduceReceived i, ReplicaError error) =>
         new(s, i.Acks == Acks.None ? [] : [new AnswerProduce(i.Token, error, -1)], Ignored: $"refused: {error}");
 
-    /// <summary>Responds to the first <paramref name="count"/> waiting produce requests. <paramref name="rest"/> is the
-    /// leader's new state, from which the caller has already removed those requests.</summary>
+    /// <summary>Responds to the first <paramref name="count"/> produce requests in <paramref name="waiting"/>. The
+    /// parameter <paramref name="rest"/> must be the leader's state without those requests.</summary>
     private static Step Respond(Step step, Sequence<Waiter> waiting, int count, ReplicaError error, Leadership rest)
     {
         var before = step.Effects.Length;
@@ -90,8 +91,8 @@ public partial class Replica
         return new(step.State with { Lead = rest }, ImmutableCollectionsMarshal.AsImmutableArray(effects));
     }
 
-    /// <summary>Inserts a produce request into the list of waiting requests, which is sorted by offset. The request
-    /// belongs at the end, unless it repeats an earlier batch.</summary>
+    /// <summary>Inserts a produce request into the list of waiting requests, which is sorted by offset. A new batch
+    /// goes at the end, but a retried batch may go earlier.</summary>
     private static Sequence<Waiter> InOrder(Sequence<Waiter> waiters, Waiter waiter) =>
         waiters.IsEmpty || waiters[^1].RequiredOffset <= waiter.RequiredOffset ? waiters.Add(waiter)
             : [.. waiters.Append(waiter).OrderBy(w => w.RequiredOffset)];

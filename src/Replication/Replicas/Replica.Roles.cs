@@ -7,8 +7,8 @@ namespace Reference.Replication.Replicas;
 /// each leader epoch.</summary>
 public partial class Replica
 {
-    /// <summary>The controller has sent a partition state. If this state has a later leader epoch, the replica takes
-    /// the role that the state gives it.</summary>
+    /// <summary>Handles a partition state from the controller. If the leader epoch has risen, the replica becomes the
+    /// leader or a follower, as the controller has decided.</summary>
     /// <remarks>An offline replica also takes its role from a state of its current leader epoch.</remarks>
     [Rule("REPL-ROLE-1")]
     protected virtual Step OnStateTold(ReplicaState s, StateTold i)
@@ -39,8 +39,8 @@ public partial class Replica
     [Rule("REPL-ROLE-2")]
     protected virtual bool IsStale(ReplicaState s, LeaderEpoch epoch) => epoch < s.EnteredEpoch;
 
-    /// <summary>Returns whether the replica can lead the partition. If the replica has lost records, it must first
-    /// leave the ISR.</summary>
+    /// <summary>Returns whether the replica may become the partition's leader. A replica that has lost records must
+    /// drop out of the ISR before it can be trusted to lead again.</summary>
     /// <remarks>As an exception, such a replica may lead if no other replica is in the ISR or eligible. Even then, the
     /// replica needs a new leader epoch. In its old epoch, the replica would give the offsets of lost records to other
     /// records.</remarks>

@@ -14,8 +14,8 @@ internal sealed partial class ControllerModel
     private ImmutableArray<KnownBroker> _brokers = [];
     private BrokerSet _unreachable = [];
 
-    /// <summary>For each broker, the broker epoch at the controller's last attempt to remove a data-loss report from
-    /// the broker's registration.</summary>
+    /// <summary>A broker reports lost data in its registration znode, and the controller later clears the report. This
+    /// map holds each broker's epoch at the time when the controller last tried to do so.</summary>
     private ImmutableDictionary<BrokerId, BrokerEpoch> _clearedIn = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
 
     private KnownBroker? Find(BrokerId id)
@@ -67,8 +67,9 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Expects the controller to send all metadata and commands to a newly registered broker. The controller
-    /// must not tell the broker to lead a partition whose leader epoch is about to change.</summary>
+    /// <summary>Specifies what the controller must send to a newly registered broker: all metadata, and the commands
+    /// for that broker's replicas. If a partition's leader epoch is about to change, the broker must not yet be told to
+    /// lead the partition.</summary>
     private void Welcome(RegisteredBroker broker)
     {
         _duties.Add(Connections, new Reach(broker));

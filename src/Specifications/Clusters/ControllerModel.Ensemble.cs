@@ -2,7 +2,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies which znodes the controller reads, and pairs the ensemble's responses with requests.</summary>
+/// <summary>Specifies which znodes the controller must read. Also matches each response from ZooKeeper to its
+/// request.</summary>
 internal sealed partial class ControllerModel
 {
     private static readonly Requirement Reads = new("CTRL-LOAD-1",
@@ -10,12 +11,12 @@ internal sealed partial class ControllerModel
 
     private ImmutableArray<Request> _unanswered = [];
 
-    /// <summary>The writes that the controller must send after the current input to create, extend or delete
-    /// topics.</summary>
+    /// <summary>The ZooKeeper writes that create, extend or delete topics. The controller must send them in reaction to
+    /// the current input.</summary>
     private ImmutableArray<Request> _topicWrites = [];
 
-    /// <summary>A request from the controller to the ensemble. <c>Effect</c> is null if the controller resigned after
-    /// it sent the request.</summary>
+    /// <summary>A request from the controller to ZooKeeper. <c>Effect</c> holds the read or write, or null if the
+    /// sender has since resigned as controller.</summary>
     private sealed record Request(Effect? Effect, CallId? Client = null, string? RemovedTopic = null);
 
     private bool IsReading => _unanswered.Select(r => r.Effect).Concat(_duties.Effects).Any(e => e is Read or List);

@@ -94,8 +94,8 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Makes a replica with an unusable log ineligible to become leader, unless it is the only eligible
-    /// replica (CTRL-REBOOT-3).</summary>
+    /// <summary>Handles a report that a replica's log is unusable. The replica may no longer become leader, unless no
+    /// other replica is eligible (CTRL-REBOOT-3).</summary>
     private void LearnOfUnusableLog(KnownPartition p, BrokerId id)
     {
         if (p.State is null) return;

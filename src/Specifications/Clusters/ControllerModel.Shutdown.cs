@@ -25,9 +25,9 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Requires the controller to answer a broker's shutdown request once it has stored the new states of that
-    /// broker's partitions. The controller may delay its answer while it reads a partition that is being created or
-    /// deleted.</summary>
+    /// <summary>Expects the controller to answer a broker's shutdown request once the new states of the broker's
+    /// partitions are stored. The answer may be delayed while the controller reads the state of a partition that is
+    /// being created or deleted.</summary>
     private void RequireShutdownAnswers()
     {
         foreach (var request in _shutdowns)

@@ -20,8 +20,8 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
 
     public bool IsActive => Phase == ControllerPhase.Active;
 
-    /// <summary>Applies an input to a copy of this model, and returns the copy. Also returns a failure if the
-    /// controller's reaction to the input breaks a rule.</summary>
+    /// <summary>Returns a copy of this model that has processed the input. The result <c>Broken</c> is set if the
+    /// controller's actual <c>step</c> violates the specification.</summary>
     public (ControllerModel Model, Broken? Broken) After(Input input, Step<ControllerState, Effect> step)
     {
         var next = (ControllerModel)MemberwiseClone();
@@ -56,8 +56,8 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
         }
     }
 
-    /// <summary>Records which effects the controller must now return in order to continue its pending elections,
-    /// deletions and responses.</summary>
+    /// <summary>Records what the controller is expected to do next about its pending leader elections, topic deletions
+    /// and unanswered requests.</summary>
     private void RequireOpenWork()
     {
         if (Phase == ControllerPhase.Loading && !IsReading) Activate();

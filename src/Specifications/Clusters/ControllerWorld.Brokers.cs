@@ -9,14 +9,15 @@ public sealed partial class ControllerWorld
     private static readonly Requirement ReportsArrive = new("CTRL-REBOOT-4",
         "when the controller first accepts a registration, the broker's report of lost records is unchanged");
 
-    /// <summary>The registrations that brokers have written to ZooKeeper, but that the controller hasn't added to its
-    /// state yet. Each value is the content that the broker originally wrote.</summary>
+    /// <summary>The broker registrations that the controller hasn't added to its state yet. Each is kept as the broker
+    /// originally wrote it to ZooKeeper.</summary>
     private ImmutableDictionary<BrokerEpoch, BrokerRegistration> _unseen =
         ImmutableDictionary<BrokerEpoch, BrokerRegistration>.Empty;
 
     private ImmutableArray<SimulatedBroker> _brokers = [.. RandomTopics.Brokers.Select(_ => new SimulatedBroker())];
 
-    /// <summary>Each broker's own copy of its registration. An entry is null if the broker has never started.</summary>
+    /// <summary>The ZooKeeper registration of each broker, as the broker itself remembers it. An entry is null if the
+    /// broker has never started.</summary>
     private ImmutableArray<BrokerRegistration?> _remembered =
         [.. new BrokerRegistration?[RandomTopics.Brokers.Length]];
 
@@ -50,8 +51,8 @@ public sealed partial class ControllerWorld
         Remove(Znodes.Broker(id));
     }
 
-    /// <summary>Registers a broker again, after a restart or after its session has ended. If the old registration still
-    /// warned of lost records, the new one repeats the warning.</summary>
+    /// <summary>Registers a broker again after it has restarted or lost its ZooKeeper session. If its previous
+    /// registration still reported lost records, the new registration reports them too.</summary>
     private void Register(BrokerId id)
     {
         Unregister(id);

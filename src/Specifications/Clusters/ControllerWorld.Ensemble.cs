@@ -4,7 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Simulates the controller's session with the ensemble, and other brokers that become controller.</summary>
+/// <summary>Simulates the ZooKeeper session of the controller under test. Also simulates rival brokers that take over
+/// as controller.</summary>
 public sealed partial class ControllerWorld
 {
     private static readonly Requirement NamesDiffer = new("CTRL-TOPIC-1",
@@ -12,8 +13,8 @@ public sealed partial class ControllerWorld
 
     private SimulatedEnsemble _ensemble = new();
 
-    /// <summary>The existing topics that the controller has created. Topics that tools have created aren't
-    /// listed.</summary>
+    /// <summary>The topics that the controller created and that still exist. Topics that an admin tool created directly
+    /// in ZooKeeper aren't listed.</summary>
     private ImmutableArray<string> _created = [];
 
     private int StoredEpoch => (_ensemble[Znodes.ControllerEpoch]?.Value as ControllerTerm)?.Epoch ?? 0;

@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Stops all faults, and checks that the znodes and the simulated brokers eventually reach the required state.
-/// The checks are independent of <see cref="ControllerModel"/>.</summary>
+/// <summary>Stops injecting faults, and checks that the simulated cluster eventually recovers. The checks examine the
+/// znodes and the brokers directly, without using <see cref="ControllerModel"/>.</summary>
 public sealed partial class ControllerWorld
 {
     private const int RepliesPerRound = 8;

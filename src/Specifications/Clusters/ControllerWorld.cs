@@ -4,8 +4,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Runs one broker's controller code among simulated brokers, clients, tools and other controllers. Each step
-/// is compared with <see cref="ControllerModel"/>.</summary>
+/// <summary>Tests one broker's controller code in a simulated environment of brokers, clients, admin tools and
+/// competing controllers. Each step of the code is checked against its specification,
+/// <see cref="ControllerModel"/>.</summary>
 public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<ControllerWorld>, IWorld<ControllerWorld>
 {
     /// <summary>A generated client request gets an unusual or invalid value with a probability of 1 in
@@ -47,8 +48,7 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
     /// through more elections.</summary>
     private bool _deletesTopics;
 
-    /// <summary>How rarely a restarting broker loses records in this run. The value 16 means about one restart in
-    /// 16.</summary>
+    /// <summary>On average, one in this many broker restarts loses records in the current run.</summary>
     private int _lossRarity;
 
     /// <inheritdoc/>

@@ -11,10 +11,12 @@ internal sealed record KnownBroker(RegisteredBroker Znode)
 
     public bool ReportsLoss => Znode.Registration.ReportsLoss();
 
-    /// <summary>The controller's updates, sent or unsent, that the broker hasn't acknowledged yet.</summary>
+    /// <summary>The updates that the controller must still deliver to this broker. An update stays in the list until
+    /// the broker acknowledges it.</summary>
     public ImmutableArray<News> Owed { get; private init; } = [];
 
-    /// <summary>The contents of the request to which the broker hasn't responded yet.</summary>
+    /// <summary>The updates that the controller has sent to this broker in a request that is still
+    /// unanswered.</summary>
     public ImmutableArray<News> InFlight { get; init; } = [];
 
     /// <summary>Whether the broker has acknowledged any metadata from this controller.</summary>
@@ -34,7 +36,8 @@ internal sealed record KnownBroker(RegisteredBroker Znode)
 
     public bool LacksNewsOf(string topic) => Owed.Any(news => news.Partition?.Topic == topic);
 
-    /// <summary>Returns whether an unsent command for this broker says that the partition is new.</summary>
+    /// <summary>Returns whether the controller has yet to send this broker the command to create the given
+    /// partition.</summary>
     public bool AwaitsCreationOf(PartitionId id) => Owed.Any(news =>
         news is { Kind: NewsKind.Role, Order.IsNew: true } && news.Partition == id && !InFlight.Contains(news));
 }

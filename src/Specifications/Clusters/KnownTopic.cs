@@ -17,7 +17,8 @@ internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> R
     /// null.</summary>
     public PartitionState? State { get; init; }
 
-    /// <summary>Whether the controller must read the partition's state before it decides anything.</summary>
+    /// <summary>Whether the controller must read this partition's state from ZooKeeper before making any decision about
+    /// the partition.</summary>
     public bool NeedsRead { get; init; } = true;
 
     /// <summary>The mzxid of the partition's state znode at the time when the controller read it.</summary>
@@ -32,7 +33,7 @@ internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> R
     /// <summary>The replicas that must delete their logs, and haven't confirmed the deletion yet.</summary>
     public BrokerSet MustDelete { get; init; } = [];
 
-    /// <summary>Whether the controller waits for no read and no write of this partition's state.</summary>
+    /// <summary>Whether the controller has no pending read or write of this partition's state.</summary>
     public bool IsIdle => !NeedsRead && Writing is null;
 
     public BrokerId Preferred => Replicas.IsEmpty ? BrokerId.None : Replicas[0];

@@ -3,8 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies the state that a partition must get (CTRL-LEAD, CTRL-ELR). Each live replica has a rank, and the
-/// first replica with the best rank leads.</summary>
+/// <summary>Specifies how the controller chooses a partition's leader and next state (CTRL-LEAD, CTRL-ELR). The
+/// highest-ranked live replica becomes the leader. Ties go to the replica that comes first in <c>Live</c>.</summary>
 /// <param name="Live">The partition's live replicas, in the order of the assignment.</param>
 /// <param name="Stopping">The brokers that have announced a planned stop.</param>
 internal sealed record LeaderElection(ImmutableArray<BrokerId> Live, BrokerSet Stopping, int ControllerEpoch,

@@ -12,7 +12,8 @@ internal enum NewsKind
     /// <summary>A command to lead or follow a partition.</summary>
     Role,
 
-    /// <summary>The state of a partition, or the list of all brokers, for the broker's metadata cache.</summary>
+    /// <summary>An update for a broker's metadata cache. It contains either the state of a partition or the list of all
+    /// brokers.</summary>
     Metadata,
 }
 

@@ -3,10 +3,11 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Makes up the settings of a simulated controller.</summary>
+/// <summary>Generates random settings for a simulated controller.</summary>
 internal static class RandomSettings
 {
-    /// <summary>Returns settings whose limits are so low that short runs reach them.</summary>
+    /// <summary>Returns random controller settings. Limits such as the maximum number of partitions are low, so that
+    /// even a short simulation reaches them.</summary>
     public static ControllerSettings Of(BrokerId broker, Dice dice) => new(broker)
     {
         DefaultPartitions = dice.AnyOf(1, 2),

@@ -3,8 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Makes up topics and requests about topics. Each value in a request is unusual or invalid with the
-/// probability 1 / <c>oddity</c>.</summary>
+/// <summary>Generates random topics and random requests about topics. On average, one in <c>oddity</c> values in a
+/// request is unusual or invalid.</summary>
 internal sealed class RandomTopics(Dice dice, int oddity)
 {
     /// <summary>The ids of all simulated brokers.</summary>

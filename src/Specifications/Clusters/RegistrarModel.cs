@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies how a broker registers in ZooKeeper (CTRL-REG). Each time the broker reads from ZooKeeper, it
-/// must make progress towards registering with its current session.</summary>
+/// <summary>Specifies how a broker registers in ZooKeeper (CTRL-REG). After each read from ZooKeeper, the broker must
+/// take the next step towards a registration that belongs to its current session.</summary>
 /// <param name="cluster">The cluster id in the broker's data folder, or null for a new folder.</param>
 /// <param name="report">The registration that the broker must create.</param>
 internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster, BrokerRegistration report)
@@ -32,8 +32,8 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
     private bool _hasMarked;
     private bool _hasDeadline;
 
-    /// <summary>Whether this broker has read from ZooKeeper that another broker uses its id, and has seen no change
-    /// since.</summary>
+    /// <summary>Whether another broker is registered in ZooKeeper under this broker's id, as far as this broker
+    /// knows.</summary>
     private bool _isIdTaken;
 
     public bool HasGivenUp { get; private set; }

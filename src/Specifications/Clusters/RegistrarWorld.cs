@@ -125,9 +125,9 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
         Give(new AlarmRang(new RegistrationDue()));
     }
 
-    /// <summary>Randomly changes the broker's registration znode. The znode may be deleted, or created by another
-    /// broker with the same id. The controller may also clear the znode's warning about lost records, sometimes with an
-    /// outdated broker epoch.</summary>
+    /// <summary>Simulates a random change to the broker's registration znode. The znode is deleted, or a second broker
+    /// registers with the same id, or the controller clears the broker's report of lost records. The controller's write
+    /// sometimes carries an outdated broker epoch.</summary>
     private void ChangeRegistration()
     {
         if (_ensemble[Own] is { Value: BrokerRegistration old, Czxid: var epoch })

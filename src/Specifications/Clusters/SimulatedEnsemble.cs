@@ -23,8 +23,7 @@ internal sealed record SimulatedEnsemble
 
     private ImmutableArray<MetadataKey> Watches { get; init; } = [];
 
-    /// <summary>The partial result of the client's oldest pending request: the znodes that have been read so
-    /// far.</summary>
+    /// <summary>The znodes that have been read so far for the client's oldest pending request.</summary>
     private ImmutableArray<MetadataEntry> PartlyRead { get; init; } = [];
 
     public MetadataNode? this[MetadataKey key] => Store.Read(key).Node;
@@ -41,7 +40,8 @@ internal sealed record SimulatedEnsemble
 
     public SimulatedEnsemble Expire() => new() { Store = Store.End(Session), Session = Session };
 
-    /// <summary>The client's process ends, but the znodes of its session continue to exist.</summary>
+    /// <summary>Simulates the end of the client's process. The client's ephemeral znodes stay in the
+    /// ensemble.</summary>
     public SimulatedEnsemble LoseClient() => new() { Store = Store };
 
     public SimulatedEnsemble Ask(Effect request) => this with { Requests = Requests.Enqueue(request) };

@@ -7,7 +7,7 @@ namespace Reference.Specifications.Clusters;
 /// (CTRL-TOPIC, CTRL-SPREAD-1).</summary>
 internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray<BrokerId> brokers)
 {
-    /// <summary>A client sends this number if it doesn't choose the number of partitions or replicas.</summary>
+    /// <summary>The value that a client sends to ask for the default number of partitions or replicas.</summary>
     public const int Unspecified = -1;
 
     public const int LongestName = 249;
@@ -17,12 +17,12 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
     /// <summary>The names of the existing topics.</summary>
     public List<string> Names { get; init; } = [];
 
-    /// <summary>The replicas of each partition, including the new partitions that the current request has been allowed
-    /// to create.</summary>
+    /// <summary>The replica lists of all partitions. New partitions are included as soon as they pass
+    /// validation.</summary>
     public List<ImmutableArray<BrokerId>> Partitions { get; init; } = [];
 
-    /// <summary>The total number of new partitions that have been accepted so far while checking one client
-    /// request.</summary>
+    /// <summary>The number of new partitions approved so far for the current client request, across all its
+    /// topics.</summary>
     public long Admitted { get; set; }
 
     public ErrorCode Create(NewTopic topic, out TopicAssignment assignment)
@@ -90,8 +90,9 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
         return ErrorCode.None;
     }
 
-    /// <summary>Assigns replicas to brokers in round-robin order. After each pass through the broker list, the gap
-    /// between a partition's first replica and its other replicas grows by one broker.</summary>
+    /// <summary>Assigns replicas to brokers in round-robin order. Each partition's first replica goes to the next
+    /// broker in <c>brokers</c>. Whenever that list wraps around, the remaining replicas shift by one more
+    /// broker.</summary>
     private IEnumerable<ImmutableArray<BrokerId>> RoundRobin(int from, int to, int size, Spread spread)
     {
         for (var number = from; number < to; number++)

@@ -2,7 +2,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Checks default settings, and random changes of a topic's settings.</summary>
+/// <summary>Checks that settings have the specified defaults, and that random requests to change a topic's settings
+/// have the specified results.</summary>
 public sealed partial class TopicRequestWorld
 {
     private static readonly Requirement Defaults = new("CTRL", "the controller's settings have the specified defaults");
@@ -61,8 +62,8 @@ public sealed partial class TopicRequestWorld
         _overrides = outcome.Settings;
     }
 
-    /// <summary>Returns whether a broker's setting can have the given value. The simulation uses an arbitrary rule
-    /// here, because it only needs some values to be refused.</summary>
+    /// <summary>Returns whether the simulation accepts the given value for a broker setting. The criterion is
+    /// arbitrary, and only ensures that some values are refused.</summary>
     private static bool BrokerAllows(string name, string? value) => value is null || name.Length > value.Length;
 
     private string AnySetting() => Dice.OneIn(10) ? "misspelt.setting" : Dice.AnyIn(TopicSettingRules.Names);
@@ -74,7 +75,8 @@ public sealed partial class TopicRequestWorld
         return new(name, Dice.AnyOf(operation, operation, ConfigOperation.Set), Dice.AnyIn(ValuesFor(name)));
     }
 
-    /// <summary>Returns allowed and forbidden values for a setting, including both sides of each limit.</summary>
+    /// <summary>Returns valid and invalid test values for a topic setting, including values just inside and just
+    /// outside the allowed range.</summary>
     private static string?[] ValuesFor(string name)
     {
         if (TopicSettingRules.Numbers.TryGetValue(name, out var range))

@@ -15,8 +15,8 @@ public sealed partial class TopicRequestWorld
     /// once.</summary>
     private bool _canTryHugeTopic;
 
-    /// <summary>Tries to create a topic whose list of replicas, written as JSON, is within one byte of the size limit
-    /// for a znode.</summary>
+    /// <summary>Tests the size limit for znodes by trying to create a huge topic. The size of the topic's replica
+    /// assignment, as JSON, is within one byte of the limit.</summary>
     private void CreateHugeTopic()
     {
         _canTryHugeTopic = false;

@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Gives random and often invalid requests to the code that checks new topics, partitions and settings. The
-/// results are compared with <see cref="TopicAdmission"/> and <see cref="TopicSettingRules"/>.</summary>
+/// <summary>Tests the validation of new topics, partitions and settings with random, often invalid requests.
+/// <see cref="TopicAdmission"/> and <see cref="TopicSettingRules"/> specify the expected results.</summary>
 public sealed partial class TopicRequestWorld : DrawnWorld<TopicRequestWorld>, IWorld<TopicRequestWorld>
 {
     private const string Admitted = "partitions are admitted", Altered = "settings change",

@@ -34,8 +34,8 @@ internal static class TopicSettingRules
             ["segment.bytes"] = (14, int.MaxValue),
         };
 
-    /// <summary>The allowed values of each topic setting that has a fixed set of choices. Error messages must list the
-    /// values in the same order.</summary>
+    /// <summary>For each topic setting with a fixed set of choices, the allowed values. Error messages must list the
+    /// values in the order given here.</summary>
     public static readonly IReadOnlyDictionary<string, string[]> Choices = new Dictionary<string, string[]>
     {
         ["compression.type"] = ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"],
@@ -63,8 +63,8 @@ internal static class TopicSettingRules
         return Names.Contains(name);
     }
 
-    /// <summary>Applies changes to a dictionary of settings, and returns the error of the first forbidden
-    /// change.</summary>
+    /// <summary>Applies changes to a dictionary of settings. Stops at the first invalid change, and returns an error
+    /// code for it.</summary>
     /// <param name="allows">Checks a setting of a broker. For a topic's settings, this function is null.</param>
     public static ErrorCode Change(IDictionary<string, string> values, IReadOnlyList<ConfigChange> changes,
         string defaultList, Func<string, string?, bool>? allows)

@@ -3,8 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Creates the keys of Kafka's znodes. The models don't use the controller's helper methods for this, so that
-/// a bug in those methods is noticed.</summary>
+/// <summary>Creates the keys of Kafka's znodes for the executable specifications. This class duplicates the
+/// controller's helper methods on purpose, so that tests can detect bugs in them.</summary>
 internal static class Znodes
 {
     public const int AnyVersion = -1;
@@ -36,8 +36,8 @@ internal static class Znodes
     public static BrokerRegistration WithoutLoss(this BrokerRegistration registration) =>
         registration with { TailKept = true, Lost = new([]) };
 
-    /// <summary>Returns a copy of a broker's registration that no longer says that the broker may have lost records.
-    /// The copy names the broker epoch for which the controller makes this change.</summary>
+    /// <summary>Returns a copy of a broker's registration without the warning that the broker may have lost records.
+    /// The copy stores the given broker epoch in <c>ClearedFor</c>.</summary>
     public static BrokerRegistration ClearedIn(this BrokerRegistration registration, BrokerEpoch epoch) =>
         registration.WithoutLoss() with { ClearedFor = epoch };
 

@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Runs a real ZAB server side by side with its specification, and keeps track of the server's
-/// alarms.</summary>
+/// <summary>Runs a ZAB server's state machine side by side with an executable specification. Also tracks the timers
+/// that the server sets.</summary>
 internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Model)
 {
     /// <summary>The timers that the server has set, and that haven't fired yet.</summary>
@@ -15,8 +15,8 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
 
     public Taken LastStep { get; private init; }
 
-    /// <summary>The server's next input about snapshots: <c>SnapshotTaken</c> if a snapshot is being written, and
-    /// otherwise <c>SnapshotWanted</c>.</summary>
+    /// <summary>The snapshot event that the simulation can give the server next. It is <c>SnapshotTaken</c> while a
+    /// snapshot is being written, and otherwise <c>SnapshotWanted</c>.</summary>
     public Input NextSnapshotInput => Snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
     /// <summary>Creates a server from the data on a disk. The server's first input must be <see

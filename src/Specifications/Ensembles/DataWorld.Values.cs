@@ -2,8 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks how ZAB orders zxids and server ids, compares its data types for equality, and interprets its
-/// settings.</summary>
+/// <summary>Checks ZAB's basic data types: the order of zxids and server ids, the equality of values, and the
+/// interpretation of settings.</summary>
 internal sealed partial class DataWorld
 {
     private static readonly Requirement
@@ -47,8 +47,8 @@ internal sealed partial class DataWorld
         byte Bit() => (byte)Dice.Below(2);
     }
 
-    /// <summary>Builds a sample value of each type that has a handwritten <c>Equals</c> method. Changing any byte in
-    /// <c>parts</c> changes every sample.</summary>
+    /// <summary>Builds a test value for each type that has a handwritten <c>Equals</c> method. Each value depends on
+    /// all the given bytes.</summary>
     private static object[] ValuesOf(ImmutableArray<byte> parts) =>
     [
         new Payload(parts.ToArray()),

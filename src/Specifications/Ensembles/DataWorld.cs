@@ -51,8 +51,8 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
         }
     }
 
-    /// <summary>Generates a disk write that appends a transaction. The write sometimes skips a zxid, to test lookups in
-    /// a history with gaps, such as a faulty server could have.</summary>
+    /// <summary>Generates a disk write that appends a transaction. It sometimes skips a zxid, as a faulty server might.
+    /// This tests lookups in a history with gaps.</summary>
     private Append NextAppend()
     {
         var epoch = Math.Max(1, Zxids.EpochOf(Log.Last) + Dice.AnyOf(0, 0, 0, 1, 2));

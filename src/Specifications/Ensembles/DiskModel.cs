@@ -21,7 +21,8 @@ internal sealed record DiskModel(int AcceptedEpoch, int CurrentEpoch, bool MayVo
         _ => this,
     };
 
-    /// <summary>Returns this disk after a snapshot has replaced all transactions up to the given zxid.</summary>
+    /// <summary>Returns a copy of this disk model in which a snapshot replaces all transactions up to the given
+    /// zxid.</summary>
     public DiskModel WithSnapshot(long zxid) => this with { Log = Log.After(zxid) };
 
     public Durable ToDurable() => new(AcceptedEpoch, CurrentEpoch, Log.ToHistory()) { HasVote = MayVote };

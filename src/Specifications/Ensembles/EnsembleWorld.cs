@@ -98,8 +98,8 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
         }
     }
 
-    /// <summary>Restarts a server. The server may lose its disk if a quorum of other servers has the right to
-    /// vote.</summary>
+    /// <summary>Restarts a simulated server. Sometimes the restart also erases the server's disk, but only if the
+    /// remaining voting servers form a quorum.</summary>
     private void Restart(int id)
     {
         var otherVoters = Models.Count(model => model.Self != id && model.Disk.MayVote);

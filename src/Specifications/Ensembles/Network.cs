@@ -10,7 +10,8 @@ internal sealed class Network(ImmutableArray<(int From, int To, Input Input)> in
 
     public IEnumerable<(int From, int To)> BusyLinks => inFlight.Select(item => (item.From, item.To)).Distinct();
 
-    /// <summary>Sends the messages of a server's last step, and closes the links that the server has closed.</summary>
+    /// <summary>Applies a server's last step to the simulated network, by sending messages and closing links as the
+    /// server requested.</summary>
     public Network AfterStepOf(CheckedServer server) =>
         server.LastStep.Step.Effects.Aggregate(this, (network, effect) => network.Run(server.Model, effect));
 

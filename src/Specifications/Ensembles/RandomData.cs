@@ -9,7 +9,8 @@ internal static class RandomData
 
     public static Payload Payload(this Dice dice) => new(new[] { (byte)dice.Below(byte.MaxValue) });
 
-    /// <summary>Returns a log with a few transactions from some of the epochs up to <c>lastEpoch</c>.</summary>
+    /// <summary>Generates a short random transaction log. No transaction has an epoch later than
+    /// <c>lastEpoch</c>.</summary>
     public static LogModel Log(this Dice dice, int lastEpoch)
     {
         var entries =

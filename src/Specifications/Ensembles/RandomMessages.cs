@@ -12,11 +12,12 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
 
     private int AcceptedEpoch => receiver.Memory.AcceptedEpoch;
 
-    /// <summary>Returns a message of any kind, whatever the receiver's role is.</summary>
+    /// <summary>Returns a random message of any kind. The message may be one that the receiver doesn't expect in its
+    /// current role.</summary>
     public Message Any() => dice.AnyOf<Func<Message>>(Ballot, FromLeader, FromFollower, Heartbeat)();
 
-    /// <summary>Generates random messages until it finds one to which the receiving server should react in the given
-    /// way. After a few failed attempts, returns a heartbeat instead.</summary>
+    /// <summary>Returns a random message that should cause the given reaction in the receiving server. Returns a
+    /// heartbeat if a few attempts produce no suitable message.</summary>
     public Message Causing(Reaction reaction) => Enumerable.Range(0, Attempts).Select(_ => ForRole())
         .FirstOrDefault(message => receiver.ReactionTo(sender, message) == reaction) ?? Heartbeat();
 
@@ -37,11 +38,12 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
 
     private Message Heartbeat() => dice.OneIn(2) ? new Ping() : new Pong();
 
-    /// <summary>Returns an election notification that votes for the same candidate as the receiving server.</summary>
+    /// <summary>Returns an election message whose vote matches the receiver's current vote.</summary>
     private Notification Agreement() => Ballot(receiver.Vote, receiver.Round,
         receiver.Vote.Candidate.Value == sender ? Standing.Leading : Standing.Looking);
 
-    /// <summary>Returns a notification that says that another server already leads.</summary>
+    /// <summary>Returns an election message that tells the receiver that one of its peers is already the
+    /// leader.</summary>
     private Notification ReportOfLeader()
     {
         var leader = receiver.Others.Last();
@@ -78,8 +80,8 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
         return new(!dice.OneIn(5), dice.NumberNear(receiver.Memory.CurrentEpoch), new(log.Last), log.EpochEnds);
     }
 
-    /// <summary>Picks a random zxid from the log of the server that will receive the generated message. Usually picks a
-    /// transaction that this server hasn't applied yet.</summary>
+    /// <summary>Picks a random zxid from the log of the server under test. Usually, the server hasn't applied the
+    /// transaction with this zxid yet.</summary>
     private Zxid RecentZxid() => dice.PointOf(dice.OneIn(4) ? Log : Log.After(receiver.Applied));
 
     private Zxid ZxidOfAnotherLog() => dice.PointOf(dice.Log(AcceptedEpoch));

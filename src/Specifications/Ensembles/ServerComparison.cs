@@ -33,8 +33,8 @@ internal static class ServerComparison
         ?? Links.SameItems(model.Links, state.Connected.Select(peer => peer.Value))
         ?? Followers.SameItems(FollowerStatus.AllOf(model), FollowerStatus.AllOf(state));
 
-    /// <summary>Checks that the internal fields of a server's state match their documentation. Outdated or unsorted
-    /// data would make an exhaustive search treat equal states as different.</summary>
+    /// <summary>Checks the internal fields of a server's state for stale or unsorted data. With such data, an
+    /// exhaustive search wouldn't recognize that two states are equivalent.</summary>
     public static Broken? OfBookkeeping(ServerModel model, NodeState state) =>
         Bookkeeping.SameItems(model.Ballots, state.Ballots.Select(b => KeyValuePair.Create(b.Key.Value, b.Value)))
         ?? Bookkeeping.Check(model.WaitsForVotes == state.Settling, () => $"Settling is {state.Settling}")

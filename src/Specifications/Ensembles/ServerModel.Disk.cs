@@ -5,13 +5,14 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Specifies which data a server has in memory and on disk, and which transactions it has applied.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>The number of unfinished writes that the server started before it took its present role.</summary>
+    /// <summary>The number of pending disk writes that this server started before its latest change of role, for
+    /// example from follower to leader.</summary>
     private int _olderWrites;
 
     /// <summary>The data that is certainly on disk.</summary>
     public DiskModel Disk { get; private set; } = disk;
 
-    /// <summary>The server's data in memory, which includes the unfinished writes.</summary>
+    /// <summary>The server's data in memory, including changes that aren't on disk yet.</summary>
     public DiskModel Memory { get; private set; } = disk;
 
     public ImmutableArray<Write> Unfinished { get; private set; } = [];
@@ -29,8 +30,8 @@ internal sealed partial class ServerModel
         Require(new Persist(write));
     }
 
-    /// <summary>Records that the disk has completed some writes. Writes that the server started in an earlier role are
-    /// never acknowledged (ZAB-DISK-2).</summary>
+    /// <summary>Records that the disk has completed <c>count</c> writes. The server doesn't acknowledge a write if it
+    /// has changed its role, such as leader or follower, since starting that write (ZAB-DISK-2).</summary>
     private void FinishWrites(int count)
     {
         var finished = Unfinished[..count];

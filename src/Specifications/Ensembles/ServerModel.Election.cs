@@ -48,8 +48,8 @@ internal sealed partial class ServerModel
     private bool IsEligible(int server) =>
         server == self || (Links.Contains(server) && Ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
 
-    /// <summary>Returns whether a vote for this server claims a more recent history than this server really has
-    /// (ZAB-ELECT-7).</summary>
+    /// <summary>Returns whether a received vote names this server as the candidate, but overstates how recent the
+    /// server's history is (ZAB-ELECT-7).</summary>
     private bool ClaimsLostWrites(Notification ballot) =>
         ballot.Round >= Round && ballot.Vote.Candidate.Value == self && Rank(ballot.Vote).CompareTo(Rank(OwnVote)) > 0;
 
@@ -75,8 +75,8 @@ internal sealed partial class ServerModel
         else if (Standing == Standing.Looking && ballot.Standing == Standing.Looking) CompareVotes(from, ballot);
     }
 
-    /// <summary>Compares a received vote with this server's vote, and keeps the best vote of the latest round
-    /// (ZAB-ELECT-4). In a new round, the server's old vote no longer counts.</summary>
+    /// <summary>Compares a received vote with this server's vote, and keeps the better one (ZAB-ELECT-4). Votes from
+    /// earlier election rounds are discarded, including the server's own.</summary>
     private void CompareVotes(int from, Notification ballot)
     {
         (int Round, Vote Vote) heard = (ballot.Round, ballot.Vote);
@@ -124,8 +124,8 @@ internal sealed partial class ServerModel
         if (HasEnoughVotes) BeginTerm(self);
     }
 
-    /// <summary>Discards the received votes after an election. As an exception, a new leader keeps its supporters'
-    /// votes until it has chosen its epoch (ZAB-ELECT-9).</summary>
+    /// <summary>Discards the votes that this server received in an election. If the server has won, it keeps its
+    /// supporters' votes until it has chosen the new epoch (ZAB-ELECT-9).</summary>
     private void ForgetVotes() => Ballots = Leads && Term.Epoch == 0
         ? Ballots.RemoveRange(SendersOf(ballot => !ElectsThisServer(ballot)))
         : Ballots.Clear();

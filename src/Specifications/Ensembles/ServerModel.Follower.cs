@@ -10,7 +10,7 @@ internal sealed partial class ServerModel
 
     private bool HasBegunToCopy => WithLeader.Has<Diff>() || WithLeader.Has<Trunc>() || WithLeader.Has<Snap>();
 
-    /// <summary>The last zxid of the history that the leader sent before NEWLEADER.</summary>
+    /// <summary>The zxid at which the leader's history ends, according to the leader's NEWLEADER message.</summary>
     private Zxid EndOfCopy => WithLeader.Latest<NewLeader>()!.LastZxid;
 
     /// <summary>Returns false if a message from the leader comes too early, too late or for a second time.</summary>
@@ -25,7 +25,7 @@ internal sealed partial class ServerModel
         _ => message is Ping,
     };
 
-    /// <summary>Returns whether a message from the leader doesn't fit the follower's epoch or log.</summary>
+    /// <summary>Returns whether a message from the leader is inconsistent with the follower's epoch or log.</summary>
     private bool ContradictsFollower(Message message) => message switch
     {
         NewEpoch m => m.Epoch < Memory.AcceptedEpoch,                           // ZAB-DISC-5
@@ -63,8 +63,8 @@ internal sealed partial class ServerModel
         Applied = snapshot.Zxid.Value;
     }
 
-    /// <summary>Responds to NEWEPOCH once the new epoch is on disk. The response counts toward the leader's quorum only
-    /// if the follower may vote and hadn't accepted this epoch before (ZAB-DISC-5).</summary>
+    /// <summary>The follower responds to NEWEPOCH once the new epoch is on its disk. The response doesn't count toward
+    /// a quorum if the follower isn't allowed to vote, or had already accepted this epoch (ZAB-DISC-5).</summary>
     private void AnswerNewEpoch()
     {
         if (Term.Epoch > Memory.AcceptedEpoch) Store(new AcceptEpoch(Term.Epoch));

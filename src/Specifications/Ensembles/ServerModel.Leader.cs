@@ -5,19 +5,20 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Specifies which messages a leader accepts from its followers, and when the leader steps down.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>Returns the last zxid that a follower has acknowledged. Returns 0 if the follower has acknowledged
-    /// nothing, or may not vote.</summary>
+    /// <summary>Returns the last zxid that a follower has acknowledged. Returns 0 if there is none, or if the follower
+    /// doesn't count towards a quorum.</summary>
     public static long Acknowledged(Transcript dialog) =>
         MayVote(dialog) ? dialog.Latest<Ack>()?.Zxid.Value ?? dialog.Latest<AckNewLeader>()?.LastZxid.Value ?? 0 : 0;
 
-    /// <summary>Returns whether a leader may count a follower in a quorum. A follower that lost its data counts again
-    /// once it has sent an ACK (ZAB-VOTE-4).</summary>
+    /// <summary>Returns whether a leader may count a follower towards a quorum. If the follower has lost its data, it
+    /// must first send an ACK to this leader (ZAB-VOTE-4).</summary>
     public static bool MayVote(Transcript dialog) => dialog.Latest<CEpoch>()!.HasVote || dialog.Has<Ack>();
 
     private IEnumerable<int> Followers(Func<Transcript, bool> matches) =>
         Term.Dialogs.Where(dialog => matches(dialog.Value)).Select(dialog => dialog.Key);
 
-    /// <summary>Returns false if a message from a follower comes too early, too late or for a second time.</summary>
+    /// <summary>Returns whether the leader expects this message from a follower. A message is unexpected if it is a
+    /// duplicate, or arrives at the wrong stage of the protocol.</summary>
     private bool LeaderExpects(Transcript dialog, Message message) => message switch
     {
         CEpoch => !dialog.Has<CEpoch>(),
@@ -52,8 +53,8 @@ internal sealed partial class ServerModel
         if (message is AckEpoch && IsEpochRefused()) EndTerm();
     }
 
-    /// <summary>Returns whether the leader's proposed epoch has failed (ZAB-DISC-9). An epoch fails when a quorum has
-    /// responded to NEWEPOCH, but too few servers have newly accepted the epoch or still might.</summary>
+    /// <summary>Returns whether the leader must give up its proposed epoch (ZAB-DISC-9). It must if a quorum has
+    /// responded to NEWEPOCH, but the epoch can't win a quorum even with the outstanding responses.</summary>
     private bool IsEpochRefused()
     {
         var voters = Followers(MayVote).ToLookup(follower => DialogWith(follower).Has<AckEpoch>());

@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Says how a server must react to a message.</summary>
 internal enum Reaction { Ignore, Accept, EndTerm }
 
-/// <summary>Specifies how a server handles its links, and the messages that arrive on them.</summary>
+/// <summary>Specifies how a server handles connections to other servers and messages from them.</summary>
 internal sealed partial class ServerModel
 {
     public Reaction ReactionTo(int from, Message message)
@@ -61,8 +61,8 @@ internal sealed partial class ServerModel
             Term = Term with { Dialogs = Term.Dialogs.SetItem(peer, DialogWith(peer).Add(message)) };
     }
 
-    /// <summary>Opens a link to another server. If a link to that server is already open, the model first handles the
-    /// old link as broken.</summary>
+    /// <summary>Opens a connection to the given server. An existing connection to that server is treated as broken, and
+    /// is replaced.</summary>
     private void Open(int peer)
     {
         Take(new Disconnected(new(peer)));

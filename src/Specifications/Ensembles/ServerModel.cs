@@ -7,8 +7,8 @@ namespace Reference.Specifications.Ensembles;
 /// <see cref="After"/> returns a changed copy, so callers can treat a model as immutable.</remarks>
 internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskModel disk)
 {
-    /// <summary>A placeholder for the text of a log message, because the specification doesn't prescribe the
-    /// wording.</summary>
+    /// <summary>Stands for any text in an expected log message. The specification doesn't prescribe the wording of log
+    /// messages.</summary>
     public const string AnyReason = "(any reason)";
 
     public int Self => self;
@@ -20,7 +20,7 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
 
     public Term Term { get; private set; } = Term.None;
 
-    /// <summary>The exact effects that a real server must return for its latest input.</summary>
+    /// <summary>The exact effects that the server under test must return for its latest input.</summary>
     public ImmutableArray<Effect> Effects { get; private set; } = [];
 
     public bool IsElecting => Term.Leader is null;

@@ -62,8 +62,8 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
         if ((Kind)move.Kind is Kind.ValidMessage or Kind.Disk) TryFatalMessage();
     }
 
-    /// <summary>Tests the server with a message that must make it stop leading or following. The test uses a copy of
-    /// the server, so that the original can go on to later phases of ZAB.</summary>
+    /// <summary>Sends a message that should end the server's role as leader or follower, and checks the reaction. The
+    /// message goes to a copy of the server, so the simulation can continue undisturbed.</summary>
     private void TryFatalMessage()
     {
         if (Broken is not null || Model.Links.IsEmpty || Model.Phase is Phase.Election or Phase.Broadcast) return;

@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Records what has happened since a server began to lead, or to follow its present leader.</summary>
 internal sealed record Term
 {
-    /// <summary>The value for a server that is neither a leader nor a follower.</summary>
+    /// <summary>The empty <c>Term</c>, used while a server is neither a leader nor a follower.</summary>
     public static Term None { get; } = new();
 
     public int? Leader { get; init; }
@@ -27,8 +27,8 @@ internal sealed record Term
     /// <summary>The accepted epochs that followers have reported to the leader.</summary>
     public ImmutableArray<int> ReportedEpochs { get; init; } = [];
 
-    /// <summary>The voting followers whose ACKEPOCH message says that they have newly accepted the leader's epoch. A
-    /// follower stays in this list even if its connection breaks.</summary>
+    /// <summary>The voting followers that have accepted the leader's epoch with an ACKEPOCH message. Followers that had
+    /// accepted the same epoch before don't count. A follower stays in this list even if it disconnects.</summary>
     public ImmutableArray<int> Promised { get; init; } = [];
 
     /// <summary>The voting followers that have acknowledged NEWLEADER, even if their links broke later.</summary>

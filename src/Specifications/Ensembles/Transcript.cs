@@ -11,7 +11,8 @@ internal sealed class Transcript(ImmutableArray<object> events)
 
     public bool Has<T>() where T : class => Latest<T>() is not null;
 
-    /// <summary>Returns whether an event of the first type has happened, but no event of the second type.</summary>
+    /// <summary>Returns whether the transcript contains an event of type <c>TFirst</c>, but none of type
+    /// <c>TSecond</c>.</summary>
     public bool IsBetween<TFirst, TSecond>() where TFirst : class where TSecond : class =>
         Has<TFirst>() && !Has<TSecond>();
 }

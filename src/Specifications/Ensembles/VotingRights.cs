@@ -3,7 +3,7 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that a follower's messages tell its leader correctly whether the follower may vote.</summary>
+/// <summary>Checks that a follower never misleads its leader about having the right to vote.</summary>
 internal static class VotingRights
 {
     private static readonly Requirement

@@ -24,7 +24,8 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
     private ReplicaHost _follower = null!;
     private LeaderModel _leader = new(new(0, [], new(0)), []);
 
-    /// <summary>The logs of earlier leaders. The simulation may give any of these logs to the next leader.</summary>
+    /// <summary>The logs of the partition's earlier leaders. In a simulated election, the new leader may start with one
+    /// of these logs.</summary>
     private ImmutableList<LeaderModel> _earlier = [];
 
     /// <summary>The batches that the follower has appended and hasn't truncated.</summary>
@@ -107,8 +108,8 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
         if (request is AskEpochEnd question) Give(AtBatchStart(_leader.Answer(question)));
     }
 
-    /// <summary>Rounds the offset in a leader's response down to the start of a batch, because a follower can remove
-    /// only whole batches (REPL-TRUNC-2).</summary>
+    /// <summary>Returns the leader's response with the epoch's end offset rounded down to the start of a batch. A
+    /// follower can truncate only whole batches (REPL-TRUNC-2).</summary>
     private EpochEndAnswered AtBatchStart(EpochEndAnswered answer)
     {
         var offset = answer.End.EndOffset;

@@ -108,8 +108,8 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
         bool WasCompactedLongAgo(int offset) => passes.Any(pass => offset < pass.UpTo && pass.AtMs + keptMs <= nowMs);
     }
 
-    /// <summary>Gives each replica a random offset, and checks that the low and the high watermark both equal the
-    /// lowest offset in the ISR.</summary>
+    /// <summary>Tests the calculation of the low and high watermarks with a random offset for each replica. Both
+    /// calculations must return the lowest offset among the ISR members.</summary>
     private void FindWatermarks()
     {
         BrokerId[] followers = [new(0), new(2), new(3)];

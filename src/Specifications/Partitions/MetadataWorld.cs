@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Checks that broker sets, ids and lists of leader epochs behave like plain collections and numbers.
-/// Comparing a replica with its model could miss bugs in these types, because both use some of them.</summary>
+/// <summary>Tests the types for broker sets, ids and leader epoch lists against plain collections and numbers. They
+/// need their own test, because a bug in them could affect the replica and its specification alike.</summary>
 internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<MetadataWorld>
 {
     private const int Brokers = 5;

@@ -43,8 +43,8 @@ internal sealed partial class OneReplicaWorld
         Give(new AlarmRang(timer, _nowMs));
     }
 
-    /// <summary>Begins a simulated flush, or finishes the one in progress. The replica needn't have requested the
-    /// flush, because real brokers also flush on their own, for example when a segment is full.</summary>
+    /// <summary>Finishes the simulated log flush in progress, or starts one if there is none. A flush can start without
+    /// a request from the replica, as when a real broker flushes a full segment.</summary>
     private void ContinueFlush()
     {
         if (_host.FlushingTo is not { } offset)
@@ -57,8 +57,8 @@ internal sealed partial class OneReplicaWorld
         Give(new Flushed(offset));
     }
 
-    /// <summary>Passes an input to the replica, and crashes the broker after at most two of the resulting
-    /// effects.</summary>
+    /// <summary>Passes an input to the replica, carries out at most two of the effects that the replica returns, and
+    /// then crashes the broker.</summary>
     private void FailDuring(ReplicaInput input)
     {
         Run(input, maxEffects: Dice.Below(3));

@@ -4,7 +4,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Compares the real replica, its files and its responses with the specification.</summary>
+/// <summary>Compares the state, files and responses of the replica under test with the specification.</summary>
 internal sealed partial class OneReplicaWorld
 {
     private static readonly Requirement
@@ -88,8 +88,8 @@ internal sealed partial class OneReplicaWorld
         Report(EpochsAreSpecified.SameItems(history, _model.Log.EmptyEpoch is null ? stored : disk.Epochs));
     }
 
-    /// <summary>Checks that the replica isn't stuck. The replica must have asked for each flush that it needs, and a
-    /// follower must have sent its next request.</summary>
+    /// <summary>Checks that the replica isn't stuck. If its log needs flushing, it must have requested a flush.
+    /// Otherwise, if it is a follower, it must have sent its next request to the leader.</summary>
     private void CheckProgress()
     {
         var willFlush = _host.WantsFlush || _host.FlushingTo == _host.Disk.End;

@@ -3,7 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Gives one real replica random inputs of every kind, and compares each step with
+/// <summary>Feeds random inputs of every kind to the production code of one replica, and compares each step with
 /// <see cref="ReplicaModel"/>.</summary>
 internal sealed partial class OneReplicaWorld(Replica replica) : DrawnWorld<OneReplicaWorld>, IWorld<OneReplicaWorld>
 {

@@ -21,8 +21,8 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
     public LogModel ToModel() =>
         new(Start, [.. Enumerable.Range((int)Start, (int)(End - Start)).Select(offset => EpochAt(offset))]);
 
-    /// <summary>Returns whether the broker can carry out an effect with the current files. For example, an append must
-    /// start at the log's end, and a truncation must remove something.</summary>
+    /// <summary>Returns whether the given effect is valid for the replica's files in their current state. For example,
+    /// an append must start at the log's end, and a truncation must remove something.</summary>
     public bool Allows(ReplicaEffect effect) => effect switch
     {
         Append e => e.Batch.BaseOffset == End && e.Batch.Epoch == EpochAt(End),

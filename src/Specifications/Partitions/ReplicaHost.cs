@@ -8,7 +8,8 @@ internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
     /// <summary>The timers that the replica has set, and that haven't fired yet.</summary>
     public ImmutableArray<ReplicaAlarm> Timers { get; init; } = [];
 
-    /// <summary>The request that the replica keeps sending to its leader, or null.</summary>
+    /// <summary>The follower's current request to its leader, such as a fetch, or null if there is none. The simulated
+    /// broker sends this request repeatedly.</summary>
     public ReplicaEffect? Request { get; init; }
 
     /// <summary>Whether the replica has sent a fetch since the broker started.</summary>
@@ -17,7 +18,8 @@ internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
     /// <summary>Whether the replica has asked for a flush that hasn't begun yet.</summary>
     public bool WantsFlush { get; init; }
 
-    /// <summary>The offset up to which the running flush writes the log, or null if no flush is running.</summary>
+    /// <summary>The offset up to which the log is currently being flushed, or null if no flush is in
+    /// progress.</summary>
     public long? FlushingTo { get; init; }
 
     /// <summary>Carries out one effect that the replica has returned for <c>input</c>, and returns the simulated

@@ -12,8 +12,8 @@ internal sealed partial class ReplicaInputs
         return new(token, batch.Records, acks, dice.OneIn(4) ? null : batch);
     }
 
-    /// <summary>Returns an input that says that a produce request has timed out. The replica may already have responded
-    /// to this request.</summary>
+    /// <summary>Creates a timeout event for a produce request. The replica may already have responded to this
+    /// request.</summary>
     public ProduceExpired Timeout(long lastToken) =>
         new(model.Waiting.IsEmpty ? lastToken : Usually(dice.AnyIn(model.Waiting).Token, lastToken));
 

@@ -20,7 +20,7 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
     public static ReplicaSettings Settings(Dice dice) =>
         new(dice.AnyOf(1, 1, 2, 2, 3), dice.OneIn(3) ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
 
-    /// <summary>Returns a command of the controller that starts a new leader epoch.</summary>
+    /// <summary>Generates a controller command that tells the replica about a new leader epoch.</summary>
     public StateTold Election() =>
         Command(AnyLeader(), new(model.Epoch.Value + dice.AnyOf(1, 1, 2)), AnyReplicas(), Version + 1);
 

@@ -53,7 +53,8 @@ internal sealed partial record ReplicaModel
         SendRequest();
     }
 
-    /// <summary>Returns the log with one more batch, or null if the batch doesn't continue the log.</summary>
+    /// <summary>Returns a copy of the log with the batch appended. Returns null if the batch's offsets or leader epoch
+    /// aren't valid at the end of this log.</summary>
     private LogModel? TryAppend(LogModel? log, Batch batch)
     {
         if (log is null) return null;

@@ -6,8 +6,8 @@ namespace Reference.Specifications.Partitions;
 /// <summary>Specifies how a leader changes the ISR in the metadata store (REPL-ISR).</summary>
 internal sealed partial record ReplicaModel
 {
-    /// <summary>The new ISR that the leader is trying to write to the metadata store. The set is empty unless the
-    /// leader is waiting to learn whether such a write succeeded.</summary>
+    /// <summary>The new ISR that the leader is trying to write to the metadata store. Empty if no ISR change is
+    /// pending.</summary>
     private BrokerSet _possibleMembers = [];
 
     /// <summary>The leader's request that the metadata store hasn't answered yet, or null.</summary>
@@ -41,8 +41,8 @@ internal sealed partial record ReplicaModel
 
     private bool IsLargeEnough(BrokerSet isr) => isr.Count >= Settings.MinInSync || isr.Count >= Replicas.Count;
 
-    /// <summary>Records that the leader must write the given ISR to the metadata store. No write is required if nothing
-    /// would change, or if the store hasn't answered the leader's previous request yet.</summary>
+    /// <summary>Expects the leader to write the given ISR to ZooKeeper. No write is expected if it would change
+    /// nothing, or if the leader's previous request is still unanswered.</summary>
     private void Propose(BrokerSet isr, FetchReceived? joiner = null)
     {
         var known = Partition!;

@@ -9,8 +9,8 @@ internal sealed record WaitingProducer(long Token, Acks Acks, long First, long E
 /// <summary>Specifies how a replica responds to producers (REPL-PRODUCE, REPL-ACK).</summary>
 internal sealed partial record ReplicaModel
 {
-    /// <summary>All batches of idempotent producers that the leader has read from its log or appended. The value is
-    /// null until the leader has read its log.</summary>
+    /// <summary>All batches in the leader's log that came from idempotent producers. Null until the leader has read its
+    /// log.</summary>
     private ImmutableArray<ProducerBatch>? _numbered;
 
     public ImmutableArray<WaitingProducer> Waiting { get; private set; } = [];

@@ -44,8 +44,8 @@ internal sealed partial record ReplicaModel
 
     public ReplicaSettings Settings { get; private set; }
 
-    /// <summary>The effects that the real replica must return for the latest input, in any order. The list omits
-    /// effects that the model doesn't predict, such as truncations (see <c>IsJudgedByResult</c>).</summary>
+    /// <summary>The effects that the replica under test must return for its latest input, in any order. Some effects,
+    /// such as truncations, aren't listed, because the simulation checks their results instead.</summary>
     public ImmutableArray<ReplicaEffect> Expected { get; private set; } = [];
 
     /// <summary>Whether the replica can't go on until its log is flushed to disk.</summary>
@@ -54,8 +54,8 @@ internal sealed partial record ReplicaModel
     /// <summary>The replica may acknowledge the records below this offset (REPL-ACK-4).</summary>
     private long Stored => Settings.Acknowledges == AcknowledgementPoint.Flushed ? Flushed : Log.End;
 
-    /// <summary>Returns true for effects that the model doesn't predict, such as truncations. For these effects, the
-    /// simulation checks the resulting state of the broker and its files.</summary>
+    /// <summary>Returns whether the simulation checks this effect only by inspecting the broker and its files
+    /// afterwards. The replica's model doesn't predict effects of this kind, for example truncations.</summary>
     public static bool IsJudgedByResult(ReplicaEffect effect) =>
         effect is WriteEpoch or AppendFetched or Truncate or TruncateFully or MoveLogStart or Flush or StopFetching;
 
@@ -70,8 +70,8 @@ internal sealed partial record ReplicaModel
         return next;
     }
 
-    /// <summary>Applies an input to the model. A replica must ignore every input that this method doesn't
-    /// handle.</summary>
+    /// <summary>Applies an input to the model. If the model has no rule for an input, the replica under test must
+    /// ignore that input.</summary>
     private void Take(ReplicaInput input)
     {
         switch (input)

@@ -2,7 +2,7 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>A client's connection in the model of a server.</summary>
+/// <summary>The state that <c>ServerModel</c> keeps for one client connection.</summary>
 internal sealed record ClientModel(ConnectionId Id, KnownCaller Caller, Blob Password)
 {
     public SessionId Session => Caller.Session;

@@ -3,8 +3,8 @@ using System.Net;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Specifies the IP addresses and networks in ACLs (COORD-ACL-5). This class represents both as strings of
-/// bits. An address belongs to a network if the network's bits are a prefix of the address's bits.</summary>
+/// <summary>Specifies how IP addresses are matched against the networks in an ACL (COORD-ACL-5). An address belongs to
+/// a network if the address starts with the network's prefix bits.</summary>
 internal static class IpNetworks
 {
     public static bool IsValid(string network) => NetworkBits(network) is not null;

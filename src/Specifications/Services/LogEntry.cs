@@ -29,12 +29,11 @@ internal sealed record LogEntry(long Zxid, Header Header, Specification.Written 
 
     public Specification Data => Written.After;
 
-    /// <summary>Whether ZAB has added this transaction without a request from the coordination service. Such a
-    /// transaction changes nothing.</summary>
+    /// <summary>Whether this is a no-op transaction, which ZAB has added to the log on its own.</summary>
     public bool IsEmpty => Zxid > 0 && Header == default;
 
-    /// <summary>If the write must be refused, the <c>Fail</c> operation that the leader must propose in its place. Null
-    /// if the write succeeds.</summary>
+    /// <summary>The <c>Fail</c> operation that the leader must propose instead of a refused write. Null if the write
+    /// succeeds.</summary>
     public Fail? Refusal => Written.Result switch
     {
         ErrorResult r => new(r.Error, NotInMulti),

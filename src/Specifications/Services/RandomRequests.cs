@@ -63,8 +63,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         Mode: dice.OneIn(4) ? CreateMode.Container : Any<CreateMode>(),
         WantsStat: dice.OneIn(2));
 
-    /// <summary>Generates a write request that often has several mistakes at once. Such a request tests the order in
-    /// which the leader checks for errors.</summary>
+    /// <summary>Generates a write request that is often invalid in several ways at once, to test which error the leader
+    /// reports first.</summary>
     private WriteRequest WriteWithSeveralMistakes()
     {
         var path = dice.AnyOf(Path(), dice.OddPath(), Misspelled(ChildPath()));
@@ -108,8 +108,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     private Request DataOrChildren() => dice.OneIn(2) ? new GetDataRequest(Path(), !dice.OneIn(3))
         : new GetChildrenRequest(Path(), !dice.OneIn(3), dice.OneIn(2));
 
-    /// <summary>Creates a random request that restores a client's watches after it reconnects. To test boundary cases,
-    /// the request's zxid is within 1 of the zxid at which a random znode last changed.</summary>
+    /// <summary>Creates a random SetWatches request, which a client sends after reconnecting. To test boundary cases,
+    /// the method picks a znode and uses the zxid of its last change, plus or minus at most 1.</summary>
     private SetWatchesRequest SetWatches()
     {
         var (path, znode) = dice.AnyIn(data.Znodes);

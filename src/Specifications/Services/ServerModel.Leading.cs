@@ -4,7 +4,7 @@ namespace Reference.Specifications.Services;
 
 internal sealed partial class ServerModel
 {
-    /// <summary>For each session, the server to which the session's client has last connected in this epoch.</summary>
+    /// <summary>Maps each session to the server that its client last connected to during the current epoch.</summary>
     private ImmutableDictionary<SessionId, ServerId> _serverOf = [];
 
     /// <summary>The time at which each open session expires if its client stays silent.</summary>

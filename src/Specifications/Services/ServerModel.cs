@@ -11,8 +11,8 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     /// <summary>The sessions whose activity this server hasn't reported to the leader yet.</summary>
     private ImmutableArray<SessionId> _active = [];
 
-    /// <summary>The transaction log that all simulated servers share, as this server's model last saw it. The log
-    /// includes uncommitted proposals.</summary>
+    /// <summary>This model's latest view of the transaction log, including uncommitted proposals. All simulated servers
+    /// share one log.</summary>
     public ImmutableArray<LogEntry> Log { get; private set; } = log;
 
     /// <summary>The index of the last log entry that this server has applied.</summary>
@@ -33,8 +33,8 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     /// <summary>The effects that the server under test must produce for its latest input.</summary>
     public ImmutableArray<Effect> Effects { get; private set; } = [];
 
-    /// <summary>Applies an input to a copy of this model, and returns the copy. The model can't predict new session ids
-    /// or the order in which sessions expire, so it takes both from the server under test.</summary>
+    /// <summary>Applies an input to a copy of this model, and returns the copy. New session ids and the order of
+    /// session expiries are unpredictable, so the model copies them from the server under test.</summary>
     public ServerModel After(Input input, ImmutableArray<LogEntry> sharedLog, Step<ServerState, Effect> real)
     {
         var next = (ServerModel)MemberwiseClone();

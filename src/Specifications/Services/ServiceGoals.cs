@@ -30,8 +30,8 @@ internal static class ServiceGoals
         .. Errors.Select(Name), .. Enum.GetValues<WatchEventType>().Select(Name),
     ];
 
-    /// <summary>Returns the coverage goal that a run reaches when a server reacts to this input with this effect.
-    /// Returns null if there is no such goal.</summary>
+    /// <summary>Returns the coverage goal that matches a server's input and the resulting effect, or null if no goal
+    /// matches.</summary>
     public static string? ReachedBy(Input input, Effect effect) => (input, effect) switch
     {
         (AlarmRang, Propose { Transaction.Operation: CloseSession }) => Expired,

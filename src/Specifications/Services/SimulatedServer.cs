@@ -2,7 +2,8 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>A server in a simulation: its real code, its real state, and the model that it must agree with.</summary>
+/// <summary>A simulated server. It consists of the production state machine, that machine's current state, and a model
+/// that specifies the expected behavior.</summary>
 internal sealed record SimulatedServer(ServerId Id, Server Core, ServerState State, ServerModel Model)
 {
     /// <summary>The timers that the server has set, and that haven't fired yet.</summary>

@@ -68,7 +68,8 @@ internal sealed class SpecifiedPathMap : DrawnWorld<SpecifiedPathMap>, IWorld<Sp
             ?? LikeDictionary.Same(model.Count, map.Count)?.For("the number of entries");
     }
 
-    /// <summary>A hash function that reads the hash from the path. The path <c>/2a/1</c> has the hash 0x2a.</summary>
+    /// <summary>A hash function that lets a test choose each path's hash. The hash is the first component of the path,
+    /// so <c>/2a/1</c> has the hash 0x2a.</summary>
     private readonly struct ChosenHash : IPathHash
     {
         public static string PathWith(int hash, int number) => $"/{hash:x}/{number}";

@@ -14,8 +14,8 @@ internal sealed partial class SpecifiedService
 
     private ImmutableArray<LogEntry> _log = [];
 
-    /// <summary>The transactions that the servers under test apply, one for each entry in the specification's
-    /// log.</summary>
+    /// <summary>The transaction log for the servers under test. Each transaction corresponds to one entry in the
+    /// specification's log.</summary>
     private ImmutableArray<Transaction> _transactions = [Empty];
 
     /// <summary>The index of the last committed entry of the log.</summary>
@@ -47,8 +47,8 @@ internal sealed partial class SpecifiedService
         if (Dice.OneIn(8)) Misuse(_servers[node]);
     }
 
-    /// <summary>Begins a new epoch. The previous leader's uncommitted proposals are committed up to a random point, and
-    /// the later ones are dropped.</summary>
+    /// <summary>Begins a new epoch. Commits the previous leader's first N pending proposals, where N is random, and
+    /// drops the rest.</summary>
     private void BeginEpoch()
     {
         _epoch += 1 + Dice.Below(2);
@@ -78,8 +78,8 @@ internal sealed partial class SpecifiedService
         Give(node, new Delivered(_log[index].Zxid, _transactions[index]));
     }
 
-    /// <summary>ZAB adds an empty transaction to the log (ZAB-VOTE-3). The coordination service learns of this
-    /// transaction only when it is committed.</summary>
+    /// <summary>Simulates ZAB proposing an empty transaction (ZAB-VOTE-3). The coordination service doesn't see the
+    /// transaction until it is committed.</summary>
     private void ProposeEmptyTransaction()
     {
         var last = _log[^1];

@@ -29,8 +29,8 @@ internal sealed partial class SpecifiedService
         if (Dice.OneIn(3)) Settle();
     }
 
-    /// <summary>Makes a client ask for a new session. Sometimes the simulation gives the server the same random numbers
-    /// as before, to provoke a collision of session ids.</summary>
+    /// <summary>Makes a client ask for a new session. To provoke a collision of session ids, the simulation sometimes
+    /// reuses the random numbers from which the previous id was generated.</summary>
     private void OpenSession(int node, ConnectRequested request)
     {
         var random = new Draws((ulong)Dice.Below(int.MaxValue));
@@ -46,8 +46,8 @@ internal sealed partial class SpecifiedService
     }
 
     /// <summary>Makes a client try to resume an earlier session, which may have ended. Sometimes the simulation also
-    /// sends the server a forged <c>Revalidated</c> message, which confirms a session before the leader has
-    /// responded.</summary>
+    /// forges the leader's confirmation of a session, by sending the client's server a <c>Revalidated</c>
+    /// message.</summary>
     private void ContinueSession(int node, ConnectRequested request, AnswerConnect old)
     {
         var isWrong = Dice.OneIn(4);

@@ -2,8 +2,8 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>This part of the simulation gives servers inputs that only a bug or a damaged log can cause. A server must
-/// throw an exception for such an input, instead of continuing with wrong data.</summary>
+/// <summary>Tests servers with invalid inputs, which only a bug or a damaged log could produce. A server must throw an
+/// exception instead of continuing with wrong data.</summary>
 internal sealed partial class SpecifiedService
 {
     private const string MissingPath = "/missing";

@@ -2,7 +2,7 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>This part of the simulation describes each event for the report of a failed run.</summary>
+/// <summary>Describes the simulation's events in words. The descriptions are printed when a run fails.</summary>
 internal sealed partial class SpecifiedService
 {
     private void Describe(SimulatedServer server, Input input, ImmutableArray<Effect> effects)

@@ -8,12 +8,12 @@ internal sealed partial class SpecifiedService
     private static readonly Requirement SilentSessionsEnd = new("COORD-LIVE-3",
         "if all clients fall silent, every server that has a leader ends all sessions");
 
-    /// <summary>Whether this run has already had a pause in which all sessions expired. A run has at most one such
-    /// pause, so that some sessions last long.</summary>
+    /// <summary>Whether the simulation has already let all sessions expire at once. It does so at most once per run, so
+    /// that long-lived sessions are tested too.</summary>
     private bool _hasBeenSilent;
 
-    /// <summary>Fires a timer, which may be early or late. Sometimes the clock first jumps to within a millisecond of
-    /// the earliest session deadline.</summary>
+    /// <summary>Fires a random timer of a server, whether or not the timer is due. To test session expiry, the method
+    /// sometimes first advances the clock to about the earliest session deadline.</summary>
     private void RingAnyTimer(int node)
     {
         var (alarm, deadlines) = (Dice.AnyIn(_servers[node].Timers), _servers[node].Model.Deadlines);

@@ -45,8 +45,8 @@ internal static class StateComparison
             ?? (actual.Leadership is { } leadership ? CompareLeader(specified, leadership) : null);
     }
 
-    /// <summary>Checks the server's fields that exist only for the invariants. A wrong value in one of these fields
-    /// could hide a bug.</summary>
+    /// <summary>Checks the bookkeeping fields of a server's state, which only the invariant checks read. A wrong value
+    /// in such a field could hide a bug.</summary>
     public static Broken? CheckFactsForInvariants(Input input, ServerState before, ServerState after) => input switch
     {
         ConnectRequested i when after.Connections.ContainsKey(i.Connection)

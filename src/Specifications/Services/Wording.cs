@@ -29,7 +29,7 @@ internal static class Wording
         _ => $"gets {input}",
     });
 
-    /// <summary>Describes an effect as the rest of a sentence that begins with the server's name.</summary>
+    /// <summary>Describes an effect in words. The caller puts the server's name in front to form a sentence.</summary>
     public static string Of(Effect effect) => Printable(effect switch
     {
         Propose e => $"proposes {Of(e.Transaction.Operation)} for {Cause(e.Transaction.Header)}",

@@ -43,8 +43,8 @@ public abstract class Decompression(long maxBytes) : IDisposable
         return all.WrittenSpan.ToArray();
     }
 
-    /// <summary>Decompresses the next piece of a batch. A record can span two pieces, so the result begins with the
-    /// bytes that the caller left unread in the previous piece.</summary>
+    /// <summary>Decompresses the next chunk of a batch. The result starts with the last <c>unread</c> bytes of the
+    /// previous chunk, because a record can span two chunks.</summary>
     /// <remarks>After the last piece, the result contains only the unread bytes.</remarks>
     /// <exception cref="UnreadableRecordsException">The records can't be decompressed, or become larger than
     /// allowed.</exception>

@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Reference.Wire.Batches;
 
-/// <summary>Calls the C library libzstd, which most Linux systems have. The C library needs a fifth less time than its
-/// port to C#.</summary>
+/// <summary>Calls the C library libzstd, which most Linux systems have. It takes 20% less time than the C#
+/// implementation of zstd.</summary>
 internal static unsafe class InstalledZstd
 {
     private static readonly delegate* unmanaged<byte*, nuint, byte*, nuint, nint> Decompress =

@@ -28,8 +28,8 @@ namespace Reference.Wire.Batches;
 /// </remarks>
 public readonly ref struct RecordBatch(ReadOnlySpan<byte> bytes)
 {
-    /// <summary>The number of bytes up to the end of the length field. A reader needs these bytes to find out the size
-    /// of a batch.</summary>
+    /// <summary>The position in a batch's header at which the length field ends. A reader must read this many bytes to
+    /// learn the batch's size.</summary>
     public const int LengthEnd = 12;
 
     /// <summary>The size of a batch's header in bytes. The first record follows the header.</summary>

@@ -11,8 +11,8 @@ public sealed class SnappyDecompression : Decompression
 {
     private const int HeaderBytes = 16;
 
-    /// <summary>The largest factor by which Snappy can expand a block. If a block claims to expand by more, it is
-    /// rejected before memory is reserved.</summary>
+    /// <summary>The largest possible ratio of a Snappy block's decompressed size to its compressed size. A block that
+    /// declares a larger size is rejected before memory is allocated.</summary>
     private const int MostExpansion = 22;
 
     private readonly long _maxBytes;

@@ -28,7 +28,7 @@ public sealed class ControlledShutdownResponse : Message, IMessage<ControlledShu
     };
 }
 
-/// <summary>A partition that the stopping broker still leads.</summary>
+/// <summary>A partition that a broker still leads while that broker is shutting down.</summary>
 public sealed class RemainingPartition
 {
     public string Topic = "";

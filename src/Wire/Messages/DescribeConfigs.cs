@@ -72,8 +72,8 @@ public sealed class DescribedConfig
     public bool ReadOnly;
     public bool IsDefault;
 
-    /// <summary>The source of the value: the topic (1), this broker (2), all brokers (3), the configuration file (4) or
-    /// the default (5).</summary>
+    /// <summary>Where the setting's value is defined: for the topic (1), for this broker (2), for all brokers (3), in
+    /// the configuration file (4), or as a built-in default (5).</summary>
     public sbyte Source = -1;
 
     public bool IsSensitive;
@@ -91,8 +91,8 @@ public sealed class DescribedConfig
     };
 }
 
-/// <summary>One value of a setting, and the place where it was configured, such as the topic or the configuration file.
-/// If a DescribeConfigs response lists several values for a setting, the first value is in effect.</summary>
+/// <summary>A value of a setting together with its source, such as the topic or the configuration file. A
+/// DescribeConfigs response lists the effective value first.</summary>
 public sealed class ConfigSynonym
 {
     public string Name = "";

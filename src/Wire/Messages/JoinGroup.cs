@@ -9,8 +9,8 @@ public sealed class JoinGroupRequest : Message, IMessage<JoinGroupRequest>
     public string GroupId = "";
     public int SessionTimeoutMs;
 
-    /// <summary>How long the coordinator waits for this member to join again when the group rebalances. Version 0 uses
-    /// the session timeout instead (KIP-62).</summary>
+    /// <summary>How long the coordinator waits for this member to rejoin during a rebalance (KIP-62). Version 0 of the
+    /// JoinGroup request lacks this field, so the session timeout applies instead.</summary>
     public int RebalanceTimeoutMs = -1;
 
     public string MemberId = "";

@@ -6,7 +6,8 @@ namespace Reference.Wire.Messages;
 /// <summary>Asks for the cluster's brokers, and for the partitions and leaders of topics.</summary>
 public sealed class MetadataRequest : Message, IMessage<MetadataRequest>
 {
-    /// <summary>The topics to describe, or null for all topics. In version 0, an empty list means all topics.</summary>
+    /// <summary>The topics to describe, or null for all topics. In version 0 of the Metadata request, an empty list
+    /// means all topics.</summary>
     public MetadataTopicName[]? Topics = [];
 
     public bool AllowAutoTopicCreation = true;

@@ -37,7 +37,8 @@ public sealed class StopReplicaPartition
 {
     public int Index;
 
-    /// <summary>The partition's leader epoch. A negative number stops the replica in any epoch.</summary>
+    /// <summary>The partition's leader epoch. If the value is negative, the broker stops the replica without comparing
+    /// epochs.</summary>
     public int LeaderEpoch = -1;
 
     public bool Delete;

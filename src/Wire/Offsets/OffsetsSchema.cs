@@ -3,7 +3,8 @@ using static Reference.Wire.Protocol.Kinds;
 
 namespace Reference.Wire.Offsets;
 
-/// <summary>The key of a record that stores a committed offset. Versions 0 and 1 have the same fields.</summary>
+/// <summary>The key of a record that stores a committed offset. Versions 0 and 1 of the key format have the same
+/// fields.</summary>
 public sealed class OffsetKey
 {
     public string Group = "";
@@ -38,7 +39,8 @@ public sealed class OffsetValue
     };
 }
 
-/// <summary>The key of a record that stores a group's generation. Such keys have version 2.</summary>
+/// <summary>The key of a record that stores a consumer group's generation in the offsets topic. The key uses format
+/// version 2.</summary>
 public sealed class GroupKey
 {
     public string Group = "";

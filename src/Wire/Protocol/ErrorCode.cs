@@ -3,7 +3,8 @@ namespace Reference.Wire.Protocol;
 /// <summary>Kafka's error codes. Kafka's documentation describes each of them under the same name.</summary>
 public enum ErrorCode : short
 {
-    /// <summary>The broker failed in a way that no other code describes. The broker's log has the details.</summary>
+    /// <summary>An unexpected broker error that has no specific error code. The broker's log messages give the
+    /// details.</summary>
     UnknownServerError = -1,
 
     None = 0,

@@ -94,8 +94,8 @@ public static class Kinds
     private static Kind<V> Fixed<V>(int bytes, ReadValue<V> read, WriteValue<V> write) =>
         new(_ => bytes, _ => read, _ => write);
 
-    /// <summary>Returns the smallest number of bytes that a length field can take. In flexible versions, a short length
-    /// takes only one byte.</summary>
+    /// <summary>Returns the minimum size of a length field, in bytes. The minimum is 1 in Kafka's flexible message
+    /// versions, which encode lengths as varints.</summary>
     private static Func<Form, int> Length(int classicBytes) => form => form.Flexible ? 1 : classicBytes;
 
     private static ReadValue<V[]?> ArrayReader<V>(Kind<V> element, Form form)

@@ -38,8 +38,8 @@ public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
     private readonly List<Field> _fields = [];
     private readonly Dictionary<(short, bool), Codec<T>> _codecs = [];
 
-    /// <summary>Adds a field that exists only in the given versions of the API. By default, the field exists in all
-    /// versions.</summary>
+    /// <summary>Adds a field to the message layout. The parameter <c>versions</c> says which API versions have the
+    /// field. The default is all versions.</summary>
     public void Add<V>(Kind<V> kind, Place<T, V> place, string versions = "0+",
         [CallerArgumentExpression(nameof(place))] string name = "") =>
         Add(kind, place, versions, kind.MayBeNull ? Versions.Parse(versions) : Versions.None, -1, name);

@@ -5,8 +5,8 @@ public abstract class Message : IDisposable
 {
     private IDisposable? _lease;
 
-    /// <summary>Keeps the memory that contains the message's records. The memory is released when the message is
-    /// disposed.</summary>
+    /// <summary>Takes ownership of the memory that contains the message's records. The memory is released when the
+    /// message is disposed.</summary>
     public void Hold(IDisposable memory) => _lease = _lease is null ? memory : new Both(_lease, memory);
 
     /// <summary>Releases the memory that the message's records refer to. The records must not be read

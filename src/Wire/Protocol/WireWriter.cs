@@ -25,8 +25,8 @@ public sealed class WireWriter : IDisposable
     private long _sliceBytes;
     private long _frameSliceBytes;
 
-    /// <summary>The number of bytes to send, including large record batches that stay outside the writer's
-    /// buffer.</summary>
+    /// <summary>The total number of bytes to send. This includes large record batches, which the writer references
+    /// instead of copying.</summary>
     public long Length => _length + _sliceBytes;
 
     /// <summary>The number of bytes in the writer's buffer. Large record batches aren't included, because the writer
@@ -105,8 +105,8 @@ public sealed class WireWriter : IDisposable
     /// <summary>Writes bytes without their length.</summary>
     public void Raw(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Room(bytes.Length));
 
-    /// <summary>Returns all written bytes in parts, in the right order. Each large record batch that wasn't copied is a
-    /// separate part.</summary>
+    /// <summary>Returns the written bytes as a sequence of chunks. Large record batches are chunks of their own,
+    /// because the writer doesn't copy them into its buffer.</summary>
     public IEnumerable<Records> Parts()
     {
         var from = 0;

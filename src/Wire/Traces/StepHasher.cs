@@ -1,6 +1,7 @@
 namespace Reference.Wire.Traces;
 
-/// <summary>The hashes that a trace stores instead of a step's effects and new state.</summary>
+/// <summary>The hashes of a state machine's effects and state after one step. A trace file stores these hashes instead
+/// of the full values.</summary>
 internal readonly record struct StepHashes(uint Effects, uint State);
 
 /// <summary>Hashes the successive steps of one state machine, both for recording and for replaying a trace.</summary>
@@ -16,7 +17,8 @@ internal sealed class StepHasher<TState, TInput, TEffect>(TracedCore<TState, TIn
 
     private long _sketchesLeft;
 
-    /// <summary>Whether the latest step's hash covers the whole state, and not just a part of it.</summary>
+    /// <summary>Whether the latest call of <see cref="Next"/> hashed the state machine's whole state, and not just a
+    /// part of it.</summary>
     public bool HashedWholeState { get; private set; }
 
     public StepHashes Next(in Step<TState, TEffect> step) => new((uint)HashOf(step.Effects), (uint)HashOf(step.State));

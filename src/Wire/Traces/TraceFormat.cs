@@ -37,11 +37,11 @@ internal static class TraceFormat
 /// <summary>The kinds of entries in a trace.</summary>
 internal enum EntryKind
 {
-    /// <summary>A state machine starts. The entry contains its kind, its name, its settings and its initial state. The
-    /// state machines of a trace are numbered from 0, in the order in which they start.</summary>
+    /// <summary>A trace entry that records the start of a state machine, with the machine's kind, name, settings and
+    /// initial state. State machines are numbered from 0, in the order in which they start.</summary>
     Start = 1,
 
-    /// <summary>A state machine takes a step. The entry contains the number of the state machine, the input, the
-    /// <see cref="StepHashes"/>, and the type names of the effects.</summary>
+    /// <summary>A trace entry for one step of a state machine. It contains the number that identifies the state
+    /// machine, the input, the <see cref="StepHashes"/>, and the type names of the effects.</summary>
     Step = 2,
 }

@@ -20,8 +20,8 @@ public sealed record TracedCore<TState, TInput, TEffect>(
     /// limit.</summary>
     public Func<TState, ulong> Sketch { get; init; } = state => Fingerprint.Of(state);
 
-    /// <summary>Estimates the size of a state by counting items such as transactions or znodes. Only items that the
-    /// hash function <see cref="Sketch"/> skips are counted.</summary>
+    /// <summary>Estimates how expensive it is to hash a whole state. The function counts the items, such as
+    /// transactions or znodes, that the partial hash <see cref="Sketch"/> leaves out.</summary>
     public Func<TState, int> CountItems { get; init; } = _ => 0;
 
     /// <inheritdoc/>

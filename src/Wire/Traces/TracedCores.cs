@@ -52,9 +52,8 @@ public static class TracedCores
         header => (ControllerState.Initial, new Controller((ControllerSettings)header[0]).Take),
         ControllerState.Invariants, ControllerState.StepInvariants);
 
-    /// <summary>Describes how to trace and replay the state machine that registers a broker in the ensemble. The trace
-    /// stores the <see cref="RegistrarSettings"/> and the initial <see cref="RegistrarState"/>, which a replay
-    /// needs.</summary>
+    /// <summary>Describes how to trace and replay the state machine that registers a broker in ZooKeeper. A trace
+    /// stores the <see cref="RegistrarSettings"/> and the initial <see cref="RegistrarState"/>.</summary>
     public static readonly TracedCore<RegistrarState, Replication.Controllers.Input,
         Replication.Controllers.Effect> Registration = new("registrar",
         header => ((RegistrarState)header[1], new Registrar((RegistrarSettings)header[0]).Take),

@@ -9,14 +9,14 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>The results of two searches for the same injected bug. One search uses simplifications that save time, and
-/// the other doesn't.</summary>
+/// <summary>The results of searching for the same injected bug twice: with and without state-space
+/// reductions.</summary>
 /// <remarks><paramref name="Difference"/> names an invariant that only one of the two explorations breaks. It is null
 /// if the results agree.</remarks>
 public sealed record Comparison(string World, string Mutant, Exploration Reduced, Exploration Whole, string? Difference)
 {
-    /// <summary>Explores a state machine with an injected bug twice, with and without state-space reductions. Checks
-    /// that the same invariants are violated both times.</summary>
+    /// <summary>Checks that state-space reductions don't change which invariants an injected bug violates. To do so,
+    /// the method explores the simulation once with the reductions and once without them.</summary>
     /// <remarks>An exploration ends at the first broken invariant, and simplifications may change which invariant is
     /// first. So an invariant that only one exploration breaks is then evaluated alone in the other
     /// exploration.</remarks>
@@ -43,18 +43,18 @@ public sealed record Comparison(string World, string Mutant, Exploration Reduced
         $"{InvariantOf(found) ?? (found.Fixpoint ? "nothing" : "nothing yet")} ({found.States:N0} states)";
 }
 
-/// <summary>A small simulation of a protocol in which one rule is wrong on purpose.</summary>
+/// <summary>A small simulation of a protocol with one deliberate bug.</summary>
 /// <param name="World">The name of the simulation.</param>
 /// <param name="Name">The number and name of a known bug, or the name of the wrong rule.</param>
 /// <param name="Explore">Explores the simulation with the wrong rule.</param>
 public sealed record ComparedMutant(string World, string Name, ExploreMutant Explore)
 {
-    /// <summary>The known bugs, each in a simulation that is small enough for the explorer.</summary>
+    /// <summary>The known bugs whose simulations are small enough for an exhaustive search.</summary>
     public static IEnumerable<ComparedMutant> FromZoo =>
         ZooBugs.All.Where(a => a.Explore is not null)
             .Select(a => new ComparedMutant(a.World, $"{a.Id} {a.Name}", a.Explore!));
 
-    /// <summary>Small simulations, each with one rule that is wrong on purpose.</summary>
+    /// <summary>Small simulations, each with a deliberate bug in one protocol rule.</summary>
     public static IEnumerable<ComparedMutant> FromRules =>
         from world in ComparedWorld.All
         from form in RuleBreaking.Breakable.SelectMany(r => NaiveForm.Of(r)).DistinctBy(f => (f.Method, f.Name))
@@ -62,13 +62,13 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
         select new ComparedMutant(world.Name, form.Id, (judged, reduced, bounds) =>
             Begun(() => world.Explore(Rules.True.With(form.Player), judged, reduced, bounds)));
 
-    /// <summary>Returns whether an injected bug changes a rule of ZAB's leader election. Such a bug has no effect here,
-    /// because this class runs only simulations that skip elections.</summary>
+    /// <summary>Returns whether an injected bug is in ZAB's leader election. Election bugs have no effect in this
+    /// class's simulations, which appoint leaders directly.</summary>
     private static bool IsReplacedByOracle(NaiveForm form) =>
         form.Rule.StartsWith("ZAB-ELECT-", StringComparison.Ordinal);
 
-    /// <summary>Explores a simulation. If a wrong rule makes a state machine throw an exception before the first event,
-    /// the exception counts as a broken invariant.</summary>
+    /// <summary>Explores the states of a simulation. An injected bug can make a state machine throw an exception during
+    /// setup. This method reports that exception as an invariant violation.</summary>
     private static Exploration Begun(Func<Exploration> explore)
     {
         try
@@ -83,16 +83,16 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
     }
 }
 
-/// <summary>A small simulation of a protocol. Any single rule of the protocol can be replaced by a wrong
-/// rule.</summary>
+/// <summary>A small simulation of a protocol, into which a deliberate bug can be injected. The bug can affect any one
+/// of the protocol's rules.</summary>
 /// <param name="Name">The simulation's name in reports.</param>
 /// <param name="Cores">The types of the state machines that run in the simulation.</param>
 /// <param name="Explore">Explores the simulation with the given rules.</param>
 public sealed record ComparedWorld(
     string Name, ImmutableArray<Type> Cores, Func<Rules, ImmutableArray<string>, bool, Bounds, Exploration> Explore)
 {
-    /// <summary>Small simulations that test whether the explorer's state-space reductions hide bugs. Each simulation is
-    /// explored with injected bugs, both with and without the reductions.</summary>
+    /// <summary>Small simulations that test whether state-space reductions make the exhaustive search miss bugs. Each
+    /// simulation gets deliberate bugs, and is then searched with and without the reductions.</summary>
     /// <remarks>Together, these simulations use every simplification.</remarks>
     public static ImmutableArray<ComparedWorld> All { get; } =
     [

@@ -15,9 +15,8 @@ public static class Mutants
         ?? throw new InvalidDataException(
             $"there is no world {of.World}{(of.Mutant is null ? "" : $" with the mutant {of.Mutant}")}");
 
-    /// <summary>Returns the simulation named <c>world</c>, with the bug named <c>mutant</c> injected. If <c>mutant</c>
-    /// is null, no bug is injected. If the commands <c>zoo</c> and <c>zoo --by-harm</c> simulate the bug differently,
-    /// <c>invariant</c> selects one of the two simulations.</summary>
+    /// <summary>Returns the simulation named <c>world</c>, and injects the bug named <c>mutant</c> unless that is null.
+    /// If the bug has two simulation setups, returns the one that checks <c>invariant</c>.</summary>
     /// <remarks>Returns null if a name is unknown.</remarks>
     public static Stage? Stage(string world, string? mutant, string? invariant = null)
     {

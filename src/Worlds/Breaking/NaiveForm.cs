@@ -8,8 +8,8 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>A rule that is made wrong on purpose. For example, the method that carries out the rule does nothing, or
-/// always returns true.</summary>
+/// <summary>A deliberate bug in the method that implements a protocol rule. For example, the faulty method does
+/// nothing, or always returns true.</summary>
 /// <param name="Rule">The number of the rule.</param>
 /// <param name="Method">The method that carries out the rule, and is replaced.</param>
 /// <param name="Name">The name of the mistake, such as <c>nothing</c> or <c>always</c>.</param>
@@ -20,15 +20,14 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     private static readonly ConcurrentDictionary<Type, ILookup<string, (NaiveForm Form, int Rules)>> ByCore = [];
     private static int _calls;
 
-    /// <summary>The state machine class that contains the correct version of the rule.</summary>
+    /// <summary>The state machine class into which this bug is injected.</summary>
     public Type Core => Method.ReflectedType!;
 
-    /// <summary>A generated subclass of the correct state machine, in which one protocol rule is deliberately wrong in
-    /// the way that this object describes.</summary>
+    /// <summary>A generated subclass of the state machine. The subclass contains this deliberate bug.</summary>
     public Type Player => Over(Core);
 
-    /// <summary>The name that identifies this deliberately wrong rule in saved runs, such as
-    /// <c>ZAB-SYNC-9/AnswerNewLeader/nothing</c>.</summary>
+    /// <summary>The name of this generated bug, such as <c>ZAB-SYNC-9/AnswerNewLeader/nothing</c>. Saved runs refer to
+    /// the bug by this name.</summary>
     public string Id => $"{Rule}/{Method.Name}/{Name}";
 
     /// <summary>Describes in words how this deliberately wrong version of a rule behaves.</summary>
@@ -49,8 +48,8 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
         [.. (cores ?? Cores).SelectMany(core => FormsIn(core)[rule]).OrderBy(f => f.Rules)
             .ThenBy(f => Emitted.IsStep(f.Form.Method.ReturnType)).Select(f => f.Form)];
 
-    /// <summary>Returns the ids of the protocol rules in a state machine for which this class can generate a
-    /// deliberately wrong version.</summary>
+    /// <summary>Returns the ids of the protocol rules into which this class can inject a bug. Only rules of the state
+    /// machine <c>core</c> are listed.</summary>
     public static IEnumerable<string> RulesOf(Type core) => FormsIn(core).Select(forms => forms.Key);
 
     /// <summary>Finds a deliberately wrong version of a protocol rule by its name. Returns null if no version has this
@@ -61,8 +60,8 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     /// <summary>The types of all state machines that run in at least one simulation.</summary>
     public static ImmutableArray<Type> Cores => [.. WorldCatalog.All.SelectMany(w => w.Cores).Distinct()];
 
-    /// <summary>Generates a subclass of <c>parent</c> that overrides one protocol rule with this wrong version. The
-    /// parent class may already contain other wrong rules.</summary>
+    /// <summary>Generates a subclass of <c>parent</c> that injects this deliberate bug by overriding one protocol rule.
+    /// The parent class may already contain other injected bugs.</summary>
     public Type Over(Type parent)
     {
         lock (Subclasses) return Subclasses.GetOrAdd((this, parent), key => Emit(key.Parent));

@@ -7,7 +7,7 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>Describes how a simulation detected a protocol rule that was made wrong on purpose.</summary>
+/// <summary>Describes how a simulation detected a deliberate bug in a protocol rule.</summary>
 /// <param name="Broken">The known bug or the wrong version that replaced the rule.</param>
 /// <param name="World">The name of the simulation in which the check noticed the wrong rule.</param>
 /// <param name="Kept">The shortened run that breaks an invariant, or null.</param>
@@ -28,7 +28,7 @@ public static partial class RuleBreaking
     public static ImmutableArray<string> Areas { get; } =
         [.. Breakable.Select(r => r[..r.IndexOf('-', StringComparison.Ordinal)]).Distinct()];
 
-    /// <summary>Returns the known bugs in which the given rule is wrong.</summary>
+    /// <summary>Returns the known bugs that violate the given protocol rule.</summary>
     /// <remarks>The bugs that the specification names for this rule come first.</remarks>
     public static ImmutableArray<ZooBug> BugsOf(string rule, string why)
     {
@@ -65,8 +65,8 @@ public static partial class RuleBreaking
             : [.. RuleRecorder.RuleMethods(type).Where(m => m.Method.DeclaringType!.Assembly == type.Assembly)
                 .SelectMany(m => m.Rules).Distinct()];
 
-    /// <summary>Tries deliberately wrong versions of a protocol rule until one of them breaks an invariant. Returns how
-    /// the checks detected the wrong version, or null if they detected none.</summary>
+    /// <summary>Injects one bug after another into a protocol rule, until a simulation violates an invariant. Returns
+    /// how the bug was detected, or null if no bug was detected.</summary>
     /// <remarks>If no invariant is broken, the result may name a situation that runs no longer reach.</remarks>
     /// <param name="rule">The number of the rule.</param>
     /// <param name="why">The text below the rule in the specification, which may name bugs.</param>
@@ -123,8 +123,8 @@ public static partial class RuleBreaking
         new(NaiveForm.Named(stage.Mutant!)!.About, stage.World, Counterexample.Of(stage, stage.Shrink(found), "break"),
             null);
 
-    /// <summary>Returns a coverage goal that the correct protocol reaches often, but the deliberately broken protocol
-    /// never reaches. Returns null if there is none.</summary>
+    /// <summary>Returns a coverage goal that simulations often reach with the correct code, but never with the injected
+    /// bug. Returns null if there is no such goal.</summary>
     private static string? Lost(SimulationResult broken, SimulationResult right) =>
         right.Reached.FirstOrDefault(g => g.Value >= 15 && broken.Reached[g.Key] == 0).Key;
 

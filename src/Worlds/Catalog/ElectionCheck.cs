@@ -25,8 +25,8 @@ public sealed record ElectionCheck(string Name, string Faults, int Crashes, bool
         () => $"every election ends: 3 servers, no limit on rounds or timers, {Faults}",
         3, variant => Start(variant.Rules), typeof(Peer));
 
-    /// <summary>Returns the simulation for the command <c>explore</c>, with servers that follow the given
-    /// rules.</summary>
+    /// <summary>Creates an election simulation that the command <c>explore</c> can run. Its servers use the given
+    /// protocol rules.</summary>
     public ExploredWorld With(Rules rules) => new(Name, World.About,
         request => Explore(rules, request.Seed, request.Bounds), tells => World.Unguarded(new(rules, [], tells)));
 

@@ -10,8 +10,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>Creates the entries for the catalog of simulations. Each entry can start its simulation with correct or
-/// deliberately wrong protocol rules.</summary>
+/// <summary>Creates the entries for the catalog of simulations. Each entry can start its simulation with or without
+/// deliberate bugs.</summary>
 public static class Entries
 {
     /// <summary>Creates the catalog entry for a simulated ZAB ensemble. The optional <c>note</c> is appended to the
@@ -46,8 +46,8 @@ public static class Entries
                 OnlyKills = limits.OnlyKills, LostAnswers = limits.LostAnswers,
             }), typeof(Replica), typeof(Oracle)) with { Proof = Proof.Invariants };
 
-    /// <summary>Creates the catalog entry for a simulated partition whose leaders are chosen by the controller's state
-    /// machine.</summary>
+    /// <summary>Creates an entry in the catalog of simulations. The entry's simulation runs one partition together with
+    /// the controller, which elects the partition's leaders.</summary>
     public static WorldEntry Cluster(string name, Func<Rules, ClusterSetup> setup)
     {
         var limits = setup(Rules.True);
@@ -71,8 +71,8 @@ public static class Entries
         }), typeof(Coordinator)) with { Proof = Proof.AllStates };
 }
 
-/// <summary>Configures how a simulated ZAB server reads its disk after a restart. A real server reads its disk outside
-/// the state machine, so the simulation has to imitate that code.</summary>
+/// <summary>Configures how a simulated ZAB server reads its disk after a restart. The simulation has to imitate this
+/// step, because the production code for it isn't part of the state machine.</summary>
 public class Recovery
 {
     /// <summary>Whether a restarted server calls fsync on the data that it has read from its files, as the rule

@@ -7,7 +7,7 @@ using Reference.Worlds.Services;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The simulations whose states the command <c>explore</c> can visit.</summary>
+/// <summary>The simulations that are available to the <c>explore</c> command.</summary>
 public static class ExploredWorlds
 {
     public static ImmutableArray<ExploredWorld> All { get; } =
@@ -200,7 +200,7 @@ public static class ExploredWorlds
                 setup: new(InitLimit: 4, 2, 0, 0, 0, LongestPause: 12))),
     ];
 
-    /// <summary>All simulations that the explorer finishes within a few minutes.</summary>
+    /// <summary>The simulations that take at most a few minutes to explore.</summary>
     public static ImmutableArray<ExploredWorld> Short => [.. All.Where(w => !w.IsLong)];
 
     /// <summary>Describes the simulation of an ensemble, so that the command <c>explore</c> can visit its
@@ -210,8 +210,8 @@ public static class ExploredWorlds
         // A ZabSetup caches state machines. Each run gets a copy of the ZabSetup, so that runs don't share the cache.
         _ => new Stage<ZabWorld>(() => ZabWorld.Start(setup with { })) { World = name, Nodes = setup.Servers });
 
-    /// <summary>Describes the simulation of a partition. The simulation has no controller, and chooses the leaders
-    /// itself.</summary>
+    /// <summary>Creates the catalog entry for a simulation of one partition. The simulation appoints leaders directly,
+    /// without a controller.</summary>
     private static ExploredWorld Of(string name, string says, IsrSetup setup) => new(name, says,
         request =>
             Explorer.Run(

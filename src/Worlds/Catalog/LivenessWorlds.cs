@@ -24,8 +24,8 @@ public static class LivenessWorlds
                     : EnsembleWorlds.Disk(2, 1))], Judged = judged.IsDefault ? [] : judged,
         }), schedules);
 
-    /// <summary>Creates the simulation <c>start</c>. The servers of a new ensemble start one after the other. If no
-    /// fault happens, all servers must soon serve clients.</summary>
+    /// <summary>Creates the simulation named <c>start</c>, in which the servers of a new ensemble come up one by one.
+    /// Unless a fault happens, all servers must soon serve clients.</summary>
     public static HealWorld Start(Func<PeerSettings, Peer> rules, ImmutableArray<string> judged) =>
         new(EnsembleWorlds.Zab(rules, crashes: 0, breaks: 0, proposals: 0, snapshots: 0, judged: judged), Schedules: 2);
 

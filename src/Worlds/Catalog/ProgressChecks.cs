@@ -23,7 +23,7 @@ public static class ProgressChecks
 {
     private const int Runs = 40, StepsPerRun = 100, MostStates = 30_000, LongSessionMs = 10_000;
 
-    /// <summary>Simulations for the command <c>walk</c>, in which a system must recover from random faults.</summary>
+    /// <summary>The simulations that test recovery from random faults. The command <c>walk</c> runs them.</summary>
     public static ImmutableArray<WorldEntry> Recoveries { get; } =
     [
         WorldEntry.Of("heal-partition", Areas.Replicas,
@@ -52,7 +52,7 @@ public static class ProgressChecks
             typeof(Replica), typeof(Controller), typeof(Registrar), typeof(ControllerFence)),
     ];
 
-    /// <summary>The simulations that the command <c>explore</c> searches for livelocks and deadlocks.</summary>
+    /// <summary>The simulations in which the command <c>explore</c> looks for livelocks and deadlocks.</summary>
     public static ImmutableArray<ExploredWorld> Explored { get; } =
     [
         ElectionCheck.OneCrash.With(Rules.True),
@@ -66,7 +66,7 @@ public static class ProgressChecks
         (ElectionCheck.SilentFailure with { Name = "election-livelock" }).With(Rules.True.With(typeof(KeepsOldVote)))
             with { Says = "election-ends-silent, but a server keeps its old vote in a later round", HasBug = true };
 
-    /// <summary>All short searches for runs in which a protocol gets stuck. If the protocol is correct, each search
+    /// <summary>The quick liveness checks, which look for runs in which a protocol gets stuck. A check that passes
     /// takes about a second.</summary>
     public static ImmutableArray<ProgressCheck> All { get; } =
     [
@@ -76,7 +76,7 @@ public static class ProgressChecks
         .. Recoveries.Select(Simulated),
     ];
 
-    /// <summary>Returns the simulation from <see cref="Recoveries"/> that has the given name.</summary>
+    /// <summary>Looks up a simulation by name in <see cref="Recoveries"/>.</summary>
     public static WorldEntry Recovery(string name) => Recoveries.Single(world => world.Name == name);
 
     private static ProgressCheck Simulated(WorldEntry world) => new(world, (rules, seed) =>

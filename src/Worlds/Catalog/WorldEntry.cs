@@ -3,7 +3,7 @@ using Reference.Worlds.Ensembles;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The settings that can differ between two uses of the same simulation.</summary>
+/// <summary>The options for running a simulation, such as which bugs to inject and which invariants to check.</summary>
 /// <param name="Rules">Creates the state machines, whose rules may be wrong on purpose.</param>
 /// <param name="Judged">The invariants to evaluate. If the list is empty, all invariants are evaluated.</param>
 /// <param name="Tells">Whether the simulation must describe each event in words, which takes time.</param>
@@ -21,12 +21,12 @@ public static class Areas
 /// <summary>Says what is proved if an exhaustive search of a simulation finds no invariant violation.</summary>
 public enum Proof
 {
-    /// <summary>An exhaustive search of this simulation proves nothing, because the search may treat states with
-    /// different histories as equal. The simulation is meant for random runs.</summary>
+    /// <summary>The simulation is meant for random runs only. An exhaustive search would prove nothing, because it
+    /// could mistake a new state for one that it has already visited.</summary>
     Nothing,
 
-    /// <summary>The search proves that no run violates an invariant. It skips only states that are irrelevant to the
-    /// invariants.</summary>
+    /// <summary>An exhaustive search of the simulation proves that no run violates an invariant. The search may skip
+    /// states that are irrelevant to the invariants.</summary>
     Invariants,
 
     /// <summary>The search has visited every reachable state of the simulation.</summary>

@@ -32,14 +32,15 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <summary>The maximum number of times that the disk of a stopped broker loses records in one run.</summary>
     public int DiskLosses { get; init; }
 
-    /// <summary>Whether controllers notice that a stopped broker refuses connections.</summary>
+    /// <summary>Whether the simulation lets a controller detect a stopped broker through a refused
+    /// connection.</summary>
     public bool Refuses { get; init; }
 
     /// <summary>Whether a leader that changes the ISR also creates a znode to inform the controller.</summary>
     public bool LeavesNotes { get; init; }
 
-    /// <summary>Whether a controller reads several znodes one after the other. Other servers may then change a znode
-    /// between two reads.</summary>
+    /// <summary>Whether the simulation splits a controller's read of several znodes into one step per znode. If so,
+    /// znodes can change between the steps.</summary>
     public bool ReadsOneByOne { get; init; }
 
     /// <summary>Whether the explorer saves time by skipping runs that can't reveal any further bugs.</summary>
@@ -65,11 +66,11 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <summary>The rules by which a broker accepts or refuses a controller's requests.</summary>
     public ControllerFence Fence { get; private init; } = Rules.New<ControllerFence>();
 
-    /// <summary>Returns whether the invariant with the given number is checked.</summary>
+    /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
     public bool Judges(string invariant) => Partition.Judges(invariant);
 
-    /// <summary>Returns a copy of these settings that uses the correct implementations of the controller, of broker
-    /// registration and of controller fencing.</summary>
+    /// <summary>Returns a copy of these settings with no injected bugs in the code for the controller, broker
+    /// registration and controller fencing.</summary>
     internal ClusterSetup Corrected()
     {
         var correct = new ClusterSetup(Rules.True, Partition, Controllers);
@@ -90,8 +91,8 @@ public sealed partial record RequestUnderWay(
     int From, int To, [NotInFingerprint("the field Hash replaces it")] ControllerRequest Request,
     int Correlation, bool IsAwaited, ulong Hash) : IFingerprinted;
 
-/// <summary>The state of a simulated broker, except for its replica: the broker's session, registration and
-/// controller.</summary>
+/// <summary>A simulated broker's ZooKeeper session, registration and controller state. The broker's partition replica
+/// is stored separately.</summary>
 /// <param name="Session">The session that the broker believes to have, or 0.</param>
 /// <param name="Control">The state of the broker's controller.</param>
 /// <param name="Requests">The controller's requests that are in flight to the ensemble, in the order of their

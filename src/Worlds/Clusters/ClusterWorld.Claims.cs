@@ -40,7 +40,8 @@ public sealed partial record ClusterWorld
         return this with { _broken = broken };
     }
 
-    /// <summary>Compares a controller's command to lead or follow with the partition state in the ensemble.</summary>
+    /// <summary>Checks the partition state in a controller's LeaderAndIsr request against the state that is stored in
+    /// ZooKeeper.</summary>
     /// <remarks>A replaced controller isn't checked, because its successor may have deleted the topic.</remarks>
     private ClusterWorld JudgeCommand(Send send)
     {
@@ -61,7 +62,7 @@ public sealed partial record ClusterWorld
                 ?? Judge(ClusterInvariants.LogsAreDeletedOnlyWithTheirTopic, isWanted, _ => LogDeleted(i)) };
     }
 
-    /// <summary>Finishes an event of the simulation: passes the ensemble's new data to the replicas, and checks all
+    /// <summary>Runs after each simulated event. Tells the replicas what has changed in ZooKeeper, and checks all
     /// invariants.</summary>
     private ClusterWorld Settled(ClusterWorld before)
     {

@@ -5,7 +5,8 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Draws the cluster: adds controllers, sessions and registrations to the picture of the partition.</summary>
+/// <summary>Draws the simulated cluster: its partition, its controllers, and the brokers' sessions and registrations in
+/// ZooKeeper.</summary>
 public sealed partial record ClusterWorld
 {
     private const int RequestsShown = 3;

@@ -6,8 +6,8 @@ using Step =
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Reduces the number of states that the explorer must visit in the cluster simulation. If no server is
-/// affected by the timing of an event, the simulation executes that event immediately.</summary>
+/// <summary>Reduces the number of states to explore in the cluster simulation. An event is executed immediately if its
+/// timing makes no difference to any server.</summary>
 /// <remarks>See spec/exploration.md.</remarks>
 public sealed partial record ClusterWorld
 {
@@ -63,8 +63,8 @@ public sealed partial record ClusterWorld
         _ => false,
     };
 
-    /// <summary>Removes the cluster metadata from a controller's requests. Only the brokers' metadata caches need this
-    /// data, and simulated brokers have no such caches.</summary>
+    /// <summary>Removes the cluster metadata from a controller's requests. Simulated brokers don't need the metadata,
+    /// because they have no metadata cache.</summary>
     /// <remarks>The requests themselves stay, because they delay later requests.</remarks>
     private Step Bared(Step step)
     {

@@ -14,8 +14,8 @@ public sealed partial record ClusterWorld
 {
     private ClusterWorld With(int i, ClusterBroker broker) => this with { _now = _now.SetItem(i, broker) };
 
-    /// <summary>Simulates an event that affects the partition's replicas, such as the crash of a broker. A crash also
-    /// stops the controller on that broker.</summary>
+    /// <summary>Simulates an event that affects the partition's replicas, such as the crash of a broker. If the crashed
+    /// broker was the controller, the controller stops too.</summary>
     private ClusterWorld? DataAfter(Move move)
     {
         if (_data.After(move) is not { } after) return null;
@@ -79,8 +79,8 @@ public sealed partial record ClusterWorld
         return (this with { _trail = Line(line) }).Stores(Stored.End(session) with { Zxid = Stored.Zxid }, gone);
     }
 
-    /// <summary>Makes the simulated ensemble execute a controller's oldest pending request. If a request to set a watch
-    /// is followed by a read of a watched znode, both run in one step.</summary>
+    /// <summary>Makes the simulated ensemble execute a controller's oldest pending request. If that request sets a
+    /// watch and the next request reads the watched znode, both run in one step.</summary>
     private ClusterWorld Serves(int i)
     {
         var broker = Broker(i);
@@ -119,7 +119,7 @@ public sealed partial record ClusterWorld
         _ => false,
     };
 
-    /// <summary>The ensemble carries out the oldest request of a replica.</summary>
+    /// <summary>Lets the simulated ZooKeeper ensemble carry out a replica's oldest pending request.</summary>
     private ClusterWorld StoreTakes(int i)
     {
         switch (_data.Broker(i).ToStore[0])
@@ -365,8 +365,8 @@ public sealed partial record ClusterWorld
         return (ErrorCode)refused;
     }
 
-    /// <summary>Removes in-flight requests that can have no effect, because the receiving broker would refuse them and
-    /// no controller awaits a response.</summary>
+    /// <summary>Removes in-flight requests that can have no effect. A request has no effect if its recipient would
+    /// refuse it and no controller is waiting for the response.</summary>
     /// <remarks>The other requests get small numbers.</remarks>
     private ClusterWorld WithoutVainRequests()
     {

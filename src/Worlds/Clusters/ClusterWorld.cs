@@ -269,8 +269,8 @@ public sealed record StoreView(
     [NotInFingerprint("only the mzxid of a partition's state becomes an epoch", Part = "Entries.Value.Mzxid")]
     MetadataStore Store) : IFingerprinted
 {
-    /// <summary>Adds the simulated ensemble's znodes to a fingerprint. Zxids are included only for broker registrations
-    /// and partition states.</summary>
+    /// <summary>Adds the simulated ensemble's znodes to a hash of the state. A znode's zxid is included only if the
+    /// znode holds a broker registration or a partition state.</summary>
     public void AddTo(ref Fingerprint f)
     {
         foreach (var (key, node) in Store.Entries)
@@ -295,7 +295,7 @@ public sealed class ClusterMemory(ulong seed)
     /// <summary>The seed of the fingerprints.</summary>
     public ulong Seed => seed;
 
-    /// <summary>Stores equal states of a broker only once, to save memory.</summary>
+    /// <summary>A pool of broker states. Equal states share one object, to save memory.</summary>
     public Interned<ClusterBroker> Brokers { get; } = new(seed);
 
     /// <summary>The states of the simulated ensemble's znodes. Equal states are stored only once, to save

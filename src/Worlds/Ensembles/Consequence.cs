@@ -4,7 +4,7 @@ using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Describes one result of a server's step, for example that the server now leads.</summary>
+/// <summary>Describes one thing that a server does in a simulation step, such as becoming the leader.</summary>
 /// <param name="Verb">The verb that says what the server does, in its base form, such as "commit".</param>
 /// <param name="Rest">The words that follow the verb, such as "1.1" in "commit 1.1".</param>
 /// <param name="Text">The long description that the command-line output shows.</param>

@@ -24,8 +24,8 @@ internal sealed class Deviation(NodeState before, Step wrong, Step right)
         }
     }
 
-    /// <summary>An acknowledgement that the buggy server sends before its disk writes finish, and that a correct server
-    /// wouldn't send. Null if there is no such acknowledgement.</summary>
+    /// <summary>A premature acknowledgement caused by an injected bug, or null if there is none. An acknowledgement is
+    /// premature if a correct server would wait for a disk write before sending it.</summary>
     public Send? EarlyAck => wrong.State.Outstanding.Writes.IsEmpty ? null : wrong.Effects.Except(right.Effects)
         .OfType<Send>().FirstOrDefault(send => send.Message is Ack
             || (send.Message is AckNewLeader or AckEpoch && !right.Effects.OfType<Send>().Any()));
@@ -43,8 +43,8 @@ internal sealed class Deviation(NodeState before, Step wrong, Step right)
             ? $"becomes {wrong.State}; a correct server becomes {right.State}" : Brief();
     }
 
-    /// <summary>Returns a short phrase, such as "acknowledges from memory", that says how a buggy server's step differs
-    /// from a correct one. The phrase is displayed after the server's name.</summary>
+    /// <summary>Describes in a few words what a buggy server did wrong in this step, such as skipping a transaction.
+    /// The text is displayed after the server's name.</summary>
     public string Brief()
     {
         if (EarlyAck is not null) return "acknowledges from memory";

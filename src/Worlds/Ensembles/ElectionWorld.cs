@@ -36,12 +36,13 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
     public static ProgressProperty<ElectionWorld> Ends { get; } =
         Liveness.ElectionsEnd.Of<ElectionWorld>(w => w.Servers.Select(s => s.State).OfType<NodeState>());
 
-    /// <summary>Whether server 3 fails without closing its connections, like a machine that loses power. Of the servers
-    /// that voted for server 3, only one notices the failure.</summary>
+    /// <summary>Whether server 3 fails without closing its connections, like a machine that loses power. If so, only
+    /// one of its supporters in the election notices the failure.</summary>
     [NotInFingerprint("the same in every state of a run")]
     public bool FailsSilently { get; init; }
 
-    /// <summary>Always null, because other simulations check the invariants of elections.</summary>
+    /// <summary>Always null, because this simulation checks no invariants. Other simulations check the invariants of
+    /// leader election.</summary>
     public Broken? Broken => null;
 
     /// <inheritdoc/>
@@ -83,8 +84,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         return f.Value;
     }
 
-    /// <summary>Simulates an event, and then delivers all urgent messages (see <see cref="Urgent"/>). Returns the event
-    /// and the deliveries, each with the resulting state.</summary>
+    /// <summary>Simulates an event, and then delivers the messages that must not be delayed (see <see cref="Urgent"/>).
+    /// Returns each of these moves together with the state after it.</summary>
     /// <remarks>The event and the deliveries form one simulation step. As separate steps, the deliveries would briefly
     /// disable all other events, so a run that postpones those events forever would count as fair.</remarks>
     private IEnumerable<(Move Move, ElectionWorld After)> WithUrgentDeliveries(Move first)
@@ -109,8 +110,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         _ => Crashed(move.Owner, LocalMove.Lose).Do(move.Owner, LocalMove.Start),
     };
 
-    /// <summary>Returns a message delivery that must not be delayed, or null if there is none. A message must not be
-    /// delayed if another is queued behind it, or if the receiving server isn't allowed to vote.</summary>
+    /// <summary>Returns a message delivery that the simulation must perform at once, or null. A delivery is urgent if
+    /// more messages are queued behind it, or if the receiver isn't allowed to vote.</summary>
     private Move? Urgent()
     {
         for (var to = 0; to < Size; to++)
@@ -142,8 +143,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
     private ElectionWorld Crashed(int i, LocalMove how) =>
         (this with { Links = Links.Crash(i, keep: false), Crashes = Crashes + 1 }).Do(i, how);
 
-    /// <summary>Stops server 3. Only the server <c>witness</c> learns that its connection to server 3 is
-    /// gone.</summary>
+    /// <summary>Crashes server 3. Of the two remaining servers, only the one with the index <c>witness</c> notices the
+    /// broken connection.</summary>
     private ElectionWorld Vanished(int witness)
     {
         var crashed = Crashed(Favourite, LocalMove.Crash);

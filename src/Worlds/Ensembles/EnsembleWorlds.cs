@@ -36,8 +36,8 @@ public static class EnsembleWorlds
         new(servers, crashes, breaks, proposals, 0, rules ?? (settings => new Peer(settings))) { Grain = Grain.Full,
             Rounds = rounds, Epochs = epochs, TimeOuts = timeOuts, Judged = judged.IsDefault ? [] : judged };
 
-    /// <summary>Returns the settings of an election between servers with different transactions. Only the election
-    /// itself is simulated.</summary>
+    /// <summary>Returns the settings for a simulation that covers only a leader election. By default, the servers' logs
+    /// aren't all the same.</summary>
     public static ZabSetup Election(Func<PeerSettings, Peer>? rules = null, int rounds = 1, int crashes = 1,
         int timeOuts = 0, ImmutableArray<Durable> disks = default, ImmutableSortedSet<int>? late = null,
         ImmutableArray<string> judged = default) =>

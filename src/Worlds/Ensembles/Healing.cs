@@ -62,13 +62,13 @@ public static class Healing
     /// healthy ensemble must recover without waiting for such alarms.</summary>
     private static bool IsLong(Alarm alarm) => Lengths[(int)alarm] > 1 && alarm != Alarm.Heartbeat;
 
-    /// <summary>Lets an ensemble recover without further faults. Events happen in a fixed order, or in a random order
-    /// if there is a seed.</summary>
+    /// <summary>Lets a simulated ensemble recover, with no new faults. If <c>seed</c> is given, events happen in a
+    /// random order. Otherwise, their order is fixed.</summary>
     public static Healed Heal(ZabWorld world, ulong? seed = null, bool tell = false) =>
         new Cure(world, seed, tell).Run(Limit, int.MaxValue);
 
-    /// <summary>Measures how long a simulated ensemble takes to recover. The time limit exceeds the servers' longest
-    /// timeout, so that even a slow recovery can finish.</summary>
+    /// <summary>Measures how long a simulated ensemble takes to recover. To let even a slow recovery finish, the
+    /// simulation may run for twice the servers' longest timeout.</summary>
     internal static Healed HealLate(ZabWorld world, ulong? seed) =>
         new Cure(world, seed, tell: false).Run(2 * Lengths.Max() * RoundsATimeout, mostEvents: 3000);
 
@@ -108,8 +108,8 @@ public static class Healing
         /// speed of the given server's clock.</summary>
         private int RoundsOf(int server, int alarm) => Lengths[alarm] * _pace[server];
 
-        /// <summary>Chooses a random remaining time for an alarm that is already set when the simulated recovery
-        /// begins.</summary>
+        /// <summary>Randomly chooses how soon a server's alarm rings. This method handles alarms that were set before
+        /// the simulated ensemble began to recover from its faults.</summary>
         /// <remarks>Half of the long alarms ring during the recovery, where they do most harm.</remarks>
         private int LeftOver(int server, int alarm)
         {
@@ -139,8 +139,7 @@ public static class Healing
             return new(promise.Rule, promise.Claim, $"no recovery within {Timeouts} election timeouts: {servers}");
         }
 
-        /// <summary>Returns the time at which the next alarm rings, counted in rounds of the simulation. Nothing
-        /// happens before this time.</summary>
+        /// <summary>Returns the number of the next simulation round in which a server's timer fires.</summary>
         private int NextRing(int limit)
         {
             var next = limit;
@@ -196,8 +195,8 @@ public static class Healing
             return moves;
         }
 
-        /// <summary>Gives the leader a new transaction as soon as all servers follow this leader. The ensemble has
-        /// recovered when all servers have delivered the transaction.</summary>
+        /// <summary>Makes the leader propose a test transaction once all other servers follow it. The ensemble counts
+        /// as recovered from its faults when every server has delivered this transaction.</summary>
         /// <remarks>If another leader takes over before that, it gets another transaction.</remarks>
         private void Ask()
         {
@@ -224,8 +223,8 @@ public static class Healing
             return states;
         }
 
-        /// <summary>Carries out an event if it is still possible. If the event sets alarms, this method also computes
-        /// when they must ring.</summary>
+        /// <summary>Carries out a simulated event, unless it has become impossible. Computes the deadline of each timer
+        /// that the event sets.</summary>
         /// <remarks>The server's other alarms are removed meanwhile, so that the result shows which alarms the event
         /// sets.</remarks>
         private void Do(Move move)

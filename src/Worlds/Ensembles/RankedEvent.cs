@@ -2,7 +2,7 @@ using Reference.Checking;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Says how much an event helps a user to understand a step.</summary>
+/// <summary>How important it is to show an event in the diagram of a simulated run.</summary>
 internal enum Importance
 {
     /// <summary>Pictures never show the event.</summary>
@@ -16,7 +16,8 @@ internal enum Importance
     Essential,
 }
 
-/// <summary>An event with its importance. A picture has room only for the most important events of a step.</summary>
+/// <summary>A simulation event, ranked by importance. Diagrams have limited room, so they label only the most important
+/// events of each step.</summary>
 internal sealed record RankedEvent(RunEvent Event, Importance Importance)
 {
     private const int RowsOfAStep = 3;
@@ -25,8 +26,8 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
         Importance importance = Importance.None, int from = 0) =>
         new(new(0, kind, node, from, text, []) { Brief = brief }, brief is null ? Importance.None : importance);
 
-    /// <summary>Sets the given step number on each event, and removes the diagram label from all but the most important
-    /// events.</summary>
+    /// <summary>Prepares the events of one simulation step for a diagram. All events get the given step number, but
+    /// only the most important ones keep their labels.</summary>
     public static IEnumerable<RunEvent> Numbered(IReadOnlyList<RankedEvent> events, int number)
     {
         var shown = Enumerable.Range(0, events.Count).Where(at => events[at].Importance != Importance.None)
@@ -36,8 +37,8 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
             e.Event with { Move = number, Brief = shown.Contains(at) ? e.Event.Brief : null });
     }
 
-    /// <summary>Returns a copy of the list that keeps only the first report of a violated protocol rule (an event of
-    /// kind <c>Difference</c>). All other kinds of events are kept.</summary>
+    /// <summary>Returns the given events without repeated reports of rule violations. Of the events of kind
+    /// <c>Difference</c>, only the first is kept.</summary>
     public static List<RankedEvent> WithOneDifference(List<RankedEvent> events)
     {
         var first = events.FindIndex(e => e.Event.Kind == RunEventKind.Difference);

@@ -14,7 +14,8 @@ public sealed record StandingEnsemble(ZabWorld Ensemble, int TimeOuts, int Rings
     private static readonly int Ring = ZabWorld.Kinds.ToList().IndexOf("ring"), TimeOut = ZabWorld.Kinds.ToList()
         .IndexOf("!time out");
 
-    /// <summary>The alarms that matter while a server leads or follows, as a bit mask.</summary>
+    /// <summary>A bit mask of the timers that a leader or follower uses: the heartbeat, the quorum check, and the
+    /// timeout for a silent leader.</summary>
     private const int OfATerm = 1 << (int)Alarm.Heartbeat | 1 << (int)Alarm.QuorumCheck | 1 << (int)Alarm.LeaderSilent;
 
     /// <inheritdoc/>

@@ -37,8 +37,8 @@ public sealed record TimedSetup(int InitLimit, int SyncLimit, int MessageTicks, 
     /// quorum.</remarks>
     public int LeaderPeriod => 2 * TicksOf(Alarm.QuorumCheck) + MessageTicks + 1;
 
-    /// <summary>The time limit, in ticks, for a follower to stop following a dead leader (ZAB-TIME-3). This limit
-    /// applies once the follower serves clients.</summary>
+    /// <summary>The number of ticks within which a follower must give up on a dead leader (ZAB-TIME-3). Applies to
+    /// followers that already serve clients.</summary>
     /// <remarks>The dead leader's last message arrives, and then the leader is silent.</remarks>
     public int ServingPeriod => MessageTicks + 1 + TicksOf(Alarm.LeaderSilent);
 

@@ -25,7 +25,7 @@ public sealed partial record TimedZab
     private ImmutableSortedSet<NodeId> Members => Ensemble.Observed.Members;
 
     /// <summary>Checks all invariants in the state <c>next</c>. The parameter <c>stepped</c> is the index of the server
-    /// that took the last step, or −1.</summary>
+    /// that has just taken a step, or −1 if no server has.</summary>
     private TimedZab Judged(TimedZab next, int stepped)
     {
         var n = Clocks.Length;

@@ -50,8 +50,8 @@ public sealed partial record TimedZab(
     [NotInFingerprint("only a goal reads this time, and everything else depends on the time that is left")]
     public int Now { get; private init; }
 
-    /// <summary>Creates the simulation from an ensemble whose servers already have a leader. All timeouts start when
-    /// the simulation starts.</summary>
+    /// <summary>Adds clocks to a simulated ensemble that already has a leader. Every timer starts with its full
+    /// timeout.</summary>
     public static TimedZab Of(ZabWorld standing, TimedSetup setup)
     {
         var n = standing.Servers.Length;
@@ -235,8 +235,8 @@ public sealed partial record TimedZab(
     }
 }
 
-/// <summary>The clock of a server, with the time that is left until its alarms ring and its writes are on
-/// disk.</summary>
+/// <summary>A simulated server's clock. It counts down the ticks until the server's timers fire and its disk writes
+/// finish.</summary>
 /// <param name="Ahead">1 if this clock is a tick ahead of the slowest clock, and otherwise 0.</param>
 /// <param name="Left">The number of ticks until each alarm rings, if it is set.</param>
 /// <param name="Disk">The number of ticks that the writes in flight may still take.</param>
@@ -248,8 +248,8 @@ public sealed partial record TimedZab(
 public sealed record ServerClock(int Ahead, ImmutableArray<int> Left, int Disk, bool IsPaused, int PausedFor,
     int PausesFor, int Alone)
 {
-    /// <summary>Adds a server's clock to the hash of the simulation's state. Times that can't affect the rest of the
-    /// run are left out.</summary>
+    /// <summary>Adds a server's clock and deadlines to the hash of the simulation's state. Omits deadlines that can't
+    /// affect the rest of the run.</summary>
     /// <remarks>These are the times of alarms that aren't set and of an idle disk.</remarks>
     public void AddTo(ref Fingerprint f, int alarms, bool isIdle)
     {

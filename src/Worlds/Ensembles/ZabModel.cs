@@ -12,8 +12,8 @@ public struct ZabVector
     private int _first;
 }
 
-/// <summary>Lets the explorer visit every state of a simulated ensemble. This model stores numbers instead of objects,
-/// which makes the exploration fast.</summary>
+/// <summary>Lets the explorer visit every state of a simulated ensemble. For speed, a state refers to its parts, such
+/// as servers and connections, by number.</summary>
 /// <remarks>The model stores each distinct server, connection, message and history once, and gives it a number. It also
 /// remembers the result of each step, so most events cost only a few look-ups. The hash of a state is the sum of its
 /// parts' hashes. So after an event, the model updates the hash only for the parts that changed.</remarks>
@@ -22,15 +22,15 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// <summary>A state with its fingerprint.</summary>
     public struct State
     {
-        /// <summary>One number for each part of the ensemble's state, such as a server or a connection. The number
-        /// identifies the stored value of this part.</summary>
+        /// <summary>The states of the ensemble's parts, such as servers and connections. Each state is represented by
+        /// its index in a lookup table.</summary>
         public ZabVector Parts;
 
         /// <summary>The fingerprint of the state.</summary>
         public ulong Hash;
 
-        /// <summary>The number of the server that must take the next step. The value 0 means that any server can take
-        /// the next step.</summary>
+        /// <summary>The id of the server that must take the simulation's next step, or 0 if there is no
+        /// restriction.</summary>
         public int Turn;
     }
 
@@ -41,8 +41,7 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     private sealed record Local(int Next, (int Peer, int Letter)[] Links, LocalStep Step, Broken? Broken, ulong Reached,
         int Sight);
 
-    /// <summary>The parts of a server's step that the simulation records in order to check invariants about the whole
-    /// run.</summary>
+    /// <summary>A record of one step of a server, reduced to the fields that the invariant checks read.</summary>
     /// <remarks>If a new invariant looks at another field, add that field here.</remarks>
     private sealed class Sight(
         int node,
@@ -142,8 +141,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// <inheritdoc/>
     public ulong Fingerprint(in State state) => state.Hash;
 
-    /// <summary>Describes how many distinct servers, connections, messages and histories the explorer has
-    /// found.</summary>
+    /// <summary>A line of statistics that counts the distinct server states, connection states, messages and histories
+    /// found during the exploration.</summary>
     public string Sizes =>
         $"{_servers.Count:N0} servers, {_links.Count:N0} links, {_letters.Count:N0} messages, {_histories.Count:N0} "
             + $"histories, {_sights.Count:N0} sights";
@@ -230,8 +229,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             budgets.Leader, budgets.TimeOuts, budgets.LostDisks);
     }
 
-    /// <summary>Converts a simulated ensemble into the compact form that the explorer stores. In this form, a number
-    /// stands for each server, connection or other part of the state.</summary>
+    /// <summary>Converts a simulated ensemble into a compact form for the exhaustive search. Each part of the state,
+    /// such as a server or a connection, is represented by a number.</summary>
     public State Of(ZabWorld world)
     {
         var state = new State();
@@ -255,7 +254,7 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         return hash ^ (hash >> 32);
     }
 
-    /// <summary>The state of the ensemble while an event changes it.</summary>
+    /// <summary>A mutable copy of the simulated ensemble's state, used while one event is carried out.</summary>
     private struct Frame(ZabModel model, Scratch scratch, State from) : IZabFrame
     {
         public State Parts = from;
@@ -297,7 +296,7 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
 
         public readonly bool OnlyWrites(int to, int from) => ZabMoves.OnlyWrites(Server(to), Arriving(to, from).Step);
 
-        /// <summary>Returns what a server does when it receives the next packet from another server.</summary>
+        /// <summary>Returns how server <c>to</c> reacts to the next packet from server <c>from</c>.</summary>
         private readonly Local Arriving(int to, int from)
         {
             var link = Parts.Parts[Place(to, from)];

@@ -30,7 +30,7 @@ public interface IZabFrame
     /// <summary>The limits of the simulation.</summary>
     ZabSetup Setup { get; }
 
-    /// <summary>The numbers of faults and proposals that may still happen in this run.</summary>
+    /// <summary>How many more faults and proposals are allowed in this simulated run.</summary>
     ZabBudgets Budgets { get; set; }
 
     /// <summary>The index of the server that must take the next step, or −1 if any server can take the next
@@ -49,15 +49,15 @@ public interface IZabFrame
     /// <summary>Delivers the next packet from one server to another.</summary>
     void Deliver(int to, int from);
 
-    /// <summary>Returns whether a server's only reaction to the next packet will be a disk write, which other servers
-    /// can't observe.</summary>
+    /// <summary>Returns whether server <c>to</c> will do nothing but write to its disk when it gets the next packet
+    /// from server <c>from</c>. Other servers can't observe such a write.</summary>
     bool OnlyWrites(int to, int from);
 
     /// <summary>Carries out an event that concerns only one server.</summary>
     void Do(int i, LocalMove move, int number);
 
-    /// <summary>Records whether a server takes part in the current round. A new round begins each time that the
-    /// simulation appoints a leader.</summary>
+    /// <summary>Records whether server <c>i</c> has joined the leader that the simulation appointed most
+    /// recently.</summary>
     void Joins(int i, bool joined);
 
     /// <summary>Carries out an event on the connection between two servers.</summary>
@@ -90,7 +90,7 @@ public static class ZabMoves
     public const int Deliver = 0, Persist = 1, Connect = 2, Propose = 3, Ring = 4, TimeOut = 5, Crash = 6, Restart = 7,
         Break = 8, Snap = 9, SnapDone = 10, Name = 11, Follow = 12;
 
-    /// <summary>Marks a crash after which the server's disk is empty.</summary>
+    /// <summary>The code for a simulated crash that also erases the server's disk.</summary>
     internal const int EmptyDisk = 2;
 
     /// <summary>The names of the kinds of event. The names of faults begin with '!'.</summary>
@@ -130,8 +130,8 @@ public static class ZabMoves
         return isNoted && !(input is Persisted && step.Effects.IsEmpty);
     }
 
-    /// <summary>Returns whether a step only made a server write to its disk. No other server notices such a
-    /// step.</summary>
+    /// <summary>Returns whether a server's step started a disk write and did nothing that other servers could
+    /// notice.</summary>
     public static bool OnlyWrites(ZabServer before, LocalStep local) =>
         local.Next.Pending.Count > before.Pending.Count && !IsNoticed(local, isNoted: false);
 
@@ -171,8 +171,8 @@ public static class ZabMoves
         }
     }
 
-    /// <summary>Returns whether the simulation skips both elections and redundant events. For example, breaking a
-    /// connection is redundant, because a timeout has the same effect.</summary>
+    /// <summary>Returns whether the simulation runs without elections and omits redundant events. For example, it omits
+    /// broken connections, because timeouts have the same effect.</summary>
     private static bool IsOracle(ZabSetup setup) => setup is { Grain: Grain.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)
@@ -390,8 +390,8 @@ public static class ZabMoves
         Settle(ref f);
     }
 
-    /// <summary>Returns whether the simulation can deliver a server's next packet immediately, instead of making the
-    /// delivery a separate event.</summary>
+    /// <summary>Returns whether the next packet between two servers can be delivered as part of the current simulation
+    /// step, instead of in a step of its own.</summary>
     private static bool IsSettled<TFrame>(ref TFrame f, int node, int peer) where TFrame : struct, IZabFrame
     {
         if (f.Server(node).State is not { } state) return false;

@@ -69,8 +69,8 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
     int Alarms, Sequence<Entry> Service, (Zxid Zxid, Sequence<Entry> Content)? Snapshot, bool Joined = false)
     : IFingerprinted
 {
-    /// <summary>The transactions that would survive a power failure. This value is set only while some data that the
-    /// server read at startup hasn't been synced to disk.</summary>
+    /// <summary>The transactions that would survive a power failure. Null unless the server started with unflushed data
+    /// and hasn't flushed it yet.</summary>
     /// <remarks>Data that the server read from the page cache may not be on the disk yet.</remarks>
     public History? Synced { get; init; }
 
@@ -122,7 +122,8 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
         }
     }
 
-    /// <summary>Passes an input to the server's state machine, and carries out the effects on this server.</summary>
+    /// <summary>Passes an input to this server's state machine, and carries out those resulting effects that are local
+    /// to the server.</summary>
     public LocalStep Take(ZabSetup setup, int i, Input input)
     {
         var before = State!;
@@ -153,8 +154,7 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
         return new(server, (before, input, step), links.DrainToImmutable());
     }
 
-    /// <summary>The timeout that can expire in the server's present phase. Each phase has a different timeout. Null if
-    /// no timeout can expire now.</summary>
+    /// <summary>The timeout that applies to the server's current ZAB phase, or null if no timeout applies.</summary>
     /// <remarks>This is for simulations that don't record which alarms are set.</remarks>
     public Alarm? TimeOut => State switch
     {
@@ -204,8 +204,8 @@ public sealed partial record ZabServer(NodeState? State, Durable Disk, Sequence<
             new(vote, State.Round, from == vote.Candidate ? Standing.Leading : Standing.Looking);
     }
 
-    /// <summary>Tells a server without the right to vote who the leader is. Simulations use this method when they skip
-    /// elections.</summary>
+    /// <summary>Returns the state of a non-voting server after it has learned who the leader is. Simulations that skip
+    /// elections use this method.</summary>
     /// <remarks>All other servers say that they have a leader.</remarks>
     private NodeState Joining(ZabSetup setup, int i, int leader) => State! with
     {

@@ -45,8 +45,8 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// <summary>The maximum number of crashes in one run that delete all data on a server's disk.</summary>
     public int LostDisks { get; init; }
 
-    /// <summary>Whether a restarted server syncs the data that it reads from its disk. Otherwise, the next loss of
-    /// power may remove some of this data.</summary>
+    /// <summary>Whether a restarted server flushes the data that it finds in its files. Without this flush, the next
+    /// power failure may destroy some of that data.</summary>
     public bool SyncsWhatItReads { get; init; } = true;
 
     /// <summary>The maximum number of election rounds in one simulated run. The run ends after the last
@@ -56,12 +56,11 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// <summary>The value of <c>TimeOuts</c> that means "no limit".</summary>
     public const int Unbounded = 15;
 
-    /// <summary>The maximum number of times that servers stop leading or following in one run because of a
-    /// timeout.</summary>
+    /// <summary>Limits how often a timeout may make a server stop leading or following in one simulated run.</summary>
     /// <remarks>In simulations without elections there is no limit.</remarks>
     public int TimeOuts { get; init; } = Unbounded;
 
-    /// <summary>The last epoch of a run. The run ends when a server accepts a later epoch.</summary>
+    /// <summary>The highest epoch to simulate. A run ends as soon as a server accepts a higher epoch.</summary>
     public int Epochs { get; init; } = int.MaxValue;
 
     /// <summary>The contents of the servers' disks at the start of a run. If the list is empty, all disks are
@@ -80,8 +79,8 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// an epoch runs out of zxids.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
-    /// <summary>Whether a server can follow a leader that has been replaced but hasn't stepped down yet. This setting
-    /// has an effect only in simulations without elections.</summary>
+    /// <summary>Whether a server may follow an outdated leader that hasn't stepped down yet. Applies only to
+    /// simulations that appoint leaders instead of running elections.</summary>
     public bool AnyLeader { get; init; }
 
     /// <summary>Whether server 1 is always the first leader. If all servers start in the same state, trying other first

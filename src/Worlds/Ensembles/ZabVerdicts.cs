@@ -45,7 +45,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         _ => throw new ArgumentOutOfRangeException(nameof(invariant), invariant, "this invariant has no explanation"),
     };
 
-    /// <summary>Returns the committed transactions that a leader must have, but lacks.</summary>
+    /// <summary>Returns the committed transactions that should be in a leader's history but are missing from
+    /// it.</summary>
     public static IEnumerable<Entry> LostBy(NodeState leader, EnsembleHistory seen) => seen.Log.Where(entry =>
         entry.Zxid.Epoch <= leader.Epoch && entry.Zxid > leader.Durable.History.Base
         && !leader.Durable.History.Entries.Contains(entry));
@@ -195,8 +196,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
             $"So far, {holders} saved this data. {Majority}", other.Value, Has(disk, zxid) ? epoch : $"{zxid}");
     }
 
-    /// <summary>Creates a statement about the server that violated an invariant, for use in the explanation of the
-    /// violation.</summary>
+    /// <summary>Creates a piece of evidence about the server at which an invariant was violated.</summary>
     private Evidence Here(string text, string detail = "", string? block = null) =>
         new(text, detail, Node.Value, block);
 

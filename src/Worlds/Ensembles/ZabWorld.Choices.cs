@@ -6,8 +6,8 @@ namespace Reference.Worlds.Ensembles;
 /// <summary>Lists the events that a user can choose, and describes each of them in a sentence.</summary>
 public sealed partial record ZabWorld
 {
-    /// <summary>Values of <c>Move.Detail</c> for a broken connection between two servers. The value says who still
-    /// receives the messages in flight: the server with the lower id, the server with the higher id, or both.</summary>
+    /// <summary>Values of <c>Move.Detail</c> that say who still receives the messages in flight when a connection
+    /// breaks: the server with the lower id, the server with the higher id, or both.</summary>
     private const int KeepsLower = 1, KeepsHigher = 2, KeepsBoth = 3;
 
     /// <inheritdoc/>
@@ -115,8 +115,8 @@ public sealed partial record ZabWorld
         _ => ChoiceKind.Act,
     };
 
-    /// <summary>Describes in a few words what a server does in the given event. Returns null if the event belongs to a
-    /// pair of servers rather than to one.</summary>
+    /// <summary>Describes in a few words what a server does in the given event. Returns null for events that happen
+    /// between two servers, such as a broken connection.</summary>
     private string? ActionOf(Move move) => move.Kind switch
     {
         ZabMoves.Deliver when move.Detail == UntilPromised => "answers its new leader",
@@ -139,8 +139,8 @@ public sealed partial record ZabWorld
         _ => null,
     };
 
-    /// <summary>Returns extra words for an event's description that distinguish the event from similar ones, such as
-    /// the data lost in a crash.</summary>
+    /// <summary>Returns details to append to an event's description, such as which data a crash destroys. The details
+    /// help a user to tell similar events apart.</summary>
     private string DetailsOf(Move move)
     {
         if (move.Kind is ZabMoves.Ring or ZabMoves.TimeOut && IsStale(move))

@@ -3,17 +3,17 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Executes the events that a user chooses, even events that exceed a configured limit such as the number of
-/// crashes.</summary>
+/// <summary>Executes the events that a user chooses. The user may exceed the simulation's limits, such as the maximum
+/// number of crashes.</summary>
 public sealed partial record ZabWorld : IPlayable<ZabWorld>
 {
-    /// <summary>The kinds of server crash that a user can trigger, as values of <c>Move.Other</c>. A crashed server
-    /// stays down until the user restarts it.</summary>
+    /// <summary>The ways in which a user can crash a simulated server. A crash event stores one of these values in its
+    /// field <c>Other</c>. The server stays down until the user restarts it.</summary>
     internal const int Killed = 3, PowerCut = 4, Wiped = 5;
 
-    /// <summary>Values of <c>Move.Detail</c> that let two servers exchange several messages and write to disk within
-    /// one step. <c>UntilIdle</c> continues until both servers are idle. <c>UntilPromised</c> continues until the
-    /// follower has accepted its leader's epoch.</summary>
+    /// <summary>Options that combine several messages and disk writes of two servers into one simulation step. With
+    /// <c>UntilIdle</c>, the step ends when both servers are idle. With <c>UntilPromised</c>, it ends when the follower
+    /// accepts the leader's epoch.</summary>
     private const int UntilIdle = 1, UntilPromised = 2;
 
     /// <summary>The maximum number of message deliveries and disk writes that are combined into one step. Without a
@@ -40,8 +40,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// <inheritdoc/>
     public Verdict? Explain() => Broken is null ? null : new ZabVerdicts(SeenBroken!, Servers).Of(Broken.Invariant);
 
-    /// <summary>Checks the invariants again. The returned copy of the simulation reports a violation only if an
-    /// invariant is false in the current state.</summary>
+    /// <summary>Returns a copy of the simulation in which the invariants are checked afresh against the current state.
+    /// The copy doesn't report violations from earlier states.</summary>
     internal ZabWorld JudgedAgain()
     {
         var (broken, seen) = StillBroken().FirstOrDefault();
@@ -52,8 +52,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
 
     private static bool IsCrashByHand(Move move) => move is { Kind: ZabMoves.Crash, Other: >= Killed };
 
-    /// <summary>Returns whether all fields of <c>move</c> are in their valid ranges. The values may come from a
-    /// mistyped URL.</summary>
+    /// <summary>Returns whether all fields of <c>move</c> are in their valid ranges. The web page reads moves from its
+    /// URL, which a user may have mistyped.</summary>
     internal bool IsWellFormed(Move move)
     {
         if ((uint)move.Owner >= Servers.Length || move.Other < 0 || move.Detail < 0) return false;
@@ -70,8 +70,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         };
     }
 
-    /// <summary>Returns a copy of the simulation with higher limits on writes, faults and elections, so that the given
-    /// event can happen.</summary>
+    /// <summary>Returns a copy of the simulation that allows the given event. If necessary, the copy has a higher limit
+    /// on writes, faults or elections.</summary>
     private ZabWorld Allowing(Move move) => move.Kind switch
     {
         ZabMoves.Propose when Proposals == 0 =>
@@ -95,8 +95,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         return events == 0 ? null : frame.World();
     }
 
-    /// <summary>Returns the next message delivery or disk write in a step that combines several such events. Returns
-    /// null when the step is complete.</summary>
+    /// <summary>Returns the next part of <c>shortcut</c>, an event that consists of several message deliveries and disk
+    /// writes. Returns null when no part is left.</summary>
     private static Move? NextOf(Move shortcut, in Frame frame)
     {
         var (a, b) = (shortcut.Owner, shortcut.Other);
@@ -128,8 +128,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// every server that lost its disk earlier must have recovered.</summary>
     private bool SurvivesEmptyDisk => Servers.Length > 2 && Servers.All(server => server.Disk.HasVote);
 
-    /// <summary>Returns how many of a server's pending disk writes survive a crash. If the crash loses all pending
-    /// writes and the page cache too, returns a special value: the number of pending writes plus one.</summary>
+    /// <summary>Returns how many of a server's pending disk writes survive a crash. The special result <c>Pending.Count
+    /// + 1</c> means that none survive, and that the page cache is lost as well.</summary>
     private int KeptWrites(Move crash) => crash.Other switch
     {
         Killed => Servers[crash.Owner].Pending.Count,

@@ -42,7 +42,8 @@ public sealed partial record ZabWorld
         }
     }
 
-    /// <summary>Describes what the network, a fault or the simulation itself did in a step.</summary>
+    /// <summary>Describes the events of a simulation step that have an external cause, such as a crash or a broken
+    /// connection.</summary>
     private IEnumerable<RankedEvent> OutsideOfServers(ZabWorld before, Move move)
     {
         var (node, peer) = (move.Owner + 1, move.Other + 1);
@@ -118,8 +119,8 @@ public sealed partial record ZabWorld
     private static string Lacking(EnsembleHistory seen, NodeState leader) =>
         ZabVerdicts.LostBy(leader, seen).Select(entry => $" without {entry.Zxid}").FirstOrDefault("");
 
-    /// <summary>Describes the input that a server handles in a simulation step. Returns null if another event already
-    /// describes this input.</summary>
+    /// <summary>Describes the input that a server handles in a simulation step. Returns null if the description of the
+    /// step already mentions this input.</summary>
     private RankedEvent? OfInput(int at, Move move)
     {
         var (id, state, input, step) = Seen[at].Latest!.Value;
@@ -144,8 +145,8 @@ public sealed partial record ZabWorld
         RankedEvent Noted(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
     }
 
-    /// <summary>Creates the diagram event for a server's violation of a protocol rule. A premature acknowledgement is
-    /// drawn as a message arrow if it is sent and received in the same step.</summary>
+    /// <summary>Creates the diagram entry that shows a server breaking a protocol rule. If the server sent an
+    /// acknowledgement too early and it arrived within the same step, the entry is an arrow.</summary>
     private RankedEvent OfDeviation(Deviation deviation, int at)
     {
         var (node, text) = (Seen[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.InFull()}");

@@ -30,13 +30,13 @@ public sealed partial record ZabWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>Snapshots of the run's history, one for each server step during the last event. They are used only to
-    /// describe that event to the user.</summary>
+    /// <summary>The recorded history of the run, as it was at each step that a server took during the latest event.
+    /// These copies are used only to describe the event to the user.</summary>
     [NotInFingerprint("it is for people")]
     public ImmutableArray<EnsembleHistory> Seen { get; private init; } = [];
 
-    /// <summary>The history of the run up to the step that broke an invariant. This property is only used to describe
-    /// the run in words.</summary>
+    /// <summary>The history of the run up to an invariant violation. It is used only to explain the violation to the
+    /// user.</summary>
     [NotInFingerprint("it is for people")]
     public EnsembleHistory? SeenBroken { get; private init; }
 
@@ -88,7 +88,7 @@ public sealed partial record ZabWorld(
         return f.Value;
     }
 
-    /// <summary>Returns the history of a run that has just begun. It contains only the contents of the servers'
+    /// <summary>Creates the <c>EnsembleHistory</c> for a new run. At first, it records only what is on the servers'
     /// disks.</summary>
     public static EnsembleHistory HistoryOf(ZabSetup setup)
     {
@@ -117,8 +117,8 @@ public sealed partial record ZabWorld(
         return null;
     }
 
-    /// <summary>Returns the first invariant that the last step breaks, or null. This method checks only invariants
-    /// about several servers.</summary>
+    /// <summary>Checks the invariants that involve several servers. Returns the first one that is violated after the
+    /// latest step, or null.</summary>
     public static Broken? Judge(ZabSetup setup, int i, EnsembleHistory observed, NodeState after)
     {
         foreach (var invariant in EnsembleHistory.Invariants)

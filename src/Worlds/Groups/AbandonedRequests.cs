@@ -10,8 +10,8 @@ internal static class AbandonedRequests
     /// request.</summary>
     public const long Token = -1;
 
-    /// <summary>Marks the coordinator's pending requests that match <c>isAbandoned</c>, so that nobody receives their
-    /// responses.</summary>
+    /// <summary>Marks some of the coordinator's pending requests as abandoned, so that nobody receives a response to
+    /// them. The function <c>isAbandoned</c> selects the requests.</summary>
     public static CoordinatorState Abandon(this CoordinatorState state, Func<long, bool> isAbandoned)
     {
         foreach (var (name, group) in state.Groups)

@@ -13,13 +13,15 @@ namespace Reference.Worlds.Groups;
 /// has crashed since then.</param>
 internal sealed class GroupNarrator(StepReport report, int coordinator, Func<long, int> senderOf)
 {
-    /// <summary>Reports how a member of the consumer group reacts to an input.</summary>
+    /// <summary>Describes a group member's reaction to an input, and adds the description to the report of the
+    /// simulated run.</summary>
     public void Add(int m, ConsumerState before, ConsumerInput input, Step<ConsumerState, ConsumerEffect> step,
         GroupConsumer correct) =>
         report.AddReaction(m + 1, step, () => correct.Take(before, input),
             taken => taken.Effects.Select(effect => Describe(m + 1, effect)).OfType<NodeAction>());
 
-    /// <summary>Reports how the coordinator reacts to an input.</summary>
+    /// <summary>Adds the coordinator's reaction to an input to the description of the current simulation
+    /// step.</summary>
     public void Add(CoordinatorState before, GroupInput input, Step<CoordinatorState, GroupEffect> step,
         Func<Step<CoordinatorState, GroupEffect>> takeCorrectly) =>
         report.AddReaction(coordinator, step, takeCorrectly, taken => input is RecordsRead ? []

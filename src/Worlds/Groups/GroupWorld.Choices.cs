@@ -65,8 +65,8 @@ public sealed partial record GroupWorld
         : new(ChoiceKind.CutPower, CoordinatorNode,
             $"The coordinator loses power and {Words.Count(lost, "unfinished write")}, and moves to another broker");
 
-    /// <summary>Returns a copy of the simulation in which the limits on offset commits and on each kind of fault are
-    /// raised by <c>more</c>.</summary>
+    /// <summary>Returns a copy of the simulation that allows additional offset commits and additional faults of each
+    /// kind. The parameter <c>more</c> says how many.</summary>
     private GroupWorld WithLimitsRaisedBy(int more) => this with
     {
         _commits = Math.Max(0, _commits + more),

@@ -39,8 +39,8 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
         return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
     }
 
-    /// <summary>Returns the action, such as a crash, that a diagram shows at the start of a simulated event. Returns
-    /// null if nothing happens before a state machine handles the event.</summary>
+    /// <summary>Returns the first action, such as a crash, that a diagram shows for a simulated event. Returns null if
+    /// the diagram shows only how the state machines react to the event.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
         Read => NodeAction.Message(move.Owner + 1, CoordinatorNode, "FETCH OFFSETS", High),

@@ -49,8 +49,8 @@ public sealed record GroupWorldMember(
     bool IsUp, int Ids, ImmutableSortedDictionary<TopicPartition, long> Positions,
     (TopicPartition Partition, long Offset)? Open) : IFingerprinted
 {
-    /// <summary>Adds the group member's state to a fingerprint. The id of the member's last request is left out,
-    /// because no response in flight refers to this id.</summary>
+    /// <summary>Adds the group member's state to a fingerprint. The member's last request id is left out, because it
+    /// can't affect the rest of the simulation.</summary>
     public void AddTo(ref Fingerprint f)
     {
         f.Add(State with { Request = 0 });
@@ -344,8 +344,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         }
     }
 
-    /// <summary>Removes all times from the coordinator's state. This simulation has no clock, so times would only give
-    /// the explorer more states to visit.</summary>
+    /// <summary>Clears all timestamps and deadlines in the coordinator's state. This simulation has no clock, so they
+    /// would only increase the number of states to explore.</summary>
     private static CoordinatorState Timeless(CoordinatorState s) => s.Groups.TryGetValue(Name, out var g)
         ? s.With(g
             with { SinceMs = 0, RebalanceMs = 0, InitialUntilMs = null,
@@ -437,7 +437,7 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
                 0));
     }
 
-    /// <summary>The log commits the coordinator's oldest unfinished write, and informs the coordinator.</summary>
+    /// <summary>Commits the oldest pending write to the coordinator's log, and notifies the coordinator.</summary>
     private GroupWorld Stores() => (this with { _appends = _appends.RemoveFirst(1) }).Written(_appends[0])
         .Take(new Appended(_appends[0].Number, 0), "the log has committed the append");
 
@@ -455,8 +455,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         return world with { _log = Timeless(Coordinate(world._log, new RecordsRead(0, append.Records)).State) };
     }
 
-    /// <summary>Makes another broker the coordinator. Of the old coordinator's unfinished writes, only the first
-    /// <c>kept</c> survive in the log.</summary>
+    /// <summary>Simulates a failover of the group coordinator. The parameter <c>kept</c> says how many of the old
+    /// coordinator's pending log writes survive, oldest first.</summary>
     private GroupWorld FailsOver(int kept)
     {
         var world = this
@@ -497,8 +497,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
                 ? (state.Generation, state.Owned) : (-1, []);
     }
 
-    /// <summary>Checks that a group member never fetches an offset that is older than an acknowledged offset
-    /// commit.</summary>
+    /// <summary>Checks the committed offsets that the coordinator returns to a group member. No offset may be lower
+    /// than the last one whose commit was acknowledged.</summary>
     private GroupWorld JudgedOffsets(int m, OffsetsAnswer answer)
     {
         foreach (var (partition, offset) in answer.Offsets)
@@ -510,8 +510,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         return this;
     }
 
-    /// <summary>Returns true if the given invariant is enabled and violated, unless the simulation has already recorded
-    /// a violation.</summary>
+    /// <summary>Returns whether the given invariant is violated. Always returns false if the invariant is disabled, or
+    /// if the run has already recorded a violation.</summary>
     private bool Breaks<T>(Invariant<T> invariant, T of) =>
         Broken is null && (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(of);
 

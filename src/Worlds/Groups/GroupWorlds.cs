@@ -6,15 +6,15 @@ namespace Reference.Worlds.Groups;
 /// <summary>Creates the settings of simulated consumer groups.</summary>
 public static class GroupWorlds
 {
-    /// <summary>Returns the settings of a simulated consumer group without clocks. In this simulation, another broker
-    /// may become coordinator.</summary>
+    /// <summary>Returns the settings for a simulation of a consumer group that doesn't model time. The group's
+    /// coordinator may move from one broker to another.</summary>
     public static GroupSetup Group(Coordinator? rules = null, ImmutableArray<string> judged = default, int members = 3,
         int partitions = 2, int generations = 2, int commits = 2, int crashes = 1, int failovers = 1, int slow = 1) =>
         new(members, partitions, generations, commits, crashes, failovers, slow, rules
             ?? new Coordinator(new(InitialDelayMs: 0))) { Judged = judged.IsDefault ? [] : judged };
 
-    /// <summary>Returns the settings of a simulated consumer group with clocks. In this simulation, the coordinator
-    /// never fails.</summary>
+    /// <summary>Returns the settings for a consumer group simulation that models the passage of time. The coordinator
+    /// never fails in this simulation.</summary>
     public static TimedGroupSetup TimedGroup(Rules? rules = null, ImmutableArray<string> judged = default,
         bool isStatic = false, int members = 2, int generations = 3, int crashes = 1) =>
         new(rules ?? Rules.True, members, generations, crashes, isStatic) { Judged = judged.IsDefault ? [] : judged };

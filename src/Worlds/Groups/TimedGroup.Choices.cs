@@ -7,8 +7,8 @@ namespace Reference.Worlds.Groups;
 
 public sealed partial record TimedGroup
 {
-    /// <summary>Events that a user can choose, but that automatic searches never use. <c>Wait</c> advances the clock,
-    /// and runs the heartbeats and timers that become due.</summary>
+    /// <summary>Simulation events that occur only when a user picks them by hand. <c>Wait</c> advances the clock, which
+    /// triggers any heartbeats and timers that are due.</summary>
     private const int Wait = Die + 1, Restart = Die + 2;
 
     /// <summary>The maximum number of timers that fire in one clock tick. Without a limit, an injected bug that keeps

@@ -13,31 +13,32 @@ public sealed partial record TimedGroup
     private const int RecoveryRounds =
         (2 * TimedGroupSetup.MaxPollMs + TimedGroupSetup.SessionMs) / TimedGroupSetup.TickMs;
 
-    /// <summary>The number of clock ticks during which the network drops a member's heartbeats. This outage is long
-    /// enough for a whole rebalance.</summary>
+    /// <summary>The length, in clock ticks, of a simulated network outage that drops one group member's heartbeats. The
+    /// outage is long enough for a whole rebalance.</summary>
     private const int OutageRounds = TimedGroupSetup.MaxPollMs / TimedGroupSetup.TickMs + 1;
 
     /// <summary>The index of the member whose heartbeats are being lost, or null.</summary>
     [NotInFingerprint("only the check of recovery sets it, and the explorer doesn't run this check")]
     private int? _cutOff;
 
-    /// <summary>The last generation that the coordinator has written to its log.</summary>
+    /// <summary>The latest generation of the consumer group that is stored in the coordinator's log.</summary>
     [NotInFingerprint("only the check of recovery reads it, and the explorer doesn't run this check")]
     private GenerationRecord? _stored;
 
     private IEnumerable<ConsumerState> Running => RunningExcept(stalled: null);
 
-    /// <summary>Returns a simulation that also checks that the consumer group recovers after faults, with or without a
-    /// change of coordinator. Dead members must be removed, and the running members must get all partitions.</summary>
+    /// <summary>Adds a check to the simulation: the consumer group must recover after faults, whether or not its
+    /// coordinator changes. Dead members must be removed, and every partition must be assigned to a running
+    /// member.</summary>
     public Recovering<TimedGroup> WithRecovery() => new(this, Recover, variants: 2);
 
-    /// <summary>Returns a simulation in which one member may stop polling for good. The other members must then get all
-    /// partitions.</summary>
+    /// <summary>Returns a simulation in which one member of the consumer group may stop polling permanently. The other
+    /// members must then take over all partitions.</summary>
     public Recovering<TimedGroup> WithStalledMember() =>
         new(this, run => AwaitOwners(run, stalled: run.Variant), variants: _members.Length);
 
-    /// <summary>Returns a simulation in which the network may lose one member's heartbeats for a while. Afterwards, all
-    /// members must share the partitions again.</summary>
+    /// <summary>Returns a simulation in which the network may lose one group member's heartbeats for a while. After the
+    /// outage, the group must again divide its partitions among all members.</summary>
     public Recovering<TimedGroup> WithLostHeartbeats() => new(this, RecoverFromOutage, variants: _members.Length);
 
     private static void RecoverFromOutage(RecoveryRun<TimedGroup> run)
@@ -63,8 +64,8 @@ public sealed partial record TimedGroup
         AwaitOwners(run, stalled: null);
     }
 
-    /// <summary>Checks that the polling members get all partitions. The member with the index <c>stalled</c> doesn't
-    /// poll.</summary>
+    /// <summary>Checks that every partition is eventually assigned to a group member that still polls. If
+    /// <c>stalled</c> isn't null, the member with that index has stopped polling.</summary>
     private static void AwaitOwners(RecoveryRun<TimedGroup> run, int? stalled)
     {
         if (stalled is { } member) run.Note(member, "the application hangs, and never polls again");

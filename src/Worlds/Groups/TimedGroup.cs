@@ -6,8 +6,8 @@ using static Reference.Replication.Groups.GroupInvariants;
 
 namespace Reference.Worlds.Groups;
 
-/// <summary>The settings of a consumer group simulation in which time passes. They limit the number of members,
-/// generations and crashes.</summary>
+/// <summary>The settings for simulating a consumer group with clocks. They limit the number of members, generations and
+/// crashes.</summary>
 /// <param name="Rules">Creates the state machines.</param>
 /// <param name="Members">The number of members.</param>
 /// <param name="Generations">The number of generations after which a run ends.</param>
@@ -22,8 +22,8 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     /// <remarks>A member sends a heartbeat in each tick.</remarks>
     internal const int TickMs = 1_000, SessionMs = 3_000, MaxPollMs = 6_000;
 
-    /// <summary>The lower bound for timestamps, in milliseconds relative to the current simulated time. Older
-    /// timestamps are clamped to this value.</summary>
+    /// <summary>The oldest timestamp that the simulation stores, as a negative number of milliseconds from now. Older
+    /// timestamps are replaced by this value.</summary>
     internal const long LongAgoMs = -(2 * MaxPollMs) - (2 * TickMs);
 
     internal static GroupSettings CoordinatorSettings { get; } = new(MinSessionTimeoutMs: 0, InitialDelayMs: 0);
@@ -38,7 +38,7 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     /// <summary>The state machine of the coordinator.</summary>
     public Coordinator Coordinator { get; } = Rules.New<Coordinator>(CoordinatorSettings);
 
-    /// <summary>The state machine of each member.</summary>
+    /// <summary>One state machine for each member of the consumer group.</summary>
     public ImmutableArray<GroupConsumer> Consumers { get; } =
         [.. Enumerable.Range(0, Members)
             .Select(m => Rules.New<GroupConsumer>(MemberSettings(m, IsStatic, SessionTimeoutMs)))];
@@ -153,8 +153,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
         return f.Value;
     }
 
-    /// <summary>Returns whether the simulated clock can advance by one tick. First, every running consumer must have
-    /// checked the time, and every alarm that is due must have rung.</summary>
+    /// <summary>Returns whether the simulated clock can advance by one tick. The clock waits until all due timers have
+    /// fired and every running consumer has checked its timeouts.</summary>
     private bool CanTick() => !IsTimeUp && _members.All(m => m.HasLooked || !m.IsUp);
 
     private bool Can(int kind, int m) => _members[m] is { IsUp: true } member && kind switch
@@ -332,7 +332,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
         }
     }
 
-    /// <summary>Checks that the coordinator removed no member that still polls in time.</summary>
+    /// <summary>Checks that the coordinator hasn't removed a healthy member from the group. A member is healthy while
+    /// it polls for records often enough.</summary>
     private TimedGroup JudgedRemovals(Group? before)
     {
         if (before is null) return this;
@@ -379,8 +380,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
             _members[m] is { IsUp: true, State: var state } ? (state.Generation, state.Owned) : (-1, []);
     }
 
-    /// <summary>Returns true if the given invariant is enabled and violated, unless the simulation has already recorded
-    /// a violation.</summary>
+    /// <summary>Returns whether the given invariant is enabled and violated. Always returns false once the simulation
+    /// has recorded its first violation.</summary>
     private bool Breaks<T>(Invariant<T> invariant, T of) =>
         Broken is null && (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(of);
 
@@ -398,8 +399,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
 /// <param name="HasLooked">Whether the member has looked at its clock in this tick.</param>
 public sealed record TimedMember(ConsumerState State, bool IsUp, int Ids, bool HasLooked) : IFingerprinted
 {
-    /// <summary>Adds the member to a fingerprint. The last state of a dead member is left out, because the member's
-    /// next process starts with a new state.</summary>
+    /// <summary>Adds this group member to a fingerprint. If the member has crashed, its consumer state is ignored,
+    /// because a restart resets that state anyway.</summary>
     public void AddTo(ref Fingerprint f)
     {
         f.Add(IsUp ? State : ConsumerState.Start);

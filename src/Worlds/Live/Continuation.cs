@@ -34,7 +34,8 @@ public sealed class Continuation
         .. _log.Copies.SelectMany(DifferencesOf),
     ]);
 
-    /// <summary>Returns the web address of the simulation, with a note for the user.</summary>
+    /// <summary>Returns the URL of a simulation that starts from a real cluster's state. The URL includes a note that
+    /// tells the user how the two differ.</summary>
     /// <param name="source">A sentence that tells the user how the state of the real cluster was obtained.</param>
     public string Link(string source) =>
         $"{new Address(Start.Name, "", "")}&note={Uri.EscapeDataString($"{source} {Differences}")}";
@@ -63,9 +64,8 @@ public sealed class Continuation
 
     private LogPosition[] Reported(LogCopy copy) => [.. _kept.Where(e => copy.Has(e, _committed.Contains(e)))];
 
-    /// <summary>Returns a server's reported log entries, completed with entries inferred from the other servers'
-    /// reports. Servers report at slightly different times, so the raw reports could show a follower ahead of its
-    /// leader.</summary>
+    /// <summary>Returns a server's log entries, and fills in missing entries from the other servers' logs. The logs are
+    /// sampled at slightly different times, so a follower could otherwise appear to be ahead of its leader.</summary>
     private LogPosition[] Completed(LogCopy copy)
     {
         var longest = _log.Copies.MaxBy(other => other.Last)!;

@@ -96,8 +96,8 @@ public sealed class LiveEnsemble(ShortLog log)
         _ => world,
     };
 
-    /// <summary>Checks that no simulated server has more transactions, in memory or on disk, than the real server that
-    /// it imitates. Histories that end before the current epoch aren't compared.</summary>
+    /// <summary>Returns whether each simulated server has at most as many transactions as its real counterpart, both in
+    /// memory and on disk. A simulated log is exempt if it ends before the current epoch.</summary>
     private bool IsWithinRealLogs(ZabWorld world)
     {
         return _members.All(i => world.Servers[i] is not { State: { } state } server
@@ -107,8 +107,8 @@ public sealed class LiveEnsemble(ShortLog log)
             data.History.Last.Epoch < log.Epoch || data.History.Entries.Count <= most;
     }
 
-    /// <summary>Keeps opening connections, delivering messages and finishing disk writes while <c>isAllowed</c> accepts
-    /// the resulting state.</summary>
+    /// <summary>Runs the simulated ensemble as far as possible without entering a state that <c>isAllowed</c> rejects.
+    /// Each step opens a connection, delivers a message or finishes a disk write.</summary>
     private static ZabWorld RunWhile(ZabWorld world, Func<ZabWorld, bool> isAllowed)
     {
         while (true)

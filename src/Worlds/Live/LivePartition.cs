@@ -54,8 +54,8 @@ public sealed class LivePartition(ShortLog log)
             copy.Runs ? [stored] : [], [], [], [], null, null);
     }
 
-    /// <summary>Builds the simulation's initial history, which marks every committed record as acknowledged and
-    /// consumed. This lets the invariant checks detect the loss of a committed record.</summary>
+    /// <summary>Builds the history with which the simulation starts. The history treats every committed record as
+    /// acknowledged and consumed, so losing such a record violates an invariant.</summary>
     private IsrHistory Past()
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;

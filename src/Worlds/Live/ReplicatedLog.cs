@@ -2,16 +2,16 @@ using System.Text.Json.Serialization;
 
 namespace Reference.Worlds.Live;
 
-/// <summary>All servers' copies of one log in a running cluster. The log holds either the ZAB ensemble's transactions
-/// or a partition's records.</summary>
+/// <summary>A replicated log in a running cluster, with each server's copy of it. The log holds either the ZAB
+/// ensemble's transactions or a partition's records.</summary>
 /// <param name="Name">The name of the partition, or <see cref="EnsembleName"/>.</param>
 /// <param name="Copies">The copies, ordered by the ids of their servers.</param>
 public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
 {
     public const string EnsembleName = "ensemble";
 
-    /// <summary>The newest partition state that any replica knows. Null if this log belongs to the ZAB ensemble rather
-    /// than to a partition.</summary>
+    /// <summary>For a partition's log, the newest partition state that any replica knows. For a ZAB ensemble's log,
+    /// null.</summary>
     [JsonIgnore]
     public PartitionTerm? Term => Copies.Select(copy => copy.Term).Aggregate(PartitionTerm.Newer);
 
@@ -19,7 +19,8 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
     [JsonIgnore]
     public int Epoch => Copies.Max(copy => copy.Epoch);
 
-    /// <summary>The leader's copy of the log. Null if the latest epoch has no leader that responds.</summary>
+    /// <summary>The leader's copy of the log. Null if the latest epoch has no leader, or if that leader is
+    /// unreachable.</summary>
     [JsonIgnore]
     public LogCopy? Leader => Copies.FirstOrDefault(copy => copy.Role == CopyRole.Leads && copy.Epoch == Epoch);
 
@@ -56,9 +57,8 @@ public sealed record LogCopy(int Id, CopyRole Role, int Epoch, LogPosition[] End
     /// <summary>Returns an empty placeholder for a server that hasn't reported the state of its log.</summary>
     public static LogCopy Unknown(int id) => new(id, CopyRole.Waits, -1, [], LogPosition.None, LogPosition.None);
 
-    /// <summary>Returns whether this copy of the log contains the given entry. Also returns true for a committed entry
-    /// that is older than every epoch in the copy. A snapshot or log retention must have removed such an
-    /// entry.</summary>
+    /// <summary>Returns whether this copy of the log contains the given entry. A committed entry from before the copy's
+    /// first epoch counts as present, because it must have been removed by a snapshot or by log retention.</summary>
     public bool Has(LogPosition entry, bool isCommitted) =>
         Ends.Any(end => end.Epoch == entry.Epoch && end.Number >= entry.Number)
         || (isCommitted && Ends is [var first, ..] && entry.Epoch < first.Epoch);

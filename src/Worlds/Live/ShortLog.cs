@@ -19,14 +19,14 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
 
     public int Epoch => Copies.Max(copy => copy.Epoch);
 
-    /// <summary>The name of the simulation that starts from this log. The name encodes the whole log, so a URL with
-    /// this name is enough to recreate the simulation.</summary>
+    /// <summary>A simulation name that encodes this entire log. A URL needs only this name to start a simulation from
+    /// the log.</summary>
     public string Name => $"{Prefix}{Leader + 1}.{MinInSync}" + string.Concat(Copies.Select(c =>
         $"-{(int)c.Role}.{(int)c.Trust}.{c.Epoch}.{c.Synced}.{c.Committed}"
         + string.Concat(c.Entries.Select(epoch => $".{epoch}"))));
 
-    /// <summary>Parses a simulation name that encodes the log with which the simulation starts. Returns null if the
-    /// name doesn't encode a valid log.</summary>
+    /// <summary>Decodes a simulation's initial log from the simulation's name. Returns null if the name doesn't encode
+    /// a valid log.</summary>
     public static ShortLog? Parse(string name)
     {
         if (!name.StartsWith(Prefix, StringComparison.Ordinal)) return null;
@@ -46,7 +46,8 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
         && copy.Entries.SequenceEqual(copy.Entries.Order());
 }
 
-/// <summary>One server's copy of a real log, reduced to a few entries so that a simulation can start from it.</summary>
+/// <summary>A server's log from a running cluster, shortened to a few entries so that a simulation can use it as its
+/// initial state.</summary>
 /// <param name="Role">The server's role in replicating the log, such as leader or follower.</param>
 /// <param name="Trust">Whether a broker may become the partition's leader.</param>
 /// <param name="Epoch">The last epoch that the server has entered.</param>

@@ -36,7 +36,8 @@ public sealed partial record IsrBroker(
     Sequence<PartitionState> Orders, Sequence<ReplicaEffect> ToStore, Sequence<ReplicaInput> FromStore,
         ImmutableArray<LateFetch> Late, ReplicaMessage? Sent, ReplicaMessage? Given) : IFingerprinted
 {
-    /// <summary>The index of the leader that this broker follows, or −1 if it follows none.</summary>
+    /// <summary>The index of the broker from which this broker replicates, or −1 if this broker isn't a
+    /// follower.</summary>
     public int Leader => State.Phase is ReplicaPhase.Fetching or ReplicaPhase.Truncating
         ? State.Partition!.Leader.Value - 1 : -1;
 
@@ -130,13 +131,13 @@ public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<A
             Judge(setup, i, before, step.State), line);
     }
 
-    /// <summary>Ends a leader epoch for a follower. The follower's last fetch request may still reach the leader, but
-    /// the follower will ignore the response.</summary>
+    /// <summary>Updates a simulated follower whose leader epoch has ended. Its last fetch request may still reach the
+    /// old leader, but the response will be ignored.</summary>
     private static IsrBroker LeavesTerm(IsrSetup setup, IsrBroker before, IsrBroker next) =>
         next with { Late = Delayed(setup, before), Sent = null, Given = null };
 
-    /// <summary>Returns the fetch requests that stay in flight when a broker crashes or enters another leader
-    /// epoch.</summary>
+    /// <summary>Returns a broker's fetch requests that can still reach a leader after the broker has crashed or moved
+    /// to a new leader epoch.</summary>
     public static ImmutableArray<LateFetch> Delayed(IsrSetup setup, IsrBroker broker)
     {
         var fetch = setup.Reduced ? broker.State.Phase == ReplicaPhase.Fetching ? broker.Fetch : null
@@ -144,8 +145,8 @@ public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<A
         return fetch is null ? broker.Late : broker.Late.Add(new(broker.State.Partition!.Leader, fetch));
     }
 
-    /// <summary>Removes all times from a replica's state. This simulation has no clock, so times would only give the
-    /// explorer more states to visit.</summary>
+    /// <summary>Clears the timestamps in a replica's state. The simulation has no clock, so timestamps would only
+    /// increase the number of states to explore.</summary>
     private static ReplicaState Timeless(ReplicaState s)
     {
         if (s.Lead is not { } lead) return s;

@@ -31,8 +31,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     /// <summary>The maximum number of responses from the ensemble that are lost in one run.</summary>
     public int LostAnswers { get; init; }
 
-    /// <summary>Whether a crash only stops a broker's process. Otherwise, the broker loses power, and may lose its last
-    /// records.</summary>
+    /// <summary>If true, a simulated crash only kills the broker's process. If false, a crash is a power failure, in
+    /// which the broker may lose its latest records.</summary>
     public bool OnlyKills { get; init; }
 
     /// <summary>Whether the simulated brokers run the controller's code to choose the partition's leaders. Otherwise,
@@ -67,8 +67,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
 /// class decides whether the broker stays in the ISR.</summary>
 public class Oracle
 {
-    /// <summary>Removes a broker that may lack records from the in-sync replicas (ISR) and from the eligible leader
-    /// replicas (ELR). The broker stays if both sets would otherwise be empty.</summary>
+    /// <summary>Returns the ISR and the eligible leader replicas (ELR) without the broker <c>doubtful</c>, which may
+    /// have lost records. If the two sets contain no other broker, they are returned unchanged.</summary>
     /// <remarks>This is the rule CTRL-REBOOT-1.</remarks>
     public virtual (BrokerSet Isr, BrokerSet Elr) WithoutDoubtful(PartitionState stored, BrokerId doubtful)
     {

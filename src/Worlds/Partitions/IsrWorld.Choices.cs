@@ -7,8 +7,8 @@ namespace Reference.Worlds.Partitions;
 /// number of faults.</summary>
 public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<IsrWorld>
 {
-    /// <summary>A flag in <c>Move.Other</c> that lets a fetching follower join the ISR, even beyond the simulation's
-    /// limit on how often the ISR may grow.</summary>
+    /// <summary>A flag for fetch events, stored in <c>Move.Other</c>. It lets the follower join the ISR even if the run
+    /// has reached its limit on ISR expansions.</summary>
     private const int MayJoin = 1;
 
     private static readonly ImmutableArray<int> OfferedOrder =
@@ -41,8 +41,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
 
     internal IComparableWorld<IsrWorld> Compared => this;
 
-    /// <summary>Whether the user may make a broker lose records now without exceeding what the protocol tolerates. The
-    /// faults that the simulation itself may still inject are taken into account.</summary>
+    /// <summary>Whether the protocol would tolerate it if the user made a broker lose records now. The answer allows
+    /// for the faults that the simulation may still inject on its own.</summary>
     internal bool ToleratesLoss =>
         (Crashes == 0 || Setup.OnlyKills) && _brokers.All(b => b.Value.KeptTail) && History.IsComplete();
 
@@ -87,8 +87,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         };
     }
 
-    /// <summary>Restores the simulation's event limits, which are raised temporarily when a user chooses an event. Also
-    /// rechecks all invariants if the previous state violated one.</summary>
+    /// <summary>Restores the simulation's limits, which were raised to allow an event that the user chose. If an
+    /// invariant was already violated before that event, all invariants are checked again.</summary>
     internal IsrWorld Continuing(IsrWorld before, Move move) => WithEarlierLoss(before, move) with
     {
         Setup = before.Setup with { Records = Setup.Records },
@@ -98,8 +98,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         Breach = Breach ?? (before.Breach is null ? null : JudgeAll()),
     };
 
-    /// <summary>Keeps track of the records that a broker lost in a power failure, even if a user later kills the
-    /// broker. The partition's leader may still believe that the broker has the lost records.</summary>
+    /// <summary>When a user kills a simulated broker, preserves the list of records that the broker lost in an earlier
+    /// power failure. The partition's leader may still believe that the broker has these records.</summary>
     private IsrWorld WithEarlierLoss(IsrWorld before, Move move)
     {
         if (move.Kind != Crash || IsPowerLoss(move) || Crashes < before.Crashes) return this;
@@ -125,8 +125,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         }
     }
 
-    /// <summary>Returns whether the simulation blocks a follower's fetch request. It does so if the request would make
-    /// the ISR grow more often than the simulation's settings allow.</summary>
+    /// <summary>Returns whether the simulation must block a follower's fetch request to stay within the configured
+    /// limit on ISR expansions.</summary>
     private bool IsHeldBack(Move move)
     {
         if (move is not { Kind: Fetch or Arrive, Other: not MayJoin }) return false;

@@ -12,11 +12,11 @@ namespace Reference.Worlds.Partitions;
 public sealed partial record IsrHistory(Sequence<Promise> Acknowledged, Sequence<Promise> Consumed, long FarthestEnd)
     : IFingerprinted;
 
-/// <summary>The caches that speed up a search of a partition's states. They hold one copy of each distinct state, and
-/// the results of earlier steps and checks.</summary>
+/// <summary>Caches that speed up the exhaustive search of a simulated partition. They store each distinct state once,
+/// and remember the results of simulation steps and invariant checks.</summary>
 public sealed class IsrMemory(int brokers, ulong seed)
 {
-    /// <summary>All possible ways to number the brokers.</summary>
+    /// <summary>All permutations of the broker ids.</summary>
     public ImmutableArray<Renaming> Renamings { get; } = Renaming.All(brokers);
 
     /// <summary>The seed of the fingerprints.</summary>
@@ -38,7 +38,8 @@ public sealed class IsrMemory(int brokers, ulong seed)
     /// <summary>Caches the results of invariant checks that look at one replica or at a pair of replicas.</summary>
     public Remembered<Breach?> Pairs { get; } = new();
 
-    /// <summary>Remembers what consumers have read from a leader, and which invariants these reads break.</summary>
+    /// <summary>A cache that saves checking the same consumer read twice. Each entry holds the updated history of the
+    /// run, and the violated invariant, if any.</summary>
     public Remembered<(Part<IsrHistory> Observed, Breach? Breach)> Views { get; } = new();
 }
 
@@ -74,8 +75,8 @@ public sealed partial record IsrWorld
                 Trail = [$"consumer reads from {i + 1} up to {Setup.Replicas[i].ReadableUpTo(Broker(i).State)}"] };
     }
 
-    /// <summary>Returns the end offset that a broker may report to a consumer, or −1 if the broker must not report
-    /// one.</summary>
+    /// <summary>Returns the offset that broker <c>i</c> would report if a consumer asked where the log ends. Returns −1
+    /// if the broker isn't allowed to answer.</summary>
     /// <remarks>Only the leader that is named in the ensemble reports an end.</remarks>
     private long EndToTell(int i) =>
         Broker(i).State is { Lead: not null, Partition: { } partition } state
@@ -146,8 +147,8 @@ public sealed partial record IsrWorld
         return world;
     }
 
-    /// <summary>Returns whether a late fetch request can no longer change anything. For example, its receiver is down
-    /// or rejects the request.</summary>
+    /// <summary>Returns whether delivering a delayed fetch request would have no effect, for example because the
+    /// receiving broker is down or would reject it.</summary>
     private bool IsVain(int i, LateFetch late)
     {
         var receiver = Broker(late.To.Value - 1);
@@ -161,7 +162,8 @@ public sealed partial record IsrWorld
                 && f.BrokerEpoch == late.Fetch.Life);
     }
 
-    /// <summary>Checks that a leader's readable records match the records that consumers have read earlier.</summary>
+    /// <summary>Checks that the records that consumers can now read from a leader agree with what consumers have read
+    /// earlier.</summary>
     private (Part<IsrHistory> Observed, Breach? Breach) View(int i, IsrHistory observed, long end)
     {
         var state = Broker(i).State;

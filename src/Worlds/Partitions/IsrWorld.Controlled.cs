@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>These methods let a larger simulation, which also runs the controller's code, drive this partition. For
-/// example, one method delivers a controller's command to a replica.</summary>
+/// <summary>The methods through which the cluster simulation controls this simulated partition, for example to deliver
+/// a controller's command to a replica.</summary>
 public sealed partial record IsrWorld
 {
     /// <summary>Passes a command of the controller to a replica. Returns the replica's error, and whether the replica
@@ -59,7 +59,8 @@ public sealed partial record IsrWorld
         }, "");
     }
 
-    /// <summary>Records that the controller has cleared a restarted broker's data-loss warning.</summary>
+    /// <summary>Records that the controller no longer suspects the restarted broker <c>i</c> of having lost
+    /// records.</summary>
     /// <remarks>A kill then leaves the log as it is.</remarks>
     internal IsrWorld WithTailKept(int i) => Broker(i).KeptTail
         ? this : With(i, Broker(i) with { KeptTail = true }, "");

@@ -17,9 +17,9 @@ public sealed partial record IsrWorld
                 new FetchReceived(Id(at.i), fetch.Life, fetch.Epoch, fetch.From, 0), null));
         }, (World: this, i, leader));
 
-    /// <summary>Computes how the leader would handle a follower's fetch, without changing the simulation. Returns null
-    /// if an injected bug causes an exception. The simulation reports that exception later, when it executes the
-    /// fetch.</summary>
+    /// <summary>Computes how the leader would handle a follower's fetch request, without changing the simulation.
+    /// Returns null if an injected bug throws an exception. The exception is reported only when the request is actually
+    /// delivered.</summary>
     private IsrStep? PreviewFetch(int i, int leader)
     {
         try
@@ -53,8 +53,8 @@ public sealed partial record IsrWorld
         Takes(i, new(Order, 0), b => b with { Orders = b.Orders.RemoveFirst(1) },
             b => new StateTold(b.Orders[0], Setup.All, 0), Setup.Tells ? $"controller→{i + 1}" : "");
 
-    /// <summary>Delivers the controller's first command to each broker that has just started. A broker does nothing
-    /// before this command.</summary>
+    /// <summary>Delivers the controller's first command to each newly started broker. A broker stays idle until it
+    /// receives a command.</summary>
     /// <remarks>So no run is lost.</remarks>
     private IsrWorld OfflineTakeOrders()
     {
@@ -65,8 +65,8 @@ public sealed partial record IsrWorld
         return world;
     }
 
-    /// <summary>Carries out the effects of a replica's step on other parts of the simulation, for example responses to
-    /// producers.</summary>
+    /// <summary>Updates the simulation after a replica's step, and carries out the step's effects, such as responding
+    /// to producers.</summary>
     /// <remarks>Like a real broker, this method checks the registration of a broker that joins the ISR.</remarks>
     private IsrWorld Applied(int i, (IsrStep Step, Part<IsrBroker> Next) taken, string from)
     {
@@ -270,8 +270,8 @@ public sealed partial record IsrWorld
 
     private bool HasEpochs => Stored.LeaderEpoch.Value + 1 < Setup.Epochs;
 
-    /// <summary>Returns whether the controller can make this broker the leader now. If any in-sync replica is
-    /// available, only in-sync replicas can become leader.</summary>
+    /// <summary>Returns whether the controller can make broker <c>i</c> the leader now. A broker outside the ISR can be
+    /// elected only if no ISR member is available.</summary>
     /// <remarks>The controller may always believe that the leader is gone.</remarks>
     private bool CanElect(int i)
     {

@@ -46,10 +46,10 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
     /// <summary>The number of records that producers may still send.</summary>
     public int Records { get; private init; }
 
-    /// <summary>The number of times that leaders may still remove followers from the ISR.</summary>
+    /// <summary>How many more times a leader may shrink the ISR in this simulated run.</summary>
     public int Shrinks { get; private init; }
 
-    /// <summary>The number of times that leaders may still add a follower to the ISR.</summary>
+    /// <summary>How many more times a leader is allowed to add a follower to the ISR in this simulated run.</summary>
     public int Expands { get; private init; }
 
     /// <summary>The number of crashes that may still happen.</summary>
@@ -124,8 +124,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         }
     }
 
-    /// <summary>Adds the events in which a follower's request reaches its leader. The response arrives at once, or is
-    /// lost.</summary>
+    /// <summary>Adds to <c>moves</c> the possible deliveries of a follower's request to the leader. In each delivery,
+    /// the leader's response either arrives immediately or is lost.</summary>
     private void RequestMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader) || !Broker(leader).IsUp) return;
@@ -143,8 +143,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         if (given.Answer.Error == ReplicaError.None) moves.Add(new(Fetch, i, 0, 1));
     }
 
-    /// <summary>Lists the possible events between a follower and its leader, treating the arrival of a request and of
-    /// its response as separate events. This method is used when state-space reduction is off.</summary>
+    /// <summary>Lists the possible events between a follower and its leader when state-space reduction is off. A
+    /// request and its response then arrive in separate events.</summary>
     private void StepwiseMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader)) return;

@@ -7,8 +7,9 @@ namespace Reference.Worlds.Partitions;
 /// <summary>Finds out what a step has done, by comparing the partition before and after the step.</summary>
 internal readonly partial record struct PartitionCast
 {
-    /// <summary>Lists the differences between two states of a partition. Set <c>alwaysReads</c> if the simulated
-    /// consumer reads after every step, so that diagrams omit its reads.</summary>
+    /// <summary>Lists the differences between two states of a partition, for a diagram. Pass true for
+    /// <c>alwaysReads</c> if the simulated consumer reads after every step. The list then omits the consumer's
+    /// reads.</summary>
     public IEnumerable<Happening> Changes(PartitionHistory before, PartitionHistory after, bool alwaysReads) =>
     [
         .. StoreChanges(before.Stored, after.Stored),

@@ -4,13 +4,14 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Numbers the nodes and describes the common events in diagrams of a simulated partition. The brokers are
-/// numbered from 1, followed by the ZooKeeper ensemble and one client.</summary>
+/// <summary>Provides the node numbers and common event descriptions for diagrams of a simulated partition. The brokers
+/// are numbered from 1. The next two numbers stand for the ZooKeeper ensemble and the client.</summary>
 internal readonly partial record struct PartitionCast(int Brokers)
 {
     public int Ensemble => Brokers + 1;
 
-    /// <summary>The number of the diagram node that represents all producers and consumers.</summary>
+    /// <summary>In diagrams, a single node represents all producers and consumers. This is that node's
+    /// number.</summary>
     public int Client => Brokers + 2;
 
     public string Name(int node) =>

@@ -6,16 +6,16 @@ namespace Reference.Worlds.Partitions;
 /// <summary>Creates simulations of a single partition, and the settings for them.</summary>
 public static class PartitionWorlds
 {
-    /// <summary>Creates a partition for random runs, with three replicas and <c>min.insync.replicas=2</c>. One broker
-    /// may lose power, but acknowledged records must not be lost.</summary>
+    /// <summary>Creates a randomized simulation of a partition with three replicas and <c>min.insync.replicas=2</c>.
+    /// One broker may lose power, but acknowledged records must not be lost.</summary>
     public static ReplicaWorld Partition3(Func<BrokerId, Replica>? rules = null,
         ImmutableArray<string> judged = default) =>
         ReplicaWorld.Start(new(3, MinInSync: 2, Kills: 2, PowerLosses: 1, Expiries: 2, Elections: 3, Breaks: 3,
             Records: 6, rules ?? (me => new Replica(me, ReplicaSetup.LagMs))) { Judged = judged.IsDefault ? []
             : judged });
 
-    /// <summary>Creates a partition for random runs, with two replicas and <c>min.insync.replicas=1</c>. No broker
-    /// loses power.</summary>
+    /// <summary>Creates a randomized simulation of a partition with two replicas and <c>min.insync.replicas=1</c>. No
+    /// broker loses power.</summary>
     public static ReplicaWorld Partition2(Func<BrokerId, Replica>? rules = null,
         ImmutableArray<string> judged = default) =>
         ReplicaWorld.Start(new(2, MinInSync: 1, Kills: 3, PowerLosses: 0, Expiries: 2, Elections: 3, Breaks: 2,

@@ -9,8 +9,8 @@ namespace Reference.Worlds.Partitions;
 public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Failovers, int Restarts,
     ProducerRules Rules)
 {
-    /// <summary>The maximum number of times that a new producer replaces the present producer in one run. The old
-    /// producer doesn't notice its replacement, and continues to send.</summary>
+    /// <summary>How many times the simulation may replace the producer with a new one in a single run. The old producer
+    /// is unaware of this and keeps sending.</summary>
     /// <remarks>The new producer has the next epoch.</remarks>
     public int Renewals { get; init; }
 
@@ -183,8 +183,8 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 
     private static string Name(int epoch, int number) => epoch == 0 ? $"{number}" : $"{number} of epoch {epoch}";
 
-    /// <summary>A batch reaches the leader. The leader compares the batch with what it knows of the producer, and
-    /// accepts or refuses the batch.</summary>
+    /// <summary>Delivers a producer's batch to the leader. The leader accepts or refuses the batch, depending on its
+    /// producer epoch and sequence number.</summary>
     private ProducerWorld Takes(short epoch, int number, bool isHeard)
     {
         var batch = BatchOf(epoch, number);

@@ -48,8 +48,8 @@ public sealed partial record ReplicaWorld : IPlayable<ReplicaWorld>, IComparable
         };
     }
 
-    /// <summary>Returns a copy of the simulation with higher limits on the number of events, so that an event of the
-    /// given kind can happen.</summary>
+    /// <summary>Returns a copy of the simulation that allows an event of the given kind. The copy has higher limits,
+    /// for example on the number of crashes.</summary>
     private ReplicaWorld Unlimited(int kind)
     {
         var more = kind == Produce && Records == 0 && Setup.Records < PartitionWords.Letters ? 1 : 0;

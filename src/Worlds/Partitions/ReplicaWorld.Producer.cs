@@ -34,8 +34,8 @@ public sealed partial record ReplicaWorld
         return false;
     }
 
-    /// <summary>Records a coverage goal if an acknowledged batch is a producer's retry. A batch counts as a retry if it
-    /// was acknowledged before, or if another leader appended it.</summary>
+    /// <summary>Notes for the coverage statistics when a leader acknowledges a batch that the producer has resent. Such
+    /// a batch was either acknowledged before, or appended by a different leader.</summary>
     private ReplicaWorld NoteRepetition(int leader, HistoryRecord record)
     {
         if (!Leaders.GetValueOrDefault(record.Epoch, BrokerSet.Empty).Contains(Id(leader)))
@@ -43,16 +43,16 @@ public sealed partial record ReplicaWorld
         return IsAcknowledged(record.Value) ? Reaches(SimulatedProducer.Repeated) : this;
     }
 
-    /// <summary>Notes whether any log contains an unacknowledged batch at the moment when another broker becomes
-    /// leader.</summary>
+    /// <summary>Marks a coverage goal as reached if the partition's leader changes while some log contains an
+    /// unacknowledged batch.</summary>
     private ReplicaWorld NoteFailover(int leader) =>
         !Leaders.IsEmpty && !Leaders.Values.Last().Contains(Id(leader))
             && Brokers.SelectMany(b => SimulatedProducer.BatchesIn(b.Records))
                 .Any(batch => !IsAcknowledged(SimulatedProducer.ValueOf(batch.Epoch, batch.FirstSequence)))
             ? Reaches(SimulatedProducer.OpenAtFailover) : this;
 
-    /// <summary>Checks the invariants about the producer's batches in every log that the last event may have
-    /// changed.</summary>
+    /// <summary>Checks the invariants of the idempotent producer against each broker's log. Skips logs that the last
+    /// event can't have affected.</summary>
     private Breach? JudgeProducer(ReplicaWorld before)
     {
         for (var i = 0; i < Brokers.Length; i++)
@@ -70,9 +70,8 @@ public sealed partial record ReplicaWorld
         return null;
     }
 
-    /// <summary>Returns the batches that a broker's log must contain. A leader's log must contain all batches that were
-    /// acknowledged in its own or in an earlier leader epoch. A follower's log may lack some of these
-    /// batches.</summary>
+    /// <summary>Returns the batches that a broker's log must contain. For a leader, these are all batches acknowledged
+    /// up to and including its leader epoch. For a follower, the result is empty.</summary>
     private ImmutableArray<(short Epoch, int FirstSequence)> DueIn(ReplicaBroker broker) =>
         !broker.IsUp || broker.State.Lead is null ? []
             : [.. SimulatedProducer.BatchesIn(Acknowledged

@@ -7,8 +7,8 @@ namespace Reference.Worlds.Partitions;
 /// <summary>Checks that a partition works again after its faults have stopped.</summary>
 public sealed partial record ReplicaWorld
 {
-    /// <summary>How many time steps the partition may take for each stage of its recovery. One time step is a tenth of
-    /// <c>replica.lag.time.max.ms</c>.</summary>
+    /// <summary>The time limit for each stage of a partition's recovery from faults, in time steps. One time step is a
+    /// tenth of <c>replica.lag.time.max.ms</c>.</summary>
     private const int RecoveryRounds = 80;
 
     /// <summary>The number of time steps for which a producer keeps the leader busy.</summary>
@@ -26,8 +26,9 @@ public sealed partial record ReplicaWorld
     /// record.</summary>
     public Recovering<ReplicaWorld> WithRecovery() => new(this, Recover, variants: Brokers.Length);
 
-    /// <summary>Returns a copy of this simulation that runs a load test after the faults stop. Once all replicas have
-    /// caught up, the leader receives one record per time step and must acknowledge every record.</summary>
+    /// <summary>Returns a copy of this simulation with a load test added. The test stops all faults, and waits for the
+    /// replicas to catch up. It then produces one record per time step, and expects each record to be
+    /// acknowledged.</summary>
     public Recovering<ReplicaWorld> WithLoadAfterRecovery() => new(this, WriteConstantly, variants: 1);
 
     private static void Recover(RecoveryRun<ReplicaWorld> run)

@@ -171,16 +171,16 @@ public sealed partial record ReplicaWorld
         return world with { LastEndTold = end, FarthestEndTold = Math.Max(FarthestEndTold, end) };
     }
 
-    /// <summary>Returns whether a broker may report the end of its log to a consumer. The broker must be the
-    /// partition's current leader according to the ensemble.</summary>
+    /// <summary>Returns whether a broker can report a changed end offset to a consumer. ZooKeeper must list the broker
+    /// as the partition's current leader.</summary>
     private bool CanTellEnd(int i) =>
         Brokers[i].State is { Lead: not null, Partition: { } partition } state
             && partition.LeaderEpoch == Stored.LeaderEpoch
         && Setup.Replicas[i].LatestOffset(state, LeaderEpoch.None) is { Error: ReplicaError.None } answer
             && answer.Offset != LastEndTold;
 
-    /// <summary>The ensemble carries out the oldest request of a broker. If the response is lost, the broker doesn't
-    /// know whether its write succeeded.</summary>
+    /// <summary>Makes the simulated ensemble carry out a broker's oldest pending request. If <c>loseAnswer</c> is true,
+    /// the broker doesn't learn whether the request succeeded.</summary>
     private ReplicaWorld StoreTakes(int i, ReplicaBroker broker, bool loseAnswer)
     {
         var asked = broker.ToStore[0];
@@ -246,8 +246,8 @@ public sealed partial record ReplicaWorld
         Trail = [$"controller {what}: {state}"],
     };
 
-    /// <summary>Registers a restarted broker. A broker that may have lost records is first removed from the ISR, unless
-    /// it is the only broker that is eligible to lead.</summary>
+    /// <summary>Registers a restarted broker. If the broker may have lost records, it is first removed from the ISR,
+    /// unless no other broker is eligible to lead.</summary>
     /// <remarks>Such a broker leaves the ISR and the ELR. A returning leader needs a new epoch.</remarks>
     private ReplicaWorld RegisterOf(int i, ReplicaBroker broker)
     {

@@ -20,7 +20,7 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
     /// <summary>The idempotent producer at the start of a run.</summary>
     public SimulatedProducer Producer { get; init; } = new(Epoch: 0, Arrivals: 30, Renewals: 1);
 
-    /// <summary>Returns whether the invariant with the given number is checked.</summary>
+    /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
     public bool Judges(string invariant) => Judged.IsEmpty || Judged.Contains(invariant);
 
     /// <summary>The value of the setting <c>replica.lag.time.max.ms</c> in this simulation.</summary>
@@ -33,8 +33,7 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
     /// <summary>The set of all brokers. Each broker has a replica of the partition.</summary>
     public BrokerSet All { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
 
-    /// <summary>Returns a replacement for each given replica state machine, with the same broker id but without
-    /// injected bugs.</summary>
+    /// <summary>Returns new replicas that have the same broker ids as the given ones, but no injected bugs.</summary>
     internal static ImmutableArray<Replica> Corrected(ImmutableArray<Replica> replicas) =>
         [.. replicas.Select(replica => new Replica(replica.Me, replica.LagTimeMaxMs))];
 }
@@ -321,8 +320,8 @@ public sealed partial record ReplicaWorld(
         return f.Value;
     }
 
-    /// <summary>Returns whether a record was sent with <c>acks=all</c>. The simulation identifies each record by a
-    /// number, <c>token</c>, which is even only for <c>acks=all</c>.</summary>
+    /// <summary>Returns whether the record with the id <c>token</c> was sent with <c>acks=all</c>. The simulation gives
+    /// even ids to these records, and odd ids to all others.</summary>
     private static bool WaitsForAll(int token) => token % 2 == 0;
 
     private static BrokerId Id(int index) => new(index + 1);

@@ -13,8 +13,8 @@ namespace Reference.Worlds.Partitions;
 /// <param name="Renewals">How often another process may still take over the producer id.</param>
 public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
 {
-    /// <summary>Situations with idempotent producers that must each occur in at least one run. Constants such as
-    /// <c>Repeated</c> are indexes into this list.</summary>
+    /// <summary>The coverage goals for idempotent producers. Each goal is a situation that at least one simulated run
+    /// must reach. The constants below are indexes into this list.</summary>
     public static readonly ImmutableArray<string> Goals =
         ["a repeated batch acknowledged", "a repeated batch acknowledged by another leader", "a gap refused",
             "a former producer refused", "failed over with an open batch"];
@@ -31,8 +31,8 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
     /// same value.</summary>
     public static int ValueOf(int epoch, int sequence) => (epoch + 1) * ValuesPerEpoch + 2 * sequence;
 
-    /// <summary>Decodes a number from <c>ValueOf</c> into the batch that the number identifies. The batch's offset is
-    /// unknown, and is set to −1.</summary>
+    /// <summary>Returns the batch that <c>ValueOf</c> has encoded as the given number. The number contains no offset,
+    /// so the batch's offset is set to −1.</summary>
     public static ProducerBatch BatchOf(int value) =>
         new(1, (short)(value / ValuesPerEpoch - 1), value % ValuesPerEpoch / 2, 1, -1);
 
@@ -41,8 +41,8 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
         log.Select((record, offset) => (record.Value, Offset: offset)).Where(r => r.Value >= ValuesPerEpoch)
             .Select(r => BatchOf(r.Value) with { BaseOffset = r.Offset });
 
-    /// <summary>Returns the ids of the producer's batches that could arrive at a leader now: the batches in flight, and
-    /// a late duplicate of the last acknowledged batch.</summary>
+    /// <summary>Returns the ids of all batches that a leader could now receive from this producer. These are the
+    /// batches in flight, and a late duplicate of the last acknowledged batch.</summary>
     /// <param name="isAcknowledged">Returns whether a batch is acknowledged.</param>
     public IEnumerable<int> OnTheWay(Func<int, bool> isAcknowledged)
     {

@@ -2,8 +2,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Decides how much data loss the replication protocol tolerates, to limit the faults that a user can cause in
-/// a simulation.</summary>
+/// <summary>Computes how much data loss the replication protocol tolerates. Interactive simulations use the result to
+/// limit the faults that a user can inject.</summary>
 internal static class ToleratedLosses
 {
     /// <summary>Returns true if all replicas are in the ISR and no replica is still recovering from data
@@ -11,8 +11,8 @@ internal static class ToleratedLosses
     public static bool IsComplete(this PartitionHistory partition) =>
         partition.Stored.Isr.Count == partition.Replicas.Length && !partition.Replicas.Any(r => r.State.MayLackRecords);
 
-    /// <summary>Returns how many of a replica's records must survive a power failure. Only flushed records must
-    /// survive, except with <c>min.insync.replicas=1</c>, where all records must.</summary>
+    /// <summary>Returns how many of a replica's records must survive a power failure: all records if
+    /// <c>min.insync.replicas</c> is 1, and otherwise the flushed records.</summary>
     public static int MustKeep(this ReplicaState state) =>
         (int)(state.Settings.MinInSync > 1 ? state.Log.Flushed : state.Log.End);
 }

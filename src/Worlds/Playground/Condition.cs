@@ -4,8 +4,8 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>A condition that a user can set when searching for a simulated run. A required event may happen at any step
-/// of the run. A required state must hold after the last step.</summary>
+/// <summary>A condition in a user's search for a simulated run. It requires either that an event happens during the
+/// run, or that the run ends in a certain state.</summary>
 /// <param name="Id">The name of the condition in a web address.</param>
 /// <param name="Text">The condition as a phrase to display after the words "a run where".</param>
 public sealed record Condition(string Id, string Text)

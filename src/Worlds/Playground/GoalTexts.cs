@@ -6,8 +6,8 @@ namespace Reference.Worlds.Playground;
 /// simulation should reach.</summary>
 internal static class GoalTexts
 {
-    /// <summary>Returns the display text for a coverage goal, such as "a record is committed". The text completes the
-    /// phrase "a run where". For a goal without a text of its own, returns the goal's name.</summary>
+    /// <summary>Returns the display text for a coverage goal, or the goal's name if no text is defined. The text
+    /// follows the words "a run where", as in "a run where a record is committed".</summary>
     public static string Of(string goal, string area) => goal switch
     {
         "committed" when area == Areas.Zab => "a transaction is committed",

@@ -24,8 +24,8 @@ public sealed record Scenario(string World, string Off = "")
     /// <summary>A one-line description of the simulation and its limits, with no period at the end.</summary>
     public string About => Entry.About;
 
-    /// <summary>The ids of the protocol rules that are switched off, in the same order as in
-    /// <see cref="Off"/>.</summary>
+    /// <summary>For each injected bug in <see cref="Off"/>, the id of the protocol rule that the bug switches
+    /// off.</summary>
     public IReadOnlyList<string> RulesOff => [.. Versions.Select(WrongVersions.RuleOf)];
 
     /// <summary>The ids of all protocol rules that a user can replace with a deliberately wrong version in this
@@ -35,15 +35,15 @@ public sealed record Scenario(string World, string Off = "")
     /// <summary>The conditions that a user can combine in a search for a run.</summary>
     public IReadOnlyList<Condition> Conditions => Condition.In(Entry);
 
-    /// <summary>The known bug that this simulation is designed to reproduce, if exactly that one bug is injected.
-    /// Otherwise null.</summary>
+    /// <summary>The known bug that this scenario reproduces. Null unless exactly one bug is injected and the simulation
+    /// was designed for that bug.</summary>
     public ZooBug? Bug => Versions is [var only] && WrongVersions.BugOf(only) is { } bug && bug.World == World
         ? bug : null;
 
     internal WorldEntry Entry => ZooBugs.Each.FirstOrDefault(bug => bug.World == World)?.Home ?? OtherEntry();
 
-    /// <summary>The protocol rules to run and the invariants to check. When a known bug is reproduced, only the
-    /// invariants listed for that bug are checked, so that other violations don't end the run early.</summary>
+    /// <summary>The protocol rules to run and the invariants to check. A scenario for a known bug checks only the
+    /// invariants listed for that bug, so that unrelated violations don't end the run early.</summary>
     internal Variant Variant => new(WrongVersions.Combine(Versions, Entry), Bug?.Invariants ?? []);
 
     private string[] Versions => Off.Split(',', StringSplitOptions.RemoveEmptyEntries);
@@ -57,7 +57,8 @@ public sealed record Scenario(string World, string Off = "")
         return Entry.Make(variant.Rules, variant.Judged, Off is "" ? null : Off);
     }
 
-    /// <summary>Returns a copy in which the given protocol rule is toggled on or off.</summary>
+    /// <summary>Returns a copy of this scenario with the given protocol rule toggled: off if it was on, and on if it
+    /// was off.</summary>
     /// <remarks>Switching a rule off can conflict with a known bug that is already injected. The method then replaces
     /// the known bug with an automatically generated bug that affects the same rule as the known bug.</remarks>
     /// <exception cref="InvalidDataException">The simulation can't start without the rule.</exception>
@@ -69,8 +70,8 @@ public sealed record Scenario(string World, string Off = "")
             ?? throw new InvalidDataException($"this simulation can't start without the rule {rule}");
     }
 
-    /// <summary>Returns true if the injected bugs can be combined and the simulation reaches its initial state without
-    /// an error.</summary>
+    /// <summary>Returns whether this scenario's simulation can start. The bugs selected for injection must be
+    /// compatible with each other, and must cause no error during setup.</summary>
     public bool CanStart()
     {
         try
@@ -91,8 +92,8 @@ public sealed record Scenario(string World, string Off = "")
     private Scenario? Without(string rule) => WrongVersions.Of(rule, Entry)
         .Select(version => With([.. Versions, version])).FirstOrDefault(scenario => scenario.CanStart());
 
-    /// <summary>Looks up a general-purpose simulation, as opposed to one that reproduces a known bug. Inlining is
-    /// disabled so that the browser builds the catalog of simulations only on demand.</summary>
+    /// <summary>Looks up this scenario's simulation by name, if the scenario doesn't reproduce a known bug. The method
+    /// isn't inlined, so that the browser builds the catalog of simulations only on demand.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WorldEntry OtherEntry() => LiveWorlds.Find(World) ?? WorldCatalog.Find(World)
         ?? throw new InvalidDataException($"there is no simulation with the name {World}");

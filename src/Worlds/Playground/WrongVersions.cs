@@ -6,16 +6,15 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>Finds and combines deliberately faulty versions of protocol rules. Each version is either a known bug, with
-/// an id like <c>B2</c>, or an automatically generated bug (<see cref="NaiveForm"/>), with an id like
-/// <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
+/// <summary>Looks up and combines deliberate bugs in protocol rules. Known bugs have ids like <c>B2</c>. Automatically
+/// generated bugs (<see cref="NaiveForm"/>) have ids like <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
 internal static class WrongVersions
 {
     public static ZooBug Bug(string id) =>
         ZooBugs.Find(id) ?? throw new InvalidDataException($"there is no bug with the number {id}");
 
-    /// <summary>Returns the known bug whose id is <c>version</c>, or null if <c>version</c> names an automatically
-    /// generated bug.</summary>
+    /// <summary>Looks up a known bug by its id, given in <c>version</c>. Returns null if the id belongs to an
+    /// automatically generated bug.</summary>
     public static ZooBug? BugOf(string version) => IsGenerated(version) ? null : Bug(version);
 
     public static string RuleOf(string version) => BugOf(version)?.Rule ?? version.Split('/')[0];
@@ -37,13 +36,13 @@ internal static class WrongVersions
         foreach (var version in Generated(rule, world)) yield return version;
     }
 
-    /// <summary>Maps a hand-written bug to an automatically generated bug in the same protocol rule. Returns the
-    /// generated bug's name, or the argument <c>version</c> if there is none.</summary>
+    /// <summary>Returns the name of a generated bug that breaks the same protocol rule as the bug named <c>version</c>.
+    /// Returns <c>version</c> unchanged if no generated bug breaks that rule.</summary>
     public static string AsGenerated(string version, WorldEntry world) =>
         IsGenerated(version) ? version : Generated(RuleOf(version), world).FirstOrDefault(version);
 
-    /// <summary>Returns the protocol rules with all given bugs injected. A state machine can have at most one
-    /// hand-written bug. It can have any number of generated bugs, because each is added as another subclass.</summary>
+    /// <summary>Returns the protocol rules with all given bugs injected. Each state machine can take any number of
+    /// automatically generated bugs, but at most one hand-written bug.</summary>
     public static Rules Combine(string[] versions, WorldEntry world)
     {
         var rules = Rules.True;

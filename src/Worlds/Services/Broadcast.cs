@@ -53,7 +53,8 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
     public Broadcast Send(int from, int to, Message message) =>
         this with { Queues = Queues.SetItem(from * Servers + to, Queue(from, to).Add(message)) };
 
-    /// <summary>Removes the oldest message from one server to another, because the message has arrived.</summary>
+    /// <summary>Removes a delivered message from the front of the queue between the given sender and
+    /// receiver.</summary>
     public Broadcast Take(int from, int to) =>
         this with { Queues = Queues.SetItem(from * Servers + to, Queue(from, to).RemoveFirst(1)) };
 
@@ -67,8 +68,8 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
         return this with { Queues = queues.MoveToImmutable() };
     }
 
-    /// <summary>Begins a new epoch. Commits as many of the oldest uncommitted transactions as <c>kept</c> specifies,
-    /// and discards the rest.</summary>
+    /// <summary>Begins a new epoch. Of the uncommitted transactions, the first <c>kept</c> are committed, and the rest
+    /// are discarded.</summary>
     public Broadcast Begin(int leader, int kept) =>
         this
             with { Log = Log.RemoveLast(Tail - kept), Committed = Committed + kept, Epoch = Epoch + 1,

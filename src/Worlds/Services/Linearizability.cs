@@ -11,8 +11,8 @@ namespace Reference.Worlds.Services;
 /// <param name="Outcome">The contents of the response, if there was one.</param>
 public sealed record Happened(SessionId Session, Request Request, int Asked, int Answered, Outcome Outcome);
 
-/// <summary>Checks whether requests are linearizable. This means that each request seems to take effect at a single
-/// moment between the request and its response.</summary>
+/// <summary>Checks whether client requests are linearizable. Each request must appear to take effect at a single
+/// moment, after it was sent and before it was answered.</summary>
 /// <remarks>The check tries all orders (Wing and Gong, "Testing and verifying concurrent objects", 1993). It remembers
 /// which requests were done and which state they left (Lowe, "Testing for linearizability", 2017). The check knows
 /// nothing of logs and zxids. So it shows for small histories whether the invariants of <see cref="ClientHistory"/>

@@ -56,8 +56,8 @@ public sealed partial record ServiceClient : IFingerprinted
     /// <summary>The path of the last sequential znode that the client has created.</summary>
     public string? Given { get; init; }
 
-    /// <summary>Returns the client after it has lost its connection. The client never gets the responses to its
-    /// outstanding requests.</summary>
+    /// <summary>Returns the client's state after the loss of its connection. Its outstanding requests never get
+    /// responses.</summary>
     public ServiceClient Parted() =>
         this with { Connection = ConnectionId.None, IsOpen = false, MustSetWatches = false, Waiting = [] };
 

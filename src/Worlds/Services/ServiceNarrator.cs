@@ -11,8 +11,8 @@ namespace Reference.Worlds.Services;
 /// <param name="correct">The state machine of each server, with the correct rules.</param>
 internal sealed class ServiceNarrator(StepReport report, ServiceView view, ImmutableArray<Server> correct)
 {
-    /// <summary>Adds an input of server <c>i</c>, and the server's reaction, to the description of a simulation
-    /// step.</summary>
+    /// <summary>Extends the description of a simulation step with what server <c>i</c> received and how it
+    /// reacted.</summary>
     public void Add(int i, ServerState before, Input input, Step<ServerState, Effect> step, long nowMs)
     {
         var node = i + 1;

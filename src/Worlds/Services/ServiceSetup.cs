@@ -53,7 +53,7 @@ public sealed record Wish(string Name, Func<ServiceClient, Request?> Make)
     /// <summary>Waits until the client's server has everything that was committed before this request.</summary>
     public static Wish Sync { get; } = new("sync", _ => new SyncRequest("/a"));
 
-    /// <summary>Shows the server that the client is still alive.</summary>
+    /// <summary>A ping request, which tells the server that the client is still alive.</summary>
     public static Wish Ping { get; } = new("ping", _ => new PingRequest());
 
     /// <summary>Ends the client's session.</summary>
@@ -67,15 +67,14 @@ public sealed record Wish(string Name, Func<ServiceClient, Request?> Make)
 /// <param name="Wishes">The requests that clients may send.</param>
 public sealed record ServiceSetup(int Servers, int Clients, ImmutableArray<Wish> Wishes)
 {
-    /// <summary>Creates the state machine of a server. One rule of this state machine may be wrong on
-    /// purpose.</summary>
+    /// <summary>Creates the state machine of a server, possibly with a deliberate bug.</summary>
     public Func<Settings, Server> Rules { get; init; } = settings => new(settings);
 
     /// <summary>The timeout of every session, in milliseconds.</summary>
     public const int TimeoutMs = 100;
 
-    /// <summary>The time between two reports of a follower to its leader, in milliseconds. Each tick advances the clock
-    /// by this time.</summary>
+    /// <summary>The interval between a follower's heartbeats to its leader, in milliseconds. This is also the length of
+    /// one tick of the simulated clock.</summary>
     public const int HeartbeatMs = 50;
 
     /// <summary>The maximum number of requests that each client sends in one run.</summary>

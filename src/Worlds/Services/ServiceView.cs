@@ -67,8 +67,8 @@ internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<
             Memory = session == SessionId.None ? [] : [new(BlockKind.Other, Name(session))],
         };
 
-    /// <summary>Returns the time until the leader expires a session, as a fraction of <c>longestMs</c> from 0 to 1. A
-    /// session can't expire while there is no leader.</summary>
+    /// <summary>Returns the time left until a session expires, divided by <c>longestMs</c>. The result is between 0 and
+    /// 1. Sessions don't expire while the ensemble has no leader.</summary>
     public static double? SessionLeft(SessionId session, ServerState leader, long nowMs, int longestMs)
     {
         if (session == SessionId.None) return null;

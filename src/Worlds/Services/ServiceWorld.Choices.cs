@@ -7,8 +7,8 @@ namespace Reference.Worlds.Services;
 
 public sealed partial record ServiceWorld
 {
-    /// <summary>Events that a user can choose, but that automatic searches never use. <c>Stop</c> and <c>CutPower</c>
-    /// have the same effect in this simulation: the server loses only its in-memory state.</summary>
+    /// <summary>Simulation events that occur only when a user picks them by hand. Both <c>Stop</c> and <c>CutPower</c>
+    /// erase only a server's in-memory state.</summary>
     private const int Drop = Tick + 1, Stop = Tick + 2, CutPower = Tick + 3, StartAgain = Tick + 4;
 
     /// <summary>A bit mask of the servers that the user has stopped.</summary>
@@ -104,16 +104,16 @@ public sealed partial record ServiceWorld
 
     private bool IsDown(int i) => (Down >> i & 1) != 0;
 
-    /// <summary>Returns whether an event is impossible because a user has stopped servers. A commit and an election
-    /// each need a majority of running servers.</summary>
+    /// <summary>Returns whether an event is impossible because the user has stopped servers that it needs. Commits and
+    /// elections require that a majority of the servers be running.</summary>
     private bool NeedsStoppedServer(Move move)
     {
         var absent = BitOperations.PopCount(Down) + (move is { Kind: Elect, Other: > 0 } ? 1 : 0);
         return move.Kind != Tick && IsDown(move.Owner) || move.Kind is Commit or Elect && 2 * absent >= Servers.Length;
     }
 
-    /// <summary>Returns the follower that loses its leader when the given message is dropped. The simulation can drop a
-    /// message only by breaking the connection that carries it.</summary>
+    /// <summary>To drop a message, the simulation must break the connection between a leader and a follower. Returns
+    /// the index of that follower.</summary>
     private int ServerThatLeaves(Move drop) => Leads(drop.Owner) ? drop.Other : drop.Owner;
 
     /// <summary>Clears the invariant violations of earlier steps, so that they don't affect the checks of the next
@@ -131,8 +131,8 @@ public sealed partial record ServiceWorld
         },
     };
 
-    /// <summary>Returns whether the current invariant violation persists in <c>next</c>, because the offending server's
-    /// state hasn't changed.</summary>
+    /// <summary>Returns whether a server that violates an invariant now is unchanged in the state <c>next</c>, and so
+    /// still violates it.</summary>
     private bool IsStillBrokenIn(ServiceWorld next) =>
         Verdicts?.Server - 1 is { } i && ReferenceEquals(Servers[i], next.Servers[i])
         && Invariants.OfServers.Any(invariant => invariant.Rule == Broken!.Invariant && !invariant.Holds(Servers[i]));

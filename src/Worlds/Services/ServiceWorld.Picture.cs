@@ -48,8 +48,8 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         return report.Record(() => (before with { Narrator = new(report, View, correct) }).Play(move));
     }
 
-    /// <summary>Returns the actions that a diagram shows at the start of an event, before any server handles an
-    /// input.</summary>
+    /// <summary>Returns the first actions to draw for a simulation event, such as a server's restart. The diagram shows
+    /// them before the servers' reactions to the event.</summary>
     private NodeAction[] FirstActions(Move move)
     {
         var node = move.Owner + 1;
@@ -70,7 +70,8 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         NodeAction Leaves(int i) => new(i + 1, "leave", $"epoch {Servers[i].Epoch}", High);
     }
 
-    /// <summary>Returns the text of the message that an event delivers or drops.</summary>
+    /// <summary>Returns the display text of the oldest message on a connection. The given event delivers or drops this
+    /// message.</summary>
     private string Oldest(Move move) => InFlight(move.Other, move.Owner).First().Text;
 
     private IEnumerable<MessageInFlight> InFlight(int from, int to)

@@ -7,13 +7,13 @@ namespace Reference.Worlds.Services;
 /// <summary>Checks that the coordination service works again after its faults have stopped.</summary>
 public sealed partial record ServiceWorld
 {
-    /// <summary>The time limit, in simulated rounds, for each stage of the coordination service's recovery from faults.
-    /// In one round, each connection delivers one message.</summary>
+    /// <summary>The maximum number of rounds that the simulation waits in each stage of its check that the servers
+    /// recover from faults. In one round, each connection delivers one message.</summary>
     private const int RecoveryRounds = 100;
 
-    /// <summary>Returns a simulation that also checks that the coordination service recovers after faults. Waiting
-    /// requests must get responses, a client must be able to use every server, and the sessions of silent clients must
-    /// expire.</summary>
+    /// <summary>Extends this simulation with a check that the coordination service recovers after faults. Pending
+    /// requests must get responses, and every server must be able to serve a client. The sessions of silent clients
+    /// must expire.</summary>
     /// <remarks>In one of the tested scenarios, no client sends anything after the faults have stopped.</remarks>
     public Recovering<ServiceWorld> WithRecovery() => new(this, Recover, variants: Clients.Length + 1);
 

@@ -11,8 +11,9 @@ public sealed partial record ServiceWorld
 
     private static ulong Goal(int own) => 1ul << (WitnessGoals.Length + own);
 
-    /// <summary>Builds the id of a client's connection. In the id's hexadecimal form, the second digit from the right
-    /// identifies the client. The other digits hold <c>number</c>, the client's connection counter.</summary>
+    /// <summary>Builds a connection id from the client's index <c>c</c> and the client's connection counter
+    /// <c>number</c>. In hexadecimal, the id's second-to-last digit identifies the client, and the other digits hold
+    /// the counter.</summary>
     private static ConnectionId ConnectionOf(int c, int number) => new(number / 16 * 256 + (c + 1) * 16 + number % 16);
 
     private static int ClientOf(ConnectionId connection) => (int)(connection.Value / 16 % 16) - 1;
@@ -79,8 +80,8 @@ public sealed partial record ServiceWorld
             .Step(i, next);
     }
 
-    /// <summary>A server joins the present leader. Before the server serves clients, it applies all transactions that
-    /// it lacks.</summary>
+    /// <summary>Lets server <c>i</c> join the current leader. The server catches up on missed transactions before it
+    /// accepts clients.</summary>
     private ServiceWorld Joined(int i, bool bySnapshot)
     {
         var way = bySnapshot ? " with a snapshot" : "";
@@ -244,7 +245,7 @@ public sealed partial record ServiceWorld
         return this with { Broken = broken, Reached = reached };
     }
 
-    /// <summary>Returns whether an invariant is checked in this simulation. COORD-INV-22 is checked only if the setting
-    /// <c>Timely</c> is true.</summary>
+    /// <summary>Returns whether this simulation checks the given invariant. COORD-INV-22 (no session expires early) is
+    /// checked only if followers always report active sessions to the leader in time.</summary>
     private bool IsDue(string claim) => Setup.Judges(claim) && (claim != "COORD-INV-22" || Setup.Timely);
 }

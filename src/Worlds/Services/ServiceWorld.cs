@@ -55,7 +55,8 @@ public sealed partial record ServiceWorld(
     /// <summary>The number of requests that each client has sent so far.</summary>
     public ImmutableArray<int> Asks { get; private init; } = [];
 
-    /// <summary>The numbers of new epochs, lost leaders, restarts and clock ticks in this run so far.</summary>
+    /// <summary>Counts four kinds of event in this run so far: new epochs, servers losing their leader, restarts and
+    /// clock ticks.</summary>
     public (int Epochs, int Losses, int Restarts, int Ticks) Spent { get; private init; }
 
     /// <summary>The state with which every server begins.</summary>
@@ -215,8 +216,8 @@ public sealed partial record ServiceWorld(
     /// <remarks>A server that missed an epoch always may, and others a limited number of times.</remarks>
     private bool MayLose(int i) => IsStale(i) || Servers[i].Role == Role.Following && Spent.Losses < Setup.Losses;
 
-    /// <summary>Returns whether the run's limits allow a server to restart now. Restarting the leader also counts
-    /// against the limit on epochs.</summary>
+    /// <summary>Returns whether server <c>i</c> can restart without exceeding the simulation's limit on restarts.
+    /// Restarting the leader begins a new epoch, so it must also fit within the limit on epochs.</summary>
     private bool MayRestart(int i) => Spent.Restarts < Setup.Restarts && (!Leads(i) || Spent.Epochs < Setup.Epochs);
 
     /// <summary>Counts the transactions that a server has already applied and still keeps in its log.</summary>

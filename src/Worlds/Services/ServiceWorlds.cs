@@ -38,13 +38,13 @@ public static class ServiceWorlds
     public static ServiceSetup Three { get; } =
         new(3, 2, [Wish.SetFirst, Wish.Sync, Wish.Get]) { Asks = 2, Pipelined = 1, Connects = 0, Epochs = 1 };
 
-    /// <summary>Three servers, and a client that moves between them. The client may also move to a server that missed
-    /// an epoch.</summary>
+    /// <summary>A simulation with three servers and one client that reconnects to different servers. One server may
+    /// miss a change of leader.</summary>
     public static ServiceSetup ThreeMoved { get; } =
         new(3, 1, [Wish.Set, Wish.Get]) { Asks = 2, Pipelined = 1, Connects = 2, Epochs = 1 };
 
-    /// <summary>Three servers and three clients, with all kinds of requests and faults. This simulation has too many
-    /// states for the explorer.</summary>
+    /// <summary>The settings for simulating three servers and three clients, with all kinds of requests and faults. The
+    /// simulation has too many states for an exhaustive search.</summary>
     public static ServiceSetup Large { get; } = new(3, 3,
         [Wish.Watch, Wish.Await, Wish.Get, Wish.Set, Wish.SetFirst, Wish.Delete, Wish.Create, Wish.Ephemeral,
             Wish.Sequential, Wish.DeleteGiven, Wish.Both, Wish.Passing, Wish.Sync, Wish.Ping, Wish.CloseSession])

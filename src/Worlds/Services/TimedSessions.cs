@@ -4,8 +4,8 @@ using Reference.Worlds.Ensembles;
 
 namespace Reference.Worlds.Services;
 
-/// <summary>The limits and delays of a simulated coordination service with clocks. A clock tick is the time between two
-/// heartbeats.</summary>
+/// <summary>The settings for a simulation of client sessions and their timeouts. Time is measured in ticks, and one
+/// tick is the interval between two heartbeats.</summary>
 /// <param name="Servers">The number of servers.</param>
 /// <param name="Clients">The number of clients.</param>
 /// <param name="TimeoutTicks">The timeout of each session, in ticks. An active client sends a request in each third of
@@ -52,8 +52,8 @@ public sealed record SessionSetup(int Servers, int Clients, int TimeoutTicks, in
 public sealed record TimedClient(int Server, ConnectionId Connection, SessionId Session, Blob Password,
     bool IsConfirmed, int Left, bool IsDead, bool IsClosed, int SilentTicks);
 
-/// <summary>A simulated coordination service in which every server has a clock. Sessions of active clients must stay,
-/// and sessions of dead clients must expire in time.</summary>
+/// <summary>A simulated coordination service in which every server has a clock. Sessions of active clients must never
+/// expire, and sessions of dead clients must expire within a time limit.</summary>
 /// <remarks>No two clocks differ by more than a tick, but they show different times. So no server may use another
 /// server's deadlines. Transactions are committed at once. The simulation names new leaders itself. A new leader takes
 /// over at once, and all connections close.</remarks>

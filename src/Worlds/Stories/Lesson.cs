@@ -19,11 +19,11 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// <summary>The steps of the tutorial. The last step is the answer to <see cref="Question"/>.</summary>
     public required ImmutableArray<LessonStep> Steps { get; init; }
 
-    /// <summary>The question that asks the user to choose the tutorial's last step.</summary>
+    /// <summary>The tutorial's final question, which asks the user to choose the event that causes a failure.</summary>
     public required string Question { get; init; }
 
-    /// <summary>The hint for a wrong answer to the tutorial's question. An answer is wrong if the step that the user
-    /// chooses causes no failure.</summary>
+    /// <summary>The tutorial asks the user to choose a step that causes a failure. This hint is shown if the user
+    /// chooses a harmless step.</summary>
     public required string Hint { get; init; }
 
     /// <summary>The closing text, which explains how the correct protocol prevents the failure shown in the
@@ -35,8 +35,8 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// <summary>Returns the explanation of the given tutorial step. Step 0 is the initial state.</summary>
     public string TextAt(int step) => step == 0 ? Opening : Steps[step - 1].Text;
 
-    /// <summary>Returns whether the user has solved the tutorial's question. The chosen step must violate the same
-    /// invariant as the tutorial's solution.</summary>
+    /// <summary>Returns whether the user has answered the tutorial's question correctly. The answer is a simulation
+    /// step, and is correct if it violates the same invariant as the tutorial's own solution.</summary>
     public bool IsAnsweredBy(Moment chosen) =>
         chosen.Broken is { } broken && broken.Invariant == chosen.Before!.After(Moves.Last())?.Broken?.Invariant;
 }

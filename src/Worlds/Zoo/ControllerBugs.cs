@@ -11,7 +11,7 @@ public class TwoControllers(ControllerSettings settings) : Controller(settings)
     /// <inheritdoc/>
     protected override ImmutableArray<MetadataOperation> Fence(ControllerState s) => [];
 
-    /// <summary>Bug E1, as it affects brokers: a broker obeys requests from a former controller.</summary>
+    /// <summary>The broker-side variant of bug E1: a broker obeys requests from a former controller.</summary>
     public class Obeyed : ControllerFence
     {
         /// <inheritdoc/>
@@ -27,14 +27,14 @@ public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(se
     /// <inheritdoc/>
     protected override bool IsSameLife(RegisteredBroker known, RegisteredBroker found) => true;
 
-    /// <summary>Omits the broker epoch when it updates a broker's registration, because this deliberately faulty
-    /// controller ignores broker epochs.</summary>
+    /// <summary>Returns a write that updates a broker's registration, but omits the broker epoch. This deliberately
+    /// faulty controller ignores broker epochs.</summary>
     protected override SetEntry ClearReport(RegisteredBroker broker) =>
         base.ClearReport(broker) with { Value = Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown } };
 }
 
-/// <summary>Bug E3: a broker obeys a request that arrives after newer requests. So a late request for a deleted topic
-/// deletes the data of a new topic with the same name.</summary>
+/// <summary>Bug E3: a broker obeys a delayed controller request although it has already received newer ones. An old
+/// request to delete a topic can then erase a new topic with the same name.</summary>
 /// <remarks>Source: KIP-570, KAFKA-9539.</remarks>
 public class StopReplicaLate : ControllerFence
 {
@@ -59,8 +59,8 @@ public class InventedEpochObeyed : ControllerFence
     public override bool IsNeverGranted(int controllerEpoch, int granted) => false;
 }
 
-/// <summary>Bug E15: a broker obeys a request with a broker epoch that this broker never had. So a client can delete a
-/// log with a forged request.</summary>
+/// <summary>Bug E15: a broker obeys a controller request even if the request names a broker epoch that this broker
+/// never had. So a client can forge a request that deletes a log.</summary>
 /// <remarks>Source: KIP-380.</remarks>
 public class InventedLifeObeyed : ControllerFence
 {

@@ -28,8 +28,8 @@ public class PersistsOnceMore(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>A leader that accepts an acknowledgement of NEWLEADER for any epoch. This change is harmless, so the checks
-/// must not report a bug.</summary>
+/// <summary>A modified leader that doesn't check the epoch in acknowledgements of NEWLEADER. The modification is
+/// harmless, so the simulations must not report a bug.</summary>
 /// <remarks>An acknowledgement for another epoch never arrives, because each connection carries only one term
 /// (ZAB-BEAT-5).</remarks>
 public class CountsAcksOfAnyTerm(PeerSettings settings) : Peer(settings)

@@ -57,8 +57,8 @@ public class InitialHistoryByLength(PeerSettings settings) : Peer(settings)
     private static long Length(IEnumerable<Zxid> epochEnds) => epochEnds.Sum(end => (long)end.Counter);
 }
 
-/// <summary>Bug A12: a leader proposes its epoch to the other servers before this epoch is on its own disk. After a
-/// crash, the former leader accepts the same epoch from another leader.</summary>
+/// <summary>Bug A12: a leader proposes a new epoch before it has written the epoch to disk. If this server crashes, it
+/// forgets the epoch, and can accept the same epoch from another leader.</summary>
 /// <remarks>Source: ZOOKEEPER-1291.</remarks>
 public class LeaderPromisesLast(PeerSettings settings) : Peer(settings)
 {

@@ -87,8 +87,8 @@ public class FollowsACandidate(PeerSettings settings) : Peer(settings)
         HasQuorum(Supporters(s)) && Supporters(s).Contains(candidate) && s.Connected.IsSubsetOf(Supporters(s));
 }
 
-/// <summary>Bug A15: a leader that has lost all its followers continues to lead until the timeout <c>syncLimit</c>
-/// ends. So it takes too long until all servers have a common leader again.</summary>
+/// <summary>Bug A15: a leader that has lost all its followers doesn't step down until the <c>syncLimit</c> timeout
+/// expires. As a result, the servers take too long to agree on a leader again.</summary>
 /// <remarks>Source: an earlier version of this implementation.</remarks>
 public class StaysWithoutFollowers(PeerSettings settings) : Peer(settings)
 {

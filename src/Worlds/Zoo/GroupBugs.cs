@@ -47,8 +47,8 @@ public class StaleCommitAccepted(GroupSettings settings) : Coordinator(settings)
     protected override GroupError? RefusesCommit(Group? group, CommitRequested i) => null;
 }
 
-/// <summary>Bug E9: a member that asks for its partitions during a rebalance gets the partitions that it had before. So
-/// two members can own the same partition.</summary>
+/// <summary>Bug E9: during a rebalance, the coordinator responds to a member's SyncGroup request with the member's old
+/// assignment. As a result, two members can own the same partition.</summary>
 /// <remarks>Source: Kafka's group protocol.</remarks>
 public class AssignedTwice(GroupSettings settings) : Coordinator(settings)
 {

@@ -16,8 +16,8 @@ public class LeaderWithoutAQuorum(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug C6: any message restarts a follower's timeout, even a message from a former leader. So the follower may
-/// wait forever for a dead leader.</summary>
+/// <summary>Bug C6: a follower treats every message as a sign that its leader is alive, even a message from a former
+/// leader. So the follower may never notice that its leader has died.</summary>
 /// <remarks>Source: protocols whose heartbeats don't name a term.</remarks>
 public class OldLeadersHeartbeatCounts(PeerSettings settings) : Peer(settings)
 {

@@ -5,8 +5,8 @@ using static Reference.Worlds.Zoo.ZooBug;
 
 namespace Reference.Worlds.Zoo;
 
-/// <summary>Lists the narrow invariants, each of which was written to detect just one known bug. Also provides searches
-/// that find the same bugs with general checks only.</summary>
+/// <summary>Lists the invariants that were each written to detect just one known bug. This class can also search for
+/// those bugs without using these invariants.</summary>
 /// <remarks>A narrow invariant only restates the rule that one known bug violates, and isn't needed to find any other
 /// known bug. An invariant about the data or the responses that clients get isn't narrow. See spec/zoo.md.</remarks>
 public static class NarrowInvariants
@@ -26,8 +26,9 @@ public static class NarrowInvariants
     /// single known bug.</summary>
     public static bool UsesNarrowInvariant(this ZooBug bug) => bug.Invariants.Any(All.Contains);
 
-    /// <summary>Returns a copy of a known bug that is checked only against general invariants, not ones tailored to a
-    /// single bug. A search must then find real harm, such as lost data or a cluster that never recovers.</summary>
+    /// <summary>Changes the test for a known bug so that it uses only general invariants, and none written for one
+    /// specific bug. The test must then detect the bug by its consequences, such as lost data or a cluster that never
+    /// recovers.</summary>
     public static ZooBug ByHarm(this ZooBug bug) => bug.Id switch
     {
         "A6" => bug.In(FiveServers, BySimulation, "ZAB-LIVE-1"),

@@ -31,8 +31,8 @@ public class ReadsAboveHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeM
     public override long ReadableUpTo(ReplicaState s) => s.Log.End;
 }
 
-/// <summary>Bug D2: a follower asks its leader only once where their logs begin to differ. If the leader doesn't know
-/// the follower's last epoch, wrong records stay in the follower's log.</summary>
+/// <summary>Bug D2: a follower asks only once where its log diverges from the leader's, although several requests can
+/// be necessary. If the leader's log lacks the follower's last epoch, the follower keeps divergent records.</summary>
 /// <remarks>Source: KIP-279, KAFKA-6361.</remarks>
 public class EpochLookupWithoutTail(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
@@ -69,8 +69,8 @@ public class IsrJoinBeforeEpochStart(BrokerId me, long lagTimeMaxMs) : Replica(m
     protected override bool HasAllCommitted(ReplicaState s, Follower follower) => follower.EndOffset >= s.HighWatermark;
 }
 
-/// <summary>Bug D6: a leader removes a replica from the ISR, and stops waiting for this replica before the smaller ISR
-/// is stored. If this replica becomes leader, an acknowledged record is lost.</summary>
+/// <summary>Bug D6: a leader that shrinks the ISR commits records without the removed replica before ZooKeeper has
+/// stored the change. If the removed replica becomes leader, an acknowledged record is lost.</summary>
 /// <remarks>Source: KIP-497.</remarks>
 public class HwOverShrunkIsrFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
@@ -133,8 +133,8 @@ public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, l
             (stored.Isr, stored.Elr);
     }
 
-    /// <summary>Bug D14: the controller never removes the last member of the ISR, even if that broker may have lost
-    /// records in a restart. The controller ignores other eligible replicas that still have the records.</summary>
+    /// <summary>Bug D14: the controller keeps the last member of the ISR, even if that broker may have lost records in
+    /// a restart. Replicas that still have the records and are eligible to lead are ignored.</summary>
     public sealed class LastReplicaStanding : Oracle
     {
         /// <inheritdoc/>
@@ -143,8 +143,8 @@ public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, l
     }
 }
 
-/// <summary>Bug D15: a leader stores the start of its leader epoch only when it appends the first record. Until then, a
-/// follower can truncate its log too far, and an acknowledged record can be lost.</summary>
+/// <summary>Bug D15: a new leader doesn't record where its epoch starts until it appends its first record. In the
+/// meantime, a follower can truncate too much of its log and lose an acknowledged record.</summary>
 /// <remarks>Source: KAFKA-7415.</remarks>
 public class EpochKnownFromFirstRecord(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {

@@ -83,8 +83,8 @@ public class VersionCheckAtApply(Settings settings) : Server(settings)
     protected override ServiceState StateToJudgeBy(ServerState s, Leadership l) => s.Committed;
 }
 
-/// <summary>Bug C16: after a restart, a server applies transactions again that its snapshot already contains. So its
-/// sequential znodes get other numbers than those on the other servers.</summary>
+/// <summary>Bug C16: after a restart, a server reapplies transactions that its snapshot already contains. As a result,
+/// it numbers sequential znodes differently from the rest of the ensemble.</summary>
 /// <remarks>Source: ZOOKEEPER-3125, -3249.</remarks>
 public class SnapshotReplaysTwice(Settings settings) : Server(settings)
 {

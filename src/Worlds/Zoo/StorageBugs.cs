@@ -12,8 +12,8 @@ public class SnapshotOfUncommitted(PeerSettings settings) : Peer(settings)
     protected override Zxid SnapshotPoint(NodeState s) => s.LastZxid;
 }
 
-/// <summary>Bug B9: a server that leaves its leader removes unwritten proposals from memory, but still writes them to
-/// disk later. So its disk has transactions that the next leader doesn't know.</summary>
+/// <summary>Bug B9: when a server stops following, it forgets the proposals that it hasn't written yet, but doesn't
+/// cancel the writes. So its disk ends up with transactions unknown to the next leader.</summary>
 /// <remarks>Source: ZOOKEEPER-4712.</remarks>
 public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
 {
@@ -31,8 +31,8 @@ public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug B10: a server claims a new epoch in its vote before it has received the history of this epoch's leader.
-/// So the server can win an election although it lacks committed transactions.</summary>
+/// <summary>Bug B10: a server puts a new epoch into its votes before it has synchronized with that epoch's leader. As a
+/// result, the server can win an election although it lacks committed transactions.</summary>
 /// <remarks>Source: ZOOKEEPER-790.</remarks>
 public class LastProcessedTooEarly(PeerSettings settings) : Peer(settings)
 {

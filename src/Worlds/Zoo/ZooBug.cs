@@ -13,8 +13,8 @@ namespace Reference.Worlds.Zoo;
 public sealed record HuntResult(Finding? Found, long Work, double Seconds, bool IsWhole,
     ImmutableSortedDictionary<string, long> Reached);
 
-/// <summary>Explores a simulation that contains a bug. If the list of invariants is empty, all invariants are
-/// checked.</summary>
+/// <summary>Explores the states of a simulation with an injected bug. Checks the invariants listed in <c>judged</c>, or
+/// all invariants if that list is empty.</summary>
 /// <remarks>If <paramref name="reduced"/> is true, the exploration uses simplifications that save time.</remarks>
 public delegate Exploration ExploreMutant(ImmutableArray<string> judged, bool reduced, Bounds bounds);
 
@@ -52,10 +52,10 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// <summary>The name of the class that contains the bug.</summary>
     public string Name => Classes[0].Name;
 
-    /// <summary>The simulation that contains the bug.</summary>
+    /// <summary>The simulation that reproduces this bug, with the bug injected.</summary>
     public Stage Stage => Home.Unguarded(Wrong, Id);
 
-    /// <summary>The name of the simulation that contains the bug.</summary>
+    /// <summary>The name of the simulation that reproduces this bug.</summary>
     public string World => Home.Name;
 
     /// <summary>The name that identifies this bug in files. The name consists of the simulation's name and the bug's
@@ -66,12 +66,12 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// simulation.</summary>
     public int StateCost { get; init; } = 1;
 
-    /// <summary>The number of steps to replay from a saved run before the search for this bug begins. For some bugs, a
-    /// search from the initial state takes too long in a browser.</summary>
+    /// <summary>The search for this bug starts after replaying this many steps of a saved run. For some bugs, starting
+    /// from the initial state would take too long in a browser.</summary>
     public int HeadStart { get; init; }
 
-    /// <summary>A function that explores the states of this bug's simulation, with or without state-space reductions.
-    /// The property is null if the simulation has no such reductions.</summary>
+    /// <summary>A function that searches a simulation's states for this bug, with state-space reductions turned on or
+    /// off. Null if the simulation doesn't support reductions.</summary>
     public ExploreMutant? Explore => Home.Proof != Proof.Invariants ? null
         : (judged, reduced, bounds) => Home.Explore(Wrong with { Judged = judged, Reduced = reduced }, 0, bounds);
 
@@ -84,19 +84,20 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// <summary>Returns a copy of the given protocol rules with this bug injected.</summary>
     public Rules AddTo(Rules rules) => Classes.Aggregate(rules, (others, wrong) => others.With(wrong));
 
-    /// <summary>Returns whether a simulation runs all the state machines that this bug changes.</summary>
+    /// <summary>Returns whether this bug can be injected into the given simulation. The simulation must include every
+    /// state machine that the bug affects.</summary>
     public bool Fits(WorldEntry world) => Classes.All(wrong => world.Cores.Contains(Rules.CoreOf(wrong.Type)));
 
     /// <summary>Looks for a simulated run in which this bug breaks one of the invariants listed in
     /// <c>Invariants</c>.</summary>
     public HuntResult Hunt(ulong seed, Effort effort) => Search(Wrong, seed, effort);
 
-    /// <summary>Runs the search for this bug on the correct code, with the same invariants. The search must find no
-    /// violation.</summary>
+    /// <summary>Runs the same search as <see cref="Hunt"/>, but without injecting the bug. The search must find no
+    /// invariant violation.</summary>
     public HuntResult HuntUnchanged(ulong seed, Effort effort) => Search(new(Rules.True, Invariants), seed, effort);
 
-    /// <summary>Looks for a run in which the correct code breaks any invariant. The search must find no such
-    /// run.</summary>
+    /// <summary>Runs this bug's simulation without the bug, and searches for a violation of any invariant. The search
+    /// is expected to find nothing.</summary>
     public HuntResult HuntAny(ulong seed, Effort effort) =>
         Search(Correct, seed, effort with { States = effort.States / StateCost });
 
@@ -115,8 +116,9 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
         ? ResultOf(ExploreHome(variant, seed, BoundsOf(effort)), seed)
         : ResultOf(Home.Unguarded(variant).Simulate(seed, effort.Runs));
 
-    /// <summary>Explores the simulation that reproduces this bug. If the simulation appoints leaders and all servers
-    /// start alike, the choice of the first leader doesn't matter, so only one is tried.</summary>
+    /// <summary>Explores the simulation that reproduces this bug. If the simulation skips elections and all servers
+    /// start in the same state, the search tries only one server as the first leader. The other choices are
+    /// symmetric.</summary>
     private Exploration ExploreHome(Variant variant, ulong seed, Bounds bounds) =>
         Home.Packed?.Invoke(variant) is { Grain: Grain.Oracle, Disks: [], Late: [] } setup
             ? Explorer.Run(new ZabModel(setup with { FirstLeaderIsFixed = true }, seed), bounds)

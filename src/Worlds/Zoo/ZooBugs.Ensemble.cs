@@ -7,8 +7,8 @@ namespace Reference.Worlds.Zoo;
 
 public static partial class ZooBugs
 {
-    /// <summary>How many times more expensive it is to explore a state if the check includes simulating the ensemble's
-    /// full recovery.</summary>
+    /// <summary>The factor by which an exploration slows down if it simulates the ensemble's full recovery from every
+    /// state.</summary>
     private const int RecoveryCost = 2000;
 
     /// <summary>The id of the invariant that is violated when an ensemble recovers too slowly.</summary>
@@ -164,8 +164,8 @@ public static partial class ZooBugs
             [typeof(SnapshotReplaysTwice)], Named("service1r"), BySimulation, "COORD-INV-10"),
     ];
 
-    /// <summary>State machines that were changed in a harmless way, to test for false alarms. No simulation may report
-    /// a bug in any of them.</summary>
+    /// <summary>Harmless modifications of the protocol's code, which test the simulations for false alarms. The
+    /// simulations must not report these modifications as bugs.</summary>
     public static ImmutableArray<ZooBug> Controls =>
     [
         new("control-1", "ZAB-BEAT-2", "A server answers every ping twice.",

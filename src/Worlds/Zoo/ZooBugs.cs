@@ -12,8 +12,7 @@ public static partial class ZooBugs
 
     public static ImmutableArray<ZooBug> All => [.. Each];
 
-    /// <summary>Enumerates all known bugs lazily. Each protocol's list of bugs is created only when the enumeration
-    /// reaches that list.</summary>
+    /// <summary>All known bugs, grouped by protocol. The entries for each protocol are created on first use.</summary>
     public static IEnumerable<ZooBug> Each => ByProtocol.SelectMany(bugs => bugs.Value);
 
     /// <summary>Returns the known bug with the given id, or null if there is none.</summary>

@@ -4,8 +4,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Zoo;
 
-/// <summary>The contents of the servers' disks at the start of a run. Correct servers could have written the same
-/// contents.</summary>
+/// <summary>The contents of the servers' disks at the start of a simulated run. The contents are realistic: they can
+/// arise without any bug.</summary>
 public sealed record Beginning(string Name, string About, params ImmutableArray<Durable> Disks);
 
 /// <summary>Creates small simulated ensembles for the known bugs of ZAB. Each ensemble is just large enough for its bug
@@ -26,7 +26,8 @@ public static class ZooWorlds
                 with { Disks = from?.Disks ?? [], Reduced = reduced, AnyLeader = anyLeader },
             anyLeader ? AnyLeader : from?.About);
 
-    /// <summary>Creates an ensemble without elections, in which one server loses the data on its disk.</summary>
+    /// <summary>Creates a simulated ensemble in which one server loses the data on its disk. The simulation appoints
+    /// leaders instead of running elections.</summary>
     public static WorldEntry LostDisk(int proposals, int rounds, bool anyLeader = false) =>
         Entries.Ensemble($"lost-disk-{proposals}-{rounds}{(anyLeader ? "-any" : "")}",
             EnsembleWorlds.Oracle(rounds: rounds, crashes: 0, breaks: 0, proposals: proposals)

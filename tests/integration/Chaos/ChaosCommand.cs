@@ -53,7 +53,8 @@ public sealed class ChaosCommandTests
         Assert.Equal($"{why} See chaos --help.\n", output);
     }
 
-    /// <summary>Waits until a server has begun its trace, and saves a copy of the trace with one wrong bit.</summary>
+    /// <summary>Waits until a server has started writing its trace file, and then saves a copy with one bit
+    /// flipped.</summary>
     private static async Task AddDamagedTrace(string trace, Task run)
     {
         const int CopiedBytes = 20_000, DamagedByte = 100;

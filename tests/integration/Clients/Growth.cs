@@ -90,8 +90,8 @@ public sealed class Growth(LocalClusterFixture fixture)
         return read;
     }
 
-    /// <summary>Repeats an administrator's request until it succeeds. The request can fail while another broker becomes
-    /// the controller.</summary>
+    /// <summary>Repeats an admin request until it succeeds, because requests can fail during a controller
+    /// failover.</summary>
     private static async Task Asked(Func<Task> ask)
     {
         while (true)

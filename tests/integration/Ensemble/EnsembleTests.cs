@@ -67,8 +67,8 @@ public sealed class EnsembleTests
         Assert.Equal(3005, cluster.StatusOf(away).Service.Tree.Count);
     }
 
-    /// <summary>Creates a znode, and repeats the request if the connection breaks. An existing znode is no error,
-    /// because an earlier attempt can have created it.</summary>
+    /// <summary>Creates a znode, and retries if the connection breaks. Ignores the error <c>NodeExists</c>, because an
+    /// earlier attempt may have succeeded.</summary>
     private static async Task CreatedAsync(ZooKeeperClient client, string path, byte[] data)
     {
         try

@@ -91,8 +91,8 @@ public sealed class LostDiskTests
             await EnsembleTests.RetriedAsync(() => client.SetDataAsync("/n", Blob.Of(Encoding.ASCII.GetBytes($"{i}"))));
     }
 
-    /// <summary>Checks that a server takes part in the ensemble again after it has lost its data. The ensemble must
-    /// accept a write while another server is stopped.</summary>
+    /// <summary>Checks that a server that lost its data counts towards a quorum again. The test stops one of the other
+    /// two servers, and expects a write to succeed.</summary>
     private static async Task VotesAgainAsync(Cluster cluster, int emptied, ZooKeeperClient client)
     {
         await cluster.LeaderAsync();

@@ -5,8 +5,8 @@ using Reference.Integration.ZooKeeper.Client;
 
 namespace Reference.Integration.Faults;
 
-/// <summary>Opens many connections that announce long requests, but sends only the beginning of each request. The
-/// servers must not run out of memory.</summary>
+/// <summary>Tests that incomplete requests can't exhaust a server's memory. The test opens many connections, and sends
+/// only the beginning of a large request on each.</summary>
 [Collection(OwnProcesses.Name)]
 public sealed class HalfRequests
 {

@@ -7,7 +7,7 @@ using Reference.Integration.ZooKeeper.Servers;
 
 namespace Reference.Integration.Faults;
 
-/// <summary>Tests a broker of this repository that uses Apache ZooKeeper 3.8.</summary>
+/// <summary>Tests this repository's broker against a server of Apache ZooKeeper 3.8.</summary>
 [Collection(OwnProcesses.Name)]
 public sealed class OnApacheZooKeeper
 {

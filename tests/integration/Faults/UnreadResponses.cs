@@ -14,8 +14,8 @@ using RequestHeader = Reference.Wire.Protocol.RequestHeader;
 
 namespace Reference.Integration.Faults;
 
-/// <summary>Clients request much data, but never read the responses. The server must limit its memory and continue to
-/// serve other clients.</summary>
+/// <summary>Tests a server whose clients request a lot of data, but never read the responses. The server must limit its
+/// memory use and continue to serve well-behaved clients.</summary>
 [Collection(OwnProcesses.Name)]
 public sealed class UnreadResponses
 {

@@ -170,8 +170,8 @@ public sealed class GroupRequests : IAsyncLifetime
         Assert.Equal([ErrorCode.NotCoordinator], await Commit(ill, ("t", 0, 5, "")));
     }
 
-    /// <summary>Writes a record to the internal topic <c>__consumer_offsets</c>. The broker accepts such a record only
-    /// from an administrator.</summary>
+    /// <summary>Writes a record directly to the internal topic <c>__consumer_offsets</c>. The method connects as an
+    /// administrator, because the broker refuses this write from other clients.</summary>
     private async Task WriteByHand(byte[] key, byte[] value, int partition)
     {
         using var client = TestBroker.ClientNamed(InternalTopics.AdminClientId, _broker!.Port);

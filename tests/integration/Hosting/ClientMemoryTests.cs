@@ -5,7 +5,7 @@ using Reference.Integration.Kafka;
 
 namespace Reference.Integration.Hosting;
 
-/// <summary>Tests the limit for the memory that the requests and responses of clients need.</summary>
+/// <summary>Tests the memory limit for client requests and responses.</summary>
 public sealed class ClientMemoryTests : IClock, IDisposable
 {
     private const int Limit = 1000;

@@ -12,9 +12,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests this project's group consumer against a fake coordinator. The coordinator assigns a partition to the
-/// consumer. When the consumer asks for the committed offset, the coordinator withholds the offset and removes the
-/// consumer from the group.</summary>
+/// <summary>Tests a <c>GroupReader</c> that is removed from its group before it learns the committed offset of its
+/// partition. The test plays the part of the coordinator.</summary>
 public sealed class OwnGroupReader : IDisposable, IRequestHandler
 {
     private const string Host = "127.0.0.1", Topic = "topic", Range = "range";

@@ -99,8 +99,8 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
             is JsonArray { Count: > 0 });
     }
 
-    /// <summary>Reads a configuration file of Prometheus, inserts this cluster's ports, and shortens the
-    /// intervals.</summary>
+    /// <summary>Returns the text of a Prometheus configuration file, with the test cluster's ports and with all time
+    /// intervals set to one second.</summary>
     private string ForThisCluster(string file)
     {
         var next = 0;

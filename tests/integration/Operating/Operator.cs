@@ -29,8 +29,8 @@ internal static class Operator
     public static Task<string> Page(this ClusterProcess process, string path) =>
         Http.GetStringAsync(process.AdminUrl + path);
 
-    /// <summary>Returns the sum of a metric over all running processes. Only values whose labels contain the given text
-    /// count.</summary>
+    /// <summary>Returns the sum of a metric over all running processes. The sum includes only the values whose labels
+    /// contain the given text.</summary>
     public static async Task<double> Sum(this LocalCluster cluster, string metric, string label = "")
     {
         var pages = await Task.WhenAll(cluster.Processes.Where(p => p.Runs).Select(p => p.Page("/metrics")));

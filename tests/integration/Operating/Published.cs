@@ -8,7 +8,8 @@ using Xunit.Abstractions;
 
 namespace Reference.Integration.Operating;
 
-/// <summary>Publishes the native executable once for all tests that need it.</summary>
+/// <summary>Builds the native executable with <c>dotnet publish</c>. The build runs only once, and the tests share the
+/// result.</summary>
 public sealed class Published : IDisposable
 {
     public const string Name = "native executable";
@@ -22,8 +23,8 @@ public sealed class Published : IDisposable
             "--disable-build-servers", "-o", (_folder = new()).Path])
         .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync().Task;
 
-    /// <summary>Returns the path of the executable. The test fails if publishing gives a warning or a second
-    /// file.</summary>
+    /// <summary>Publishes the program, and returns the path of the executable. The test fails if publishing prints a
+    /// warning or creates more than one file.</summary>
     public async Task<string> FileAsync()
     {
         Assert.DoesNotContain("warning", Operator.Succeeded(await Start()));

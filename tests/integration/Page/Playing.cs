@@ -74,8 +74,8 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
         Task Switch(string rule) => tab.Page.ClickAsync($"[aria-label='Rule {rule}']");
     }
 
-    /// <summary>The web page injects bugs into protocol rules by reflection. This test fails if the build has trimmed
-    /// away code that the reflection needs.</summary>
+    /// <summary>The web page uses reflection to inject bugs into the protocols. This test checks that .NET's trimming
+    /// of unused code hasn't broken that feature.</summary>
     [InstalledFact(Installed.Chromium)]
     public async Task Rules_that_return_an_empty_result_break_the_same_invariants_in_a_browser()
     {

@@ -117,7 +117,8 @@ public class BadBatches
         Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, 500_000_000);
     }
 
-    /// <summary>Some producers, such as Sarama, write −1 as the greatest timestamp of a batch.</summary>
+    /// <summary>The leader must compute a batch's maximum timestamp, because some producers, such as the Go client
+    /// Sarama, set this field to −1.</summary>
     [Theory, MemberData(nameof(Codecs)), Trait("Rule", "LOG-BATCH-4")]
     public async Task The_leader_computes_a_missing_greatest_timestamp(Compression codec)
     {

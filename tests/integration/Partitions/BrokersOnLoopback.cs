@@ -28,11 +28,11 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
 
     public SortedDictionary<string, string> TopicOverrides { get; } = [];
 
-    /// <summary>Whether the disks of all brokers have no room for compacted segments.</summary>
+    /// <summary>Whether to simulate a full disk whenever a broker writes a compacted segment.</summary>
     public bool HasNoRoomToCompact { get; set; }
 
-    /// <summary>The brokers' background flushes wait until this task completes. A new value affects only brokers that
-    /// start afterwards.</summary>
+    /// <summary>A task that blocks the brokers' background flushes until it completes. Setting this property doesn't
+    /// affect brokers that are already running.</summary>
     public Task BackgroundFlushesWaitFor { get; set; } = Task.CompletedTask;
 
     public string FolderOf(int id) => Path.Combine(_root, $"{id}");

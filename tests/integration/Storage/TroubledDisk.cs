@@ -9,8 +9,8 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
 
     private bool? _hasRoomForFiles;
 
-    /// <summary>Whether the process has enough free file descriptors to keep another log file open. If a test doesn't
-    /// set this property, it has the real disk's value.</summary>
+    /// <summary>Whether the process has enough free file descriptors to keep another log file open. Tests can override
+    /// the real value by setting this property.</summary>
     public bool HasRoomForFiles
     {
         get => _hasRoomForFiles ?? disk.HasRoomForFiles;
@@ -21,7 +21,7 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
     /// file.</summary>
     public Func<string, bool> HasNoRoom { get; init; } = _ => false;
 
-    /// <summary>A task that holds back all background flushes until it completes.</summary>
+    /// <summary>Background flushes wait until this task has completed.</summary>
     public Task BackgroundFlushesWaitFor { get; init; } = Task.CompletedTask;
 
     public string Root => disk.Root;

@@ -18,7 +18,8 @@ public sealed class ReplayTests : IDisposable
     private static readonly ConsumerGroupSettings Membership = new(["t"], [Assignor.Range], MaxPollMs: 1000);
     private static readonly TopicPartition Partition = new("t", 0);
 
-    /// <summary>A member joins, commits an offset, sends a heartbeat with an old generation, and leaves.</summary>
+    /// <summary>Test inputs for a group coordinator, in which a member joins, commits an offset, sends a heartbeat with
+    /// an outdated generation number, and leaves.</summary>
     private static readonly GroupInput[] CoordinatorInputs =
     [
         new Elected(1),
@@ -39,7 +40,8 @@ public sealed class ReplayTests : IDisposable
         new LeaveRequested(8, "g", [("m", null)], 9),
     ];
 
-    /// <summary>A member joins its group, and then its application stops polling.</summary>
+    /// <summary>The inputs for a test in which a consumer joins its group, and the application then stops polling for
+    /// records.</summary>
     private static readonly ConsumerInput[] MemberInputs =
     [
         new Polled(0),

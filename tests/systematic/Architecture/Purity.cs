@@ -15,8 +15,8 @@ public class Purity
             "System.Diagnostics.CodeAnalysis", "System.Numerics", "System.Buffers.Binary", "System.Text",
             "System.Runtime.InteropServices"];
 
-    /// <summary>The protocol code is allowed to use these types. Other types in the same namespaces aren't
-    /// automatically allowed.</summary>
+    /// <summary>The individual .NET types that the protocol code may use. Listing a type here doesn't allow the rest of
+    /// its namespace.</summary>
     private static readonly string[] Types =
     [
         "System.Object", "System.String", "System.Char", "System.Boolean", "System.Byte", "System.SByte",

@@ -9,7 +9,7 @@ using Reference.Zab;
 
 namespace Reference.Systematic.Breaking;
 
-/// <summary>Tests the code that replaces a protocol rule by a wrong version, and then looks for a run that breaks an
+/// <summary>Tests the tools for injecting a bug into a protocol and for finding a run in which the bug violates an
 /// invariant.</summary>
 public class BreakTests
 {
@@ -97,8 +97,8 @@ public class BreakTests
         Assert.NotNull(found);
     }
 
-    /// <summary>Tests that a check fails whenever a protocol rule is replaced by a wrong version. Rules listed in
-    /// spec/gaps.md are exempt.</summary>
+    /// <summary>Injects a deliberate bug into each protocol rule, and tests that the simulations notice it. Rules
+    /// listed in spec/gaps.md are exempt.</summary>
     [Theory, InlineData("ZAB-"), InlineData("REPL-IDEM-"), InlineData("GROUP-")]
     public void The_checks_notice_every_wrong_rule_that_is_not_a_listed_gap(string area)
     {

@@ -226,7 +226,8 @@ public class JudgeTests
             _judge.Records.Acknowledge(producer, numbers[offset], partition: 0, offset);
     }
 
-    /// <summary>Tells the checker that a consumer has read these records, at the offsets 0, 1, 2 and so on.</summary>
+    /// <summary>Simulates a consumer that reads the records with the given numbers at offsets 0, 1, 2 and so on. Passes
+    /// the records to the checker under test.</summary>
     private void ReadBack(int producer, params int[] numbers)
     {
         var reading = _judge.Records.BeginReading("the leaders");

@@ -9,8 +9,8 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Systematic.Checking;
 
-/// <summary>Tests the explorer, which can skip states of a model to save time. The explorer must get the same results
-/// with and without skipping.</summary>
+/// <summary>Tests the optimizations that let the model checker skip states. The results must be the same with and
+/// without these optimizations.</summary>
 public class ReductionTests
 {
     [Theory]

@@ -4,8 +4,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Coordination;
 
-/// <summary>Each test replaces one protocol rule by a wrong version. The wrong rule must break an invariant, and the
-/// correct rule must not.</summary>
+/// <summary>Each test injects a deliberate bug into one protocol rule. An invariant must be violated with the bug, and
+/// must hold without it.</summary>
 public class MutationTests
 {
     /// <summary>A test case that consists of a server with a deliberate bug, the invariant that the bug violates, and a

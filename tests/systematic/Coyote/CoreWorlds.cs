@@ -7,7 +7,7 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Systematic.Coyote;
 
-/// <summary>The simulations of protocol code in which Microsoft Coyote can look for bugs.</summary>
+/// <summary>Lists the protocol simulations that can run under the testing tool Microsoft Coyote.</summary>
 public static class CoreWorlds
 {
     private const int StepsPerRun = 120;

@@ -11,8 +11,8 @@ public static class CoyoteProcesses
 {
     private const string Folder = "rewritten";
 
-    /// <summary>The difference between the random seeds of parallel Coyote processes. It must be large, or the
-    /// processes would test the same event orders.</summary>
+    /// <summary>The distance between the random seeds of parallel processes of the testing tool Coyote. With seeds that
+    /// are close together, the processes would repeat each other's runs.</summary>
     private const uint Apart = 10_000_000;
 
     /// <summary>With these settings of the .NET runtime, a search for bugs takes a third less time.</summary>
@@ -38,8 +38,8 @@ public static class CoyoteProcesses
             [setup.Name, "--disk", $"{setup.Disk}", .. setup.Canary ? ["--canary"] : (string[])[]], strategy,
             iterations, seed, processes);
 
-    /// <summary>Lets Microsoft Coyote look for bugs in the production code of the ensemble server, without starting
-    /// other processes. If Coyote finds a bug, the results are written to a file immediately.</summary>
+    /// <summary>Tests the ensemble server's production code with Microsoft Coyote, inside the current process. As soon
+    /// as Coyote finds a bug, a report is written to the file <c>json</c>, if one is given.</summary>
     public static CoyoteReport Here(HostSetup setup, string strategy, uint iterations, uint seed, string? json)
     {
         return Of(HostExploration.Run(setup, CoyoteStrategies.Of(strategy, iterations, seed), strategy, broken =>

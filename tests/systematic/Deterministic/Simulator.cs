@@ -6,8 +6,8 @@ using Plan = Reference.Deterministic.Runs.Plan;
 
 namespace Reference.Systematic.Deterministic;
 
-/// <summary>Tests whole simulated clusters. The tests share two simulators, because each simulator needs seconds to
-/// compile its servers.</summary>
+/// <summary>Tests whole simulated clusters. All tests share the same two <c>Simulator</c> objects, because each new one
+/// takes seconds to compile the server code.</summary>
 public class SimulatorTests
 {
     private static readonly Simulator Correct = new(), Wrong = new(PlantedBug.Named("early-ack", "lost-wake-up"));

@@ -20,7 +20,8 @@ public class FingerprintTests
         .Where(t => typeof(IFingerprinted).IsAssignableFrom(t) && !t.IsAbstract && !t.IsGenericTypeDefinition)
         .ToImmutableSortedDictionary(t => t.FullName!, t => t, StringComparer.Ordinal);
 
-    /// <summary>All types with a fingerprint, in the protocol code and in its simulations.</summary>
+    /// <summary>The names of all protocol and simulation types that can compute a fingerprint (a hash of their
+    /// contents).</summary>
     public static TheoryData<string> Types => [.. Fingerprinted.Keys];
 
     /// <summary>All abstract types whose subtypes have fingerprints.</summary>

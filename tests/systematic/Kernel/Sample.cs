@@ -4,8 +4,8 @@ using System.Reflection;
 
 namespace Reference.Systematic.Kernel;
 
-/// <summary>An example value for the tests of fingerprints. A sample can also create copies of its value, each with one
-/// changed part.</summary>
+/// <summary>An example value for testing fingerprints (hashes of states). This class can also create variants that each
+/// differ from the example in one part.</summary>
 /// <remarks>A sample keeps the constructor arguments of its value. Each changed value is constructed again, so that all
 /// fields which depend on the arguments are computed again, too.</remarks>
 public sealed class Sample
@@ -55,8 +55,8 @@ public sealed class Sample
         return Of(type, null, salt: 1, depth: 0);
     }
 
-    /// <summary>Returns copies of this example value, each of which differs from it in one part. Each copy comes with a
-    /// path that names the changed part.</summary>
+    /// <summary>Returns variants of this sample value, each with one part changed. <c>Path</c> names the changed
+    /// part.</summary>
     /// <remarks>A change is left out if the part's own fingerprint doesn't show it. The test of that part's type
     /// reports this error.</remarks>
     public IEnumerable<(string Path, Sample Changed)> Changes()

@@ -6,8 +6,8 @@ namespace Reference.Systematic.Mutation;
 
 public class SourcesTests
 {
-    /// <summary>The command <c>mutate</c> compiles the protocols' unit tests without the server projects, so these
-    /// tests must not import those projects.</summary>
+    /// <summary>The protocols' unit tests must not import the server projects, because the command <c>mutate</c>
+    /// compiles the tests without them.</summary>
     [Fact]
     public void The_unit_tests_of_the_protocols_import_only_projects_that_mutate_has()
     {

@@ -57,8 +57,8 @@ public class TrialTests
     private static ControlRun Control(Func<Check, Outcome> answer) =>
         ControlRun.Make(new FakeWorker(answer), [new(Method.Walk, "world")], [new(Method.UnitTest, "test")], 10);
 
-    /// <summary>Tests a mutant with fake checks, and returns a text that lists the executed checks and the verdict. The
-    /// parameter <paramref name="reaching"/> says which kinds of check reach the mutated code.</summary>
+    /// <summary>Runs a mutation test with fake checks. Returns the names of the checks that ran, followed by the
+    /// verdict. Only the given kinds of check appear to execute the mutated code.</summary>
     private static string Try(Func<Check, Outcome> withMutant, params Method[] reaching)
     {
         var control = Control(check => Passes() with { Visits = [reaching.Contains(check.Method) ? 1 : 0] });

@@ -8,8 +8,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Searches for simulated runs that violate an invariant, one for each known bug. If a protocol rule has no
-/// known bug, the search switches the rule off instead.</summary>
+/// <summary>For each known bug, searches for a simulated run that violates an invariant. For each protocol rule without
+/// a known bug, does the same search with the rule disabled.</summary>
 public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
 {
     public const string File = "src/Worlds/Playground/SavedRuns.txt";
@@ -19,8 +19,8 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
     private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
         .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
 
-    /// <summary>Updates <c>SavedRuns.txt</c>. If a protocol rule has no saved run, searches for one, provided that the
-    /// rule's number starts with one of the given prefixes.</summary>
+    /// <summary>Updates <c>SavedRuns.txt</c>, which stores simulated runs that show what happens when a protocol rule
+    /// is violated. Searches for a rule's missing run only if the rule's id starts with one of the prefixes.</summary>
     public void Write(string[] prefixes)
     {
         foreach (var bug in ZooBugs.All) Add(bug.Id, IfBreaks(SavedRuns.OfBug(bug.Id)) ?? Traced(bug.Id) ?? Hunt(bug));
@@ -40,7 +40,7 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
 
     private static Address? IfBreaks(Address? run) => run is null || SavedRuns.BrokenBy(run) is null ? null : run;
 
-    /// <summary>Returns the run that the specification shows for a bug, or null if it shows none.</summary>
+    /// <summary>Returns the specification's example run for the given bug, or null if there is no example.</summary>
     private Address? Traced(string bug) => _traces.Find(trace => trace.Mutant == bug) is { } found
         ? IfBreaks(new(found.World, bug, MoveText.Write(found.MovesIn(found.Stage())))) : null;
 
@@ -61,8 +61,8 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
         let result = stage.Do(MoveText.Read(run.Moves))
         select (stage, result.Broken is null ? null : new Finding(run.World, 0, result.Done, result.Broken));
 
-    /// <summary>Tries random runs with faulty versions of the given rule. Each combination of a faulty version and a
-    /// simulation gets an equal share of the time.</summary>
+    /// <summary>Injects bugs into the given protocol rule, one at a time, and runs the simulations with random events.
+    /// Each pair of a bug and a simulation gets an equal share of the time.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> RandomRuns(string rule)
     {
         var stages = WorldCatalog.All.SelectMany(world => Stages(rule, world));

@@ -3,7 +3,8 @@ using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>The command <c>runs</c> updates the saved runs that the web page shows for bugs and rules.</summary>
+/// <summary>The command <c>runs</c> updates the saved simulation runs. The web page uses them to illustrate known bugs
+/// and protocol rules.</summary>
 public static class RunsCommand
 {
     public static Command Make()

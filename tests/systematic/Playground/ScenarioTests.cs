@@ -5,7 +5,7 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Tests how rules are switched off and on in a simulation.</summary>
+/// <summary>Tests that a user can switch protocol rules off and on in a simulation.</summary>
 public class ScenarioTests
 {
     [Fact]

@@ -44,8 +44,8 @@ internal sealed class ControllerScene : Scene
         return true;
     }
 
-    /// <summary>Tells one running broker that its session has ended. Returns false if no broker has lost its
-    /// session.</summary>
+    /// <summary>Finds a running broker whose ZooKeeper session has ended, and notifies that broker. Returns false if
+    /// there is no such broker.</summary>
     private bool ExpireOne()
     {
         var late = _cluster.Nodes.Values.FirstOrDefault(n => n.Up && !_cluster.Store.Sessions.Contains(n.Session));

@@ -53,7 +53,7 @@ internal abstract class Scene
     /// event is possible.</summary>
     protected abstract bool Step();
 
-    /// <summary>Adds the state of each server to the trace.</summary>
+    /// <summary>Adds a description of each server's state to the test script's output.</summary>
     protected abstract void Describe();
 
     /// <summary>Adds an event to the trace, with the changes that it caused.</summary>
@@ -62,8 +62,8 @@ internal abstract class Scene
 
     protected static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
 
-    /// <summary>Runs the simulation until nothing more can happen without a timeout. If the text
-    /// <paramref name="until"/> is given, the simulation stops as soon as this text appears in the trace.</summary>
+    /// <summary>Runs the simulation until only timeouts remain possible. The simulation stops earlier if the trace
+    /// shows the text passed as <paramref name="until"/>.</summary>
     private void Deliver(string? until = null)
     {
         var start = _trace.Count;

@@ -2,8 +2,8 @@ using System.Text;
 
 namespace Reference.Systematic.Scripts;
 
-/// <summary>Runs scripts. A script is a text file with commands for a simulated cluster, and with a trace of what the
-/// servers did.</summary>
+/// <summary>Runs test scripts. A script is a text file that contains commands for a simulated cluster, and their
+/// expected output.</summary>
 /// <remarks>A line that begins with <c>#</c> is a comment. Any other line is a command. The line <c>----</c> begins the
 /// trace of the commands above it, and an empty line ends the trace.</remarks>
 public static class Script

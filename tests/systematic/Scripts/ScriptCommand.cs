@@ -19,8 +19,8 @@ public static class ScriptCommand
         return command;
     }
 
-    /// <summary>Runs a test script, and returns whether the traces saved in its file match the run. If
-    /// <paramref name="write"/> is true, updates the saved traces first.</summary>
+    /// <summary>Runs a test script, and returns whether the output matches the expected output in the script's file. If
+    /// <paramref name="write"/> is true, the expected output is updated first.</summary>
     private static bool IsCurrent(string file, bool write)
     {
         try

@@ -8,8 +8,8 @@ internal abstract class WorldScene<TWorld>(TWorld world) : Scene where TWorld : 
 {
     protected TWorld World { get; private set; } = world;
 
-    /// <summary>Returns the priority of a simulated event; the lowest number goes first. Returns null for an event that
-    /// only a script command or a timeout can cause.</summary>
+    /// <summary>Returns the priority of a simulated event; the event with the lowest number happens first. Returns null
+    /// if the event must wait for a script command or a timeout.</summary>
     protected abstract int? Rank(string kind, Move move);
 
     /// <summary>Adds a simulated event to the trace.</summary>

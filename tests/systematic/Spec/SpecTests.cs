@@ -3,8 +3,8 @@ using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Spec;
 
-/// <summary>Tests that the generated pages of the specification are up to date, and that each saved run still breaks an
-/// invariant.</summary>
+/// <summary>Tests that the specification's generated pages are up to date, and that each saved counterexample still
+/// violates an invariant.</summary>
 public class SpecTests
 {
     private static readonly Lazy<ImmutableSortedDictionary<string, string>> Pages =

@@ -7,8 +7,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Spec;
 
-/// <summary>A saved run that shows why a simpler version of a rule is wrong. The page spec/departures.md lists these
-/// simpler versions.</summary>
+/// <summary>A saved run that shows what goes wrong if a protocol rule is simplified. The page spec/departures.md lists
+/// the simplifications.</summary>
 /// <param name="Name">The name of the saved run and of its page.</param>
 /// <param name="Title">The shortcut that the run breaks.</param>
 /// <param name="Rule">The rule that prevents the damage.</param>
@@ -89,7 +89,8 @@ public sealed record SpecTrace(string Name, string Title, string Rule, string Mu
 
     private string File => $"spec/traces/{Name}.json";
 
-    /// <summary>Repeats the saved run. Returns whether the run still breaks the same invariant.</summary>
+    /// <summary>Replays a counterexample from its file. Returns whether the replay still violates the invariant named
+    /// in the file.</summary>
     public bool IsKept(string root)
     {
         if (!System.IO.File.Exists(Path.Combine(root, File))) return false;

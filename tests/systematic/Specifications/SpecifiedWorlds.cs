@@ -16,8 +16,8 @@ public class SpecifiedWorldTests
         Assert.Empty(result.Reached.Where(goal => goal.Value == 0).Select(goal => goal.Key));
     }
 
-    /// <summary>Tests that a simulated event creates a new state and leaves the old state unchanged. Old states are
-    /// reused when a failed run is shortened.</summary>
+    /// <summary>Tests that a simulated event creates a new state and leaves the old state unchanged. The code that
+    /// shortens failed runs relies on this, because it reuses old states.</summary>
     [Theory, MemberData(nameof(Names))]
     public void An_event_has_the_same_result_when_it_is_repeated_after_the_run(string name) =>
         Assert.Empty(Simulation(name).Accept(new Repeater()));

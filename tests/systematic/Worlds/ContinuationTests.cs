@@ -7,9 +7,8 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Tests simulations that start from the state of a real cluster. A test's input gives each real server's
-/// role, epoch, and last log entry per epoch. The expected result gives each simulated server's role and whole
-/// log.</summary>
+/// <summary>Tests simulations that start from the state of a real cluster. Each test case describes the real servers
+/// (role, epoch, last log entry of each epoch), and then the expected simulated servers (role, whole log).</summary>
 public sealed class ContinuationTests
 {
     [Theory]

@@ -82,8 +82,8 @@ public class LinearizabilityTests
         Assert.True(without > 0 && wrong >= without, $"{wrong} runs broke an invariant, {without} aren't linearizable");
     }
 
-    /// <summary>Simulates a small run. Returns its requests and responses, whether all invariants held, and the data at
-    /// the start of the run.</summary>
+    /// <summary>Runs a small simulation. Returns three things: the history of requests and responses, a flag that is
+    /// true if all invariants held, and the initial state.</summary>
     private static (List<Happened> History, bool Claimed, Specification First) Run(Rules rules, ulong seed)
     {
         var world = ServiceWorlds.Start(Small, rules, Small.Judged);

@@ -7,7 +7,7 @@ using Reference.Worlds.Services;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Simulates the ZooKeeper service with the correct rules. All invariants must hold.</summary>
+/// <summary>Simulates the ZooKeeper service without any injected bugs. All invariants must hold.</summary>
 public class ServiceWorldTests
 {
     public static TheoryData<string> Names => [.. ServiceWorlds.All.Keys];
@@ -68,8 +68,8 @@ public class ServiceWorldTests
         foreach (var goal in goals) Assert.True(found.Reached[goal] > 0, $"no run reached '{goal}'");
     }
 
-    /// <summary>Tests that each listed invariant detects a bug. The bugs were invented for this test, because no
-    /// historical bug breaks these invariants.</summary>
+    /// <summary>Injects a bug, and tests that the given invariant detects it. These bugs were invented for invariants
+    /// that no known real-world bug violates.</summary>
     [Theory]
     [InlineData(typeof(SyncAnsweredFromHere), "COORD-INV-18")]
     [InlineData(typeof(RefusalAnsweredAsDone), "COORD-INV-18")]

@@ -41,7 +41,7 @@ internal static class Given
         peer.After(Peer.Recover(disk ?? Durable.New), new Started(), new Connected(One), new Connected(Two),
             new Connected(Three)).State;
 
-    /// <summary>Returns server 3, which leads but has no followers yet.</summary>
+    /// <summary>Creates a state in which server 3 has won the election, but has no followers yet.</summary>
     public static NodeState Leading(Peer three, Durable? disk = null) =>
         three.After(Looking(three, disk), One.Votes(Three), Two.Votes(Three)).State;
 
@@ -52,7 +52,7 @@ internal static class Given
             One.Says(new AckEpoch(true, 0, Zxid.Zero, [Zxid.Zero])), new Persisted(1),
             One.Says(new AckNewLeader(1, Zxid.Zero))).State;
 
-    /// <summary>Returns server 1, which follows server 3 and waits for the leader's message NEWEPOCH.</summary>
+    /// <summary>Creates a state in which server 1 follows server 3 and waits for the NEWEPOCH message.</summary>
     public static NodeState Asking(Peer one, Durable? disk = null) =>
         one.After(Looking(one, disk), Three.Votes(Three, epoch: 9),
             Three.Votes(Three, 1, Standing.Leading, epoch: 9)).State;

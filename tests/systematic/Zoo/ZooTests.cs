@@ -3,8 +3,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Zoo;
 
-/// <summary>Tests that simulations find every historical bug. With the correct rules, the same simulations must find no
-/// bug.</summary>
+/// <summary>Tests that the simulations detect each known bug when it is injected, and report nothing when it
+/// isn't.</summary>
 public class ZooTests
 {
     public static TheoryData<string> Ids => [.. ZooBugs.All.Select(a => a.Id)];

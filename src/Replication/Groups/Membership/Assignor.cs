@@ -85,8 +85,8 @@ public static class Assignor
         return Done(shares);
     }
 
-    /// <summary>Moves one partition from one member to another, if the other member has at least two partitions fewer.
-    /// Returns false if no partition can move.</summary>
+    /// <summary>Evens out the assignment by moving one partition. The receiving member must have at least two fewer
+    /// partitions than the giving member. Returns false if no partition can move.</summary>
     /// <remarks>Partitions that no member owned before the rebalance move first.</remarks>
     private static bool Move(SortedDictionary<string, SortedSet<TopicPartition>> shares,
         ImmutableSortedDictionary<string, Subscription> members, SortedDictionary<TopicPartition, string> owners)

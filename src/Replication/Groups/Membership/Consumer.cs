@@ -65,8 +65,8 @@ public class GroupConsumer(ConsumerGroupSettings settings)
     private Step OnCoordinatorFound(ConsumerState s) =>
         s.Phase == ConsumerPhase.Finding ? Release(s) : new(s, []);
 
-    /// <summary>The member has lost its coordinator, and must find the new coordinator. If the member was joining its
-    /// group, it tries again when the application polls next.</summary>
+    /// <summary>Called when a group member loses contact with its coordinator and must look it up again. An interrupted
+    /// attempt to join the group is repeated at the application's next poll.</summary>
     [Rule("GROUP-MEMBER-8")]
     protected virtual Step OnCoordinatorLost(ConsumerState s) => s.Phase switch
     {
@@ -219,8 +219,8 @@ public class GroupConsumer(ConsumerGroupSettings settings)
         return settings.Instance is null ? lost.Then(new SendLeave(s.Member)) : lost;
     }
 
-    /// <summary>Returns whether a whole session timeout has passed without a response from the coordinator. Other
-    /// members may then already own the member's partitions.</summary>
+    /// <summary>Returns whether the coordinator hasn't responded for a whole session timeout. If so, this consumer's
+    /// partitions may already belong to other group members.</summary>
     [Rule("GROUP-MEMBER-5")]
     protected virtual bool IsSessionOver(ConsumerState s, long nowMs) =>
         s.Generation >= 0 && s.Phase is not (ConsumerPhase.Joining or ConsumerPhase.Syncing) && !s.Owned.IsEmpty

@@ -18,7 +18,7 @@ public sealed record Subscription(ImmutableArray<string> Topics, ImmutableSorted
 /// partition numbers.</remarks>
 public static class ConsumerProtocol
 {
-    /// <summary>Encodes a subscription in version 1 of the format.</summary>
+    /// <summary>Encodes a group member's subscription in version 1 of Kafka's consumer protocol.</summary>
     public static Opaque Write(Subscription subscription)
     {
         var to = new Bytes();

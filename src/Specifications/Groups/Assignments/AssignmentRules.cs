@@ -4,8 +4,8 @@ using Reference.Specifications.Groups.Printing;
 
 namespace Reference.Specifications.Groups.Assignments;
 
-/// <summary>Specifies how a group leader may divide partitions (GROUP-MEMBER-6). The model is a map that gives each
-/// partition at most one owner.</summary>
+/// <summary>Specifies how a group leader may divide partitions among the group's members (GROUP-MEMBER-6). An
+/// assignment is modeled as a map that gives each partition at most one owner.</summary>
 internal static class AssignmentRules
 {
     public const string Range = "range", RoundRobin = "roundrobin", Sticky = "cooperative-sticky";
@@ -79,8 +79,8 @@ internal static class AssignmentRules
         }
     }
 
-    /// <summary>Returns whether a new assignment moves as few partitions between group members as is possible for a
-    /// balanced result. Always returns true if the members subscribe to different topics.</summary>
+    /// <summary>Returns whether a new assignment moves only as many partitions as are needed to balance the consumer
+    /// group. Always returns true if the group's members subscribe to different topics.</summary>
     private static bool KeepsMost(AssignmentTask task, Dictionary<TopicPartition, string> owners)
     {
         var wanted = task.Wanted.ToList();

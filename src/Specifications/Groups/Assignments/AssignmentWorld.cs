@@ -5,8 +5,8 @@ using Reference.Specifications.Groups.Printing;
 
 namespace Reference.Specifications.Groups.Assignments;
 
-/// <summary>Calls the assignors, and the code that encodes subscriptions and assignments, with random arguments. The
-/// results are compared with <see cref="AssignmentRules"/> and <see cref="WireFormat"/>.</summary>
+/// <summary>Uses random inputs to test the partition assignors and the encoding of subscriptions and assignments.
+/// <see cref="AssignmentRules"/> and <see cref="WireFormat"/> specify the expected results.</summary>
 internal sealed class AssignmentWorld : DrawnWorld<AssignmentWorld>, IWorld<AssignmentWorld>
 {
     private const int MostGenerations = 5;

@@ -50,8 +50,8 @@ internal sealed partial class ConsumerModel
         else Refused(error);
     }
 
-    /// <summary>Handles an error from the coordinator (GROUP-MEMBER-4). Every error ends the member's current attempt
-    /// to join. Depending on the error, the member may also lose its id or its partitions, or stop for good.</summary>
+    /// <summary>Handles an error from the coordinator (GROUP-MEMBER-4). The member always abandons its current attempt
+    /// to join the group. Some errors also make it lose its id, lose its partitions, or stop permanently.</summary>
     private void Refused(GroupError error)
     {
         if (error is GroupError.NotCoordinator or GroupError.NotAvailable) LoseCoordinator();

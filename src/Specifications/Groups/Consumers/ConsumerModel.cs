@@ -125,8 +125,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
         Id = "";
     }
 
-    /// <summary>Removes the member from its group's current generation, and takes away its partitions. The effect
-    /// <c>report</c> says why the member was removed.</summary>
+    /// <summary>Makes the consumer drop out of its group and lose its partitions. The parameter <c>report</c> gives the
+    /// reason.</summary>
     private void DropOut(ConsumerEffect report)
     {
         if (!Owned.IsEmpty) _effects.Add(new Lose(Owned));

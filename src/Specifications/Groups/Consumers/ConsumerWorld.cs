@@ -36,8 +36,7 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
     private ConsumerModel _model = null!;
     private long _nowMs;
 
-    /// <summary>The requests and other actions that the member has started, and whose results haven't arrived
-    /// yet.</summary>
+    /// <summary>The consumer's requests and other effects that are still waiting for a result.</summary>
     private ImmutableArray<ConsumerEffect> _open = [];
 
     /// <summary>The member's requests that were in flight when a connection broke. Responses to these requests can
@@ -103,8 +102,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
         }
     }
 
-    /// <summary>Makes the member check its timeouts one millisecond before a deadline. Sometimes the member checks
-    /// again at the deadline, and one millisecond later.</summary>
+    /// <summary>Sends the consumer a clock tick 1 ms before the given deadline. At random, further ticks follow at the
+    /// deadline and 1 ms after it.</summary>
     private void TickAround(long deadlineMs)
     {
         var lastMs = Dice.Near(deadlineMs);

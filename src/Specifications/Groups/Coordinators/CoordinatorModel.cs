@@ -2,8 +2,8 @@ using Reference.Replication.Groups;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>The specification of a group coordinator. It says when a broker serves its groups, and passes each input to
-/// the affected groups. Groups never influence each other.</summary>
+/// <summary>A model of a correct group coordinator. The model decides when the coordinator is active, and passes each
+/// input to the affected consumer groups. Groups never influence each other.</summary>
 internal sealed class CoordinatorModel(GroupSettings settings)
 {
     /// <summary>The names of all simulated groups. A group with an empty name can only store offsets.</summary>
@@ -13,7 +13,8 @@ internal sealed class CoordinatorModel(GroupSettings settings)
 
     public CoordinatorPhase Phase { get; private set; }
 
-    /// <summary>The highest leader epoch that the broker has seen since its start, or null.</summary>
+    /// <summary>The highest leader epoch that the broker has seen since the broker started, or null if it has seen
+    /// none.</summary>
     public int? Epoch { get; private set; }
 
     public ImmutableArray<GroupModel> Groups { get; private set; } = NewGroups(settings);

@@ -10,8 +10,8 @@ internal sealed partial class CoordinatorWorld
     private ImmutableArray<GroupTimer> _timers = [];
     private ImmutableArray<long> _unanswered = [];
 
-    /// <summary>Whether an append that was reported to the coordinator as failed may have reached the log
-    /// anyway.</summary>
+    /// <summary>Whether the log may contain an append even though the coordinator was told that the append had
+    /// failed.</summary>
     private bool _isLogInDoubt;
 
     /// <summary>Starts the broker's process. Only the log survives a restart.</summary>
@@ -106,8 +106,8 @@ internal sealed partial class CoordinatorWorld
         Give(new AppendFailed(append.Number, Dice.AnyOf(GroupError.NotAvailable, GroupError.NotCoordinator), _nowMs));
     }
 
-    /// <summary>Simulates what happens to unfinished appends when the broker stops being the coordinator: only some
-    /// reach the log. A result for each append may still arrive later.</summary>
+    /// <summary>Simulates a coordinator that loses its role while appends to its log are pending. A random number of
+    /// the appends reach the log. The broker may still receive the result of any of them later.</summary>
     private void CutOffAppends()
     {
         _log = _log.AddRange(_appends.Take(Dice.Below(_appends.Length + 1)).SelectMany(append => append.Records));

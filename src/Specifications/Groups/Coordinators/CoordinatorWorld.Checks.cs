@@ -5,8 +5,8 @@ namespace Reference.Specifications.Groups.Coordinators;
 
 internal sealed partial class CoordinatorWorld
 {
-    /// <summary>The maximum number of inputs that a coordinator may need to finish its work after all clients have
-    /// stopped.</summary>
+    /// <summary>Once all clients have stopped, the group coordinator must finish its pending work within this many
+    /// steps.</summary>
     private const int MostInputsWithoutClients = 2_000;
 
     private static readonly Requirement EffectsAreSpecified = new("GROUP",
@@ -56,8 +56,8 @@ internal sealed partial class CoordinatorWorld
                 () => $"{Print.Timer(timer.Group, timer.Member)} is set, but the group doesn't exist"));
     }
 
-    /// <summary>Compares the groups of the real coordinator with the groups of its model. Skips a group if the latest
-    /// input has changed it in neither the coordinator nor the model.</summary>
+    /// <summary>Checks that the coordinator under test and its model agree on the state of each consumer group. Only
+    /// groups that the latest input has changed on either side are compared.</summary>
     private void CheckGroups(CoordinatorState before, CoordinatorModel modelBefore)
     {
         Report(GroupsExist.Same(_model.Phase, _state.Phase));
@@ -116,7 +116,7 @@ internal sealed partial class CoordinatorWorld
     }
 
     /// <summary>Checks that a new coordinator would find all acknowledged offsets and assignments in the log. This
-    /// check can fail even if the coordinator and its specification make the same mistake.</summary>
+    /// catches even bugs that the coordinator shares with its specification.</summary>
     private void CheckLog()
     {
         if (_isLogInDoubt || !_appends.IsEmpty || _model.Phase != CoordinatorPhase.Active) return;

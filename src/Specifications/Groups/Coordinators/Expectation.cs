@@ -2,8 +2,8 @@ using Reference.Replication.Groups;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>Collects the responses and log operations that the specification expects for one input of a
-/// coordinator.</summary>
+/// <summary>Collects the responses and log operations with which a correct group coordinator reacts to one
+/// input.</summary>
 internal sealed class Expectation(long nowMs, long lastAppend)
 {
     private const int NoGeneration = -1;
@@ -14,8 +14,8 @@ internal sealed class Expectation(long nowMs, long lastAppend)
 
     public List<GroupEffect> Effects { get; } = [];
 
-    /// <summary>The rare situations from <c>CoordinatorGoals</c> that occurred while the model processed the
-    /// input.</summary>
+    /// <summary>The coverage goals that the coordinator's model reached while it processed one input.
+    /// <c>CoordinatorGoals</c> lists all goals.</summary>
     public List<string> Goals { get; } = [];
 
     public void Respond(GroupRequest request, GroupAnswer response) => Effects.Add(new Answer(request.Token, response));

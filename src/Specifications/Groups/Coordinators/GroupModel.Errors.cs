@@ -5,7 +5,7 @@ namespace Reference.Specifications.Groups.Coordinators;
 internal sealed partial class GroupModel
 {
     /// <summary>Returns the error with which the coordinator must refuse a request, or null if the request is valid. If
-    /// several errors apply, the first one in this method wins.</summary>
+    /// several errors apply, the method returns the one that it checks first.</summary>
     private GroupError? ErrorFor(GroupRequest request) => request switch
     {
         JoinRequested or SyncRequested or HeartbeatReceived or LeaveRequested or DeleteRequested when name == "" =>

@@ -31,8 +31,8 @@ internal sealed partial class GroupModel
             _expect.Respond(request, GroupError.NotCoordinator);
     }
 
-    /// <summary>Returns the inputs of type <c>T</c> that are still waiting for a write to the coordinator's
-    /// log.</summary>
+    /// <summary>Returns the inputs of type <c>T</c> for which the coordinator has started a log write that hasn't
+    /// finished yet.</summary>
     private IEnumerable<T> Writing<T>() => _writes.Select(write => write.Cause).OfType<T>();
 
     private void Store(GroupInput? cause, IEnumerable<GroupRecord> records, string? formerId = null) =>
@@ -47,8 +47,8 @@ internal sealed partial class GroupModel
         return new(name, future.Snapshot());
     }
 
-    /// <summary>Writes the new id of a restarted static member to the coordinator's log. The record also includes the
-    /// new ids of other restarting members, because it replaces the group's earlier records.</summary>
+    /// <summary>Writes the new id of a restarted static member to the coordinator's log. Each such log record replaces
+    /// the previous one, so it must include the new ids of all restarting members.</summary>
     private void StoreNewId(MemberModel member, JoinRequested join)
     {
         List<JoinRequested> restarts = [.. Writing<JoinRequested>(), join];
@@ -58,8 +58,8 @@ internal sealed partial class GroupModel
 
     private void StoreEmptyGroup() => Store(null, [new GenerationRecord(name, Snapshot())]);
 
-    /// <summary>Retries writing the log record that marks the group as empty. If the group is being deleted, the retry
-    /// is postponed, because the record would recreate the group.</summary>
+    /// <summary>Retries writing the log record that marks the group as empty. The retry is postponed while the group is
+    /// being deleted, since writing the record would bring the group back.</summary>
     private void StoreEmptyGroupAgain()
     {
         _dueMs = IsBeingDeleted ? NowMs + settings.StoreRetryMs : null;
@@ -119,7 +119,7 @@ internal sealed partial class GroupModel
         }
     }
 
-    /// <summary>An append to the coordinator's log that has no result yet.</summary>
+    /// <summary>An unfinished write to the group coordinator's log.</summary>
     /// <param name="Append">The number and the records of the append.</param>
     /// <param name="Cause">The input that caused the append, or null if the append stores an empty group.</param>
     /// <param name="FormerId">The old id of a restarted static member, if the append stores the new id.</param>

@@ -11,7 +11,8 @@ internal sealed partial class GroupModel
     /// <summary>The current time plus the longest rebalance timeout of any member.</summary>
     private long TimeoutEndMs => NowMs + _members.Select(m => m.Timeouts.RebalanceMs).DefaultIfEmpty().Max();
 
-    /// <summary>Changes the group's phase. Both phases of a rebalance have a time limit (GROUP-REBALANCE-3).</summary>
+    /// <summary>Changes the group's phase. If the new phase is part of a rebalance, also sets a deadline for that phase
+    /// (GROUP-REBALANCE-3).</summary>
     private void Enter(GroupPhase phase)
     {
         (Phase, _sinceMs) = (phase, NowMs);
@@ -83,7 +84,7 @@ internal sealed partial class GroupModel
         bool IsCommon(GroupProtocol protocol) => _members.All(m => m.Supports(protocol.Name));
     }
 
-    /// <summary>After its first member has joined, a group waits for more members (GROUP-REBALANCE-1). New members
-    /// extend this wait, but not beyond the time <c>LimitMs</c>.</summary>
+    /// <summary>The period in which a previously empty group waits for more members to join (GROUP-REBALANCE-1). New
+    /// members extend the period, but never past the deadline <c>LimitMs</c>.</summary>
     private sealed record InitialDelay(long LimitMs, bool HasNewMembers);
 }

@@ -12,7 +12,7 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
     private string? _protocol, _leader;
     private long _sinceMs;
 
-    /// <summary>When the group's timer must fire, or null if the group needs no timer.</summary>
+    /// <summary>The time at which the group's timer must fire, or null if the group needs no timer.</summary>
     private long? _dueMs;
 
     public string Name => name;
@@ -35,7 +35,8 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
 
     private IEnumerable<MemberModel> MembersById => _members.OrderBy(m => m.Id, StringComparer.Ordinal);
 
-    /// <summary>Returns a copy of the group. The copy adds its responses and log writes to <c>expect</c>.</summary>
+    /// <summary>Returns a copy of this model of a consumer group. The copy records in <c>expect</c> which responses and
+    /// log writes the coordinator must produce.</summary>
     public GroupModel Copy(Expectation expect)
     {
         var copy = (GroupModel)MemberwiseClone();

@@ -14,8 +14,8 @@ internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel gro
     private static readonly ImmutableArray<TopicPartition> Partitions = [new("t", 0), new("t", 1), new("u", 0)];
     private static readonly ImmutableArray<string> ProtocolNames = ["range", "roundrobin", "sticky"];
 
-    /// <summary>Returns the JoinGroup or SyncGroup request that a correct member would send next. Returns a heartbeat
-    /// if all members are waiting for responses.</summary>
+    /// <summary>Picks a group member, and returns the JoinGroup or SyncGroup request that it should send next. Returns
+    /// a heartbeat instead if every member is waiting for a response.</summary>
     public GroupRequest NextInProtocol()
     {
         if (!group.Invited.IsEmpty && dice.OneIn(2)) return Join(dice.AnyIn(group.Invited).Key, null, AnyProtocols());
@@ -38,7 +38,7 @@ internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel gro
         return Join(id, instance, member is null || dice.OneIn(3) ? AnyProtocols() : member.Protocols);
     }
 
-    /// <summary>Returns a request that doesn't change who belongs to the group.</summary>
+    /// <summary>Generates a random request that doesn't change the group's membership, such as a heartbeat.</summary>
     public GroupInput Routine() => dice.AnyOf<Func<GroupInput>>(
         Heartbeat,
         () => Sync(AnySender()),
@@ -63,8 +63,8 @@ internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel gro
 
     public DeleteRequested Delete() => new(token, group.Name, nowMs);
 
-    /// <summary>Returns a random log record, as if another broker had written it while that broker was the
-    /// coordinator.</summary>
+    /// <summary>Returns a random record for the coordinator's log. The record simulates a write by a coordinator on a
+    /// different broker.</summary>
     public GroupRecord ForeignRecord() => dice.AnyOf<GroupRecord>(
         new OffsetRecord(group.Name, dice.AnyIn(Partitions), dice.OneIn(2) ? null : AnyOffset()),
         new GenerationRecord(group.Name, null),

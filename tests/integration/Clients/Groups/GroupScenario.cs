@@ -89,8 +89,8 @@ internal sealed class GroupScenario : IAsyncDisposable
         return member;
     }
 
-    /// <summary>Sends one round of records, with one record for each partition. Returns the number of the round, which
-    /// each of these records contains.</summary>
+    /// <summary>Sends one record to each partition. All these records contain the same new round number, which the
+    /// method returns.</summary>
     private async Task<int> ProduceRound()
     {
         var round = _round++;

@@ -511,7 +511,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         return session;
     }
 
-    /// <summary>Connects a second client that uses the same root path (chroot) as the first client.</summary>
+    /// <summary>Connects a new client with the same root path (chroot) as the client <c>beside</c>.</summary>
     private async Task<ClientSession> ConnectAsync(ClientSession beside, string target,
         Func<ZooKeeperClientSettings, ZooKeeperClientSettings>? change = null)
     {

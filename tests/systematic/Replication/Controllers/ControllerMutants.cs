@@ -23,8 +23,8 @@ public class ControllerMutantTests
             PartitionState now) => (now.Isr, now.Elr, now.LastKnown);
     }
 
-    /// <summary>A controller with a bug: it lets a broker that has lost records lead or follow partitions before the
-    /// broker has left every ISR.</summary>
+    /// <summary>A controller with a bug in handling brokers that have lost records. It lets them lead or follow
+    /// partitions at once, instead of first removing them from every ISR.</summary>
     private sealed class ServesTooEarly(ControllerSettings settings) : Controller(settings)
     {
         protected override bool MayServe(RegisteredBroker broker) => true;

@@ -117,8 +117,8 @@ public sealed class SmallCluster
         Take(node, null, new Connected(node.Session));
     }
 
-    /// <summary>Breaks a broker's connection to the ensemble. The ensemble still carries out the given number of
-    /// requests, but the broker gets no responses.</summary>
+    /// <summary>Breaks a broker's connection to the ensemble. The ensemble still executes the broker's first
+    /// <c>carriedOut</c> pending requests, but the responses are lost.</summary>
     public void Disconnect(BrokerId id, int carriedOut = 0)
     {
         var node = Nodes[id];
@@ -267,7 +267,7 @@ public sealed class SmallCluster
         return false;
     }
 
-    /// <summary>Lets all timers of the brokers expire. The timeouts of client requests expire only if
+    /// <summary>Fires the timers of all running brokers. Timers for client requests are skipped unless
     /// <paramref name="calls"/> is true.</summary>
     public void Ring(bool calls = false)
     {
@@ -360,8 +360,8 @@ public sealed class SmallCluster
         Take(from, true, answer);
     }
 
-    /// <summary>Breaks the connection between a controller and a broker. The broker reads the controller's last request
-    /// later, unless <paramref name="lost"/> is true.</summary>
+    /// <summary>Breaks the connection between a controller and a broker. If <paramref name="lost"/> is true, the
+    /// request in flight is dropped. Otherwise, it reaches the broker late.</summary>
     public void Break(Node from, BrokerId id, bool lost)
     {
         if (!from.Sent.Remove(id, out var sent)) return;

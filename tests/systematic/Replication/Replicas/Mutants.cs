@@ -5,7 +5,7 @@ using Step =
 
 namespace Reference.Systematic.Replication.Replicas;
 
-/// <summary>Each test runs replicas with one wrong rule. The simulated runs must find the wrong rule.</summary>
+/// <summary>Each test injects one deliberate bug into the replicas, and checks that a simulation finds it.</summary>
 public class MutantTests
 {
     public static TheoryData<string> Names => [.. Mutants.Keys];
