@@ -11,4 +11,11 @@ public readonly record struct FollowerUnderLoad(bool TakesAll, bool IsExpelled)
     public static readonly Invariant<FollowerUnderLoad> FollowersThatKeepUpStayInTheIsr = new("REPL-INV-22",
         "a follower stays in the ISR if it fetches everything there is at least twice in each "
             + "replica.lag.time.max.ms, whatever the load", f => !(f.TakesAll && f.IsExpelled));
+
+    [Rule("REPL-INV-25")]
+    public static readonly Invariant<(ReplicaState Leader, long Produced, long Confirmed)> OffsetsCountTheRecords = new(
+        "REPL-INV-25",
+        "a leader with one in-sync follower has all produced records, and commits exactly those that the follower has "
+            + "confirmed",
+        seen => seen.Leader.Log.End == seen.Produced && seen.Leader.HighWatermark == seen.Confirmed);
 }

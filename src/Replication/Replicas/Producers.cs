@@ -141,25 +141,44 @@ public static class ProducerInvariants
     [Rule("REPL-INV-20")]
     public static readonly Invariant<IReadOnlyList<ProducerBatch>> RecordsAreAppendedOnceInOrder = new("REPL-INV-20",
         "the log has the records of each producer epoch once, in the order of their sequence numbers, without a gap",
-        log =>
-            log.GroupBy(batch => batch.Epoch)
-                .All(epoch =>
-                    epoch.Aggregate((IsRight: true, Next: 0),
-                        (seen, batch) =>
-                        (seen.IsRight && batch.FirstSequence == seen.Next,
-                            ProducerBatch.After(batch.LastSequence, 1))).IsRight));
+        log => Each(log, (log, at) => log[at].FirstSequence == SequenceDueAt(log, at)));
 
     [Rule("REPL-INV-21")]
     public static readonly Invariant<(IReadOnlyList<ProducerBatch> Log,
         IReadOnlyCollection<(short Epoch, int FirstSequence)> Acknowledged)> AcknowledgedRecordsAreInTheLog = new(
         "REPL-INV-21",
         "every record that was acknowledged to a producer is in the log, however often the producer sent it",
-        seen =>
-            seen.Acknowledged.All(told => seen.Log.Any(batch => batch.Epoch == told.Epoch
-                && batch.FirstSequence == told.FirstSequence)));
+        seen => seen.Acknowledged.All(told => Has(seen.Log, told.Epoch, told.FirstSequence)));
 
     [Rule("REPL-INV-23")]
     public static readonly Invariant<IReadOnlyList<ProducerBatch>> FencedProducersStayOut = new("REPL-INV-23",
         "after a batch of a later producer epoch, the log has no batch of an earlier epoch",
-        log => Enumerable.Range(1, Math.Max(0, log.Count - 1)).All(at => log[at].Epoch >= log[at - 1].Epoch));
+        log => Each(log, (log, at) => at == 0 || log[at].Epoch >= log[at - 1].Epoch));
+
+    [Rule("REPL-INV-24")]
+    public static readonly Invariant<(ProducerVerdict Model, ProducerVerdict Leader)> VerdictsFollowFromTheLog = new(
+        "REPL-INV-24",
+        "the leader appends a producer's next batch, recognizes a recent duplicate, and refuses every other batch",
+        verdict => verdict.Leader == verdict.Model);
+
+    // The explorer evaluates the invariants millions of times, so the methods below use loops instead of LINQ.
+    private static bool Each(IReadOnlyList<ProducerBatch> log, Func<IReadOnlyList<ProducerBatch>, int, bool> holdsAt)
+    {
+        for (var at = 0; at < log.Count; at++) if (!holdsAt(log, at)) return false;
+        return true;
+    }
+
+    private static int SequenceDueAt(IReadOnlyList<ProducerBatch> log, int at)
+    {
+        for (var earlier = at - 1; earlier >= 0; earlier--)
+            if (log[earlier].Epoch == log[at].Epoch) return ProducerBatch.After(log[earlier].LastSequence, 1);
+        return 0;
+    }
+
+    private static bool Has(IReadOnlyList<ProducerBatch> log, short epoch, int firstSequence)
+    {
+        for (var at = 0; at < log.Count; at++)
+            if (log[at].Epoch == epoch && log[at].FirstSequence == firstSequence) return true;
+        return false;
+    }
 }

@@ -84,6 +84,12 @@ public sealed partial record LoadWorld : IPlayable<LoadWorld>, IComparableWorld<
         return PartitionCast.DrawLog(offsets.Select(offset => $"{offset}"), _leader.HighWatermark, start);
     }
 
+    private Verdict WrongOffsets(ReplicaState leader) => new("The leader's log end or high watermark is wrong.",
+        new($"The log must end at offset {_model.Produced}, with high watermark {_model.Confirmed}.",
+            "The log end counts the produced records, and the high watermark counts those that the follower confirmed.",
+            Follower),
+        new($"Yet the log ends at offset {leader.Log.End}, with high watermark {leader.HighWatermark}.", "", Leader));
+
     private Verdict Expulsion() => new("A healthy follower is removed from the ISR.",
         new("The follower keeps up with the leader.",
             $"At time {_fetched}, it fetched every record that the leader had.", Follower),

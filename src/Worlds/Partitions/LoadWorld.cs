@@ -27,6 +27,7 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
     [NotInFingerprint("the same in every state of a run")]
     private readonly bool _isJudged;
     private ReplicaState _leader;
+    private LoadModel _model;
     private long _now, _fetched, _has;
     private int _ticks, _produced;
 
@@ -66,14 +67,16 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
             (this with { _now = _now + 1, _ticks = _ticks - 1, _produced = 0, Trail = [$"time {_now + 1}"] })
                 .Takes(new AlarmRang(ReplicaAlarm.LagCheck, _now + 1)),
         Produce when _produced == 0 =>
-            (this with { _produced = 1, Trail = ["a producer sends a record"] })
+            (this with { _produced = 1, _model = _model.AfterProduce(), Trail = ["a producer sends a record"] })
                 .Takes(new ProduceReceived(_now, 1, Acks.None)),
-        Fetch when _fetched < _now =>
-            (this
-                with { _fetched = _now, _has = _leader.Log.End,
-                    Reached = Reached | (_has < _leader.Log.End ? BehindAtFetch : 0),
-                        Trail = [$"the follower fetches from offset {_has}"] })
-            .Takes(new FetchReceived(new(2), new(1), LeaderEpoch.First, _has, _now)),
+        Fetch when _fetched < _now => (this with
+        {
+            _fetched = _now,
+            _has = _leader.Log.End,
+            _model = _model.AfterFetch(),
+            Reached = Reached | (_has < _leader.Log.End ? BehindAtFetch : 0),
+            Trail = [$"the follower fetches from offset {_has}"],
+        }).Takes(new FetchReceived(new(2), new(1), LeaderEpoch.First, _has, _now)),
         _ => null,
     };
 
@@ -82,6 +85,9 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
     {
         var f = new Fingerprint(seed);
         f.Add(_leader);
+        f.Add(_model.Produced);
+        f.Add(_model.Copied);
+        f.Add(_model.Confirmed);
         f.Add(_now);
         f.Add(_fetched);
         f.Add(_has);
@@ -102,9 +108,12 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
         return this with
         {
             _leader = step.State, Reached = Reached | (step.State.HighWatermark > _leader.HighWatermark ? Advanced : 0),
-            Breach = !_isJudged || FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr.Holds(seen) ? null
-                : new(FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr.Rule,
-                    FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr.Claim, Expulsion()),
+            Breach = Judge(FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr, seen, Expulsion)
+                ?? Judge(FollowerUnderLoad.OffsetsCountTheRecords, (step.State, _model.Produced, _model.Confirmed),
+                    () => WrongOffsets(step.State)),
         };
     }
+
+    private Breach? Judge<T>(Invariant<T> invariant, T seen, Func<Verdict> explain) =>
+        _isJudged && !invariant.Holds(seen) ? new(invariant.Rule, invariant.Claim, explain()) : null;
 }

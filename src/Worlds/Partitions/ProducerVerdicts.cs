@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
@@ -16,6 +17,19 @@ internal sealed class ProducerVerdicts(
         "REPL-INV-21" => Lost(saved.Except(log).First()),
         "REPL-INV-23" => Unfenced(Enumerable.Range(1, log.Length - 1).First(at => log[at].Epoch < log[at - 1].Epoch)),
         _ => throw new NotSupportedException($"{invariant} has no explanation"),
+    };
+
+    /// <summary>Explains that the leader has handled a batch differently from <see cref="VerdictModel"/>.</summary>
+    public Verdict Misjudged(BatchName batch, ProducerVerdict expected, ProducerVerdict actual) =>
+        new("The leader gives a producer the wrong response.",
+            new($"The leader must {Action(batch, expected)}.", $"The log had {Words.List(log, "no batches")}.", broker),
+            new($"Yet the leader decides to {Action(batch, actual)}.", "", broker));
+
+    private static string Action(BatchName batch, ProducerVerdict verdict) => verdict switch
+    {
+        { Error: not ReplicaError.None } => $"refuse {batch} with the error {verdict.Error}",
+        { Duplicate: { } original } => $"report that {batch} is already at offset {original.BaseOffset}",
+        _ => $"append {batch}",
     };
 
     private BatchName DueAt(int at) => log[at] with { Number = log.Take(at).Count(b => b.Epoch == log[at].Epoch) };

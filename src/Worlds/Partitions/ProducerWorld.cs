@@ -33,6 +33,7 @@ public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Fa
 /// without a copy are lost. A restarted leader keeps its log, but forgets what it knew of producers.</remarks>
 public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 {
+    private const long ProducerId = 1;
     private const int Send = 0, Deliver = 1, Late = 2, Copy = 3, Break = 4, Refuse = 5, Fail = 6, Restart = 7,
         Renew = 8, OfFormer = 9;
     private const ulong Committed = 1, Repeated = 2, TurnedAway = 4, FailedOver = 8, ReadAnew = 16, WentRound = 32,
@@ -55,8 +56,8 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     private int _copied;
     // batches in flight: on the producer's connection, on its last connection, and from the former producer
     private ImmutableArray<int> _flight = [], _late = [], _former = [];
-    // batches of the present epoch: those that wait for a copy, and those that are acknowledged
-    private ImmutableSortedSet<int> _taken = [], _acknowledged = [];
+    // batches of the present epoch, in ascending order: those that wait for a copy, and those that are acknowledged
+    private ImmutableArray<int> _taken = [], _acknowledged = [];
     private ImmutableArray<(short Epoch, int First)> _told = []; // batches that were acknowledged to former producers
     private int _next, _breaks, _refusals, _failovers, _restarts, _renewals;
     private short _epoch;
@@ -75,7 +76,8 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     public ulong Reached { get; private init; }
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> Trail { get; private init; } = [];
+    /// <remarks>The list is empty, because <see cref="Tell"/> describes each event on demand.</remarks>
+    public IReadOnlyList<string> Trail => [];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
@@ -98,25 +100,18 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     /// <inheritdoc/>
     public ProducerWorld? After(Move move) => move.Kind switch
     {
-        Send when CanSend =>
-            this
-                with { _flight = _flight.Add(_next), _next = _next + 1, Trail = [$"the producer sends batch {_next}"] },
+        Send when CanSend => this with { _flight = _flight.Add(_next), _next = _next + 1 },
         Deliver when !_flight.IsEmpty =>
             (this with { _flight = _flight.RemoveAt(0) }).Takes(_epoch, _flight[0], isHeard: true),
         Late when !_late.IsEmpty => (this with { _late = _late.RemoveAt(0) }).Takes(_epoch, _late[0], isHeard: false),
         Refuse when !_flight.IsEmpty && _refusals > 0 =>
-            this
-                with { _flight = _flight.RemoveAt(0), _refusals = _refusals - 1,
-                    Trail = [$"the leader refuses batch {_flight[0]}: too few replicas are in sync"] },
+            this with { _flight = _flight.RemoveAt(0), _refusals = _refusals - 1 },
         Copy when _copied < _log.Length => Copies(),
         Break when _breaks > 0 && _next > 0 =>
-            (this with { _breaks = _breaks - 1, _late = _flight, Trail = ["the connection breaks; the producer "
-                + "sends all unacknowledged batches again"] }).Reconnects(),
+            this with { _breaks = _breaks - 1, _late = _flight, _flight = UnacknowledgedBelow(_next), _taken = [] },
         Fail when _failovers > 0 => FailsOver(),
         Restart when _restarts > 0 && !_log.IsEmpty =>
-            this
-                with { _restarts = _restarts - 1, _known = _setup.Rules.Of(_log), Reached = Reached | ReadAnew,
-                    Trail = ["the leader restarts"] },
+            this with { _restarts = _restarts - 1, _known = _setup.Rules.Of(_log), Reached = Reached | ReadAnew },
         Renew when _renewals > 0 && _next > 0 => Renews(),
         OfFormer when !_former.IsEmpty =>
             (this with { _former = _former.RemoveAt(0) }).Takes((short)(_epoch - 1), _former[0], isHeard: false),
@@ -130,9 +125,9 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
         foreach (var batch in _log) f.Add(Key(batch));
         f.Add(_log.Length);
         f.Add(_copied);
-        foreach (var (id, state) in _known.States)
+        if (_known.States.TryGetValue(ProducerId, out var state))
         {
-            f.Add(id);
+            f.Add(ProducerId);
             f.Add(state.Epoch);
             foreach (var batch in state.Batches) f.Add(Key(batch));
             f.Add(state.Batches.Length);
@@ -157,16 +152,27 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 
     private static long Key(ProducerBatch batch) => ((long)batch.Epoch << 32) | (uint)batch.FirstSequence;
 
-    private static void Add(ref Fingerprint f, IReadOnlyCollection<int> numbers)
+    private static void Add(ref Fingerprint f, ImmutableArray<int> numbers)
     {
         foreach (var number in numbers) f.Add(number);
-        f.Add(numbers.Count);
+        f.Add(numbers.Length);
     }
 
-    private bool CanSend => _next < _setup.Records && _flight.Length + _taken.Count < _setup.InFlight;
+    private bool CanSend => _next < _setup.Records && _flight.Length + _taken.Length < _setup.InFlight;
 
-    private int FirstOpen =>
-        Enumerable.Range(0, _next).FirstOrDefault(number => !_acknowledged.Contains(number), _next);
+    /// <summary>The batches that were acknowledged to the present producer or to a former producer.</summary>
+    private ImmutableArray<(short Epoch, int First)> AllAcknowledged => _told.AddRange(
+        ImmutableArray.CreateRange(_acknowledged, (number, epoch) => (epoch, FirstOf(number)), _epoch));
+
+    private ImmutableArray<int> UnacknowledgedBelow(int end)
+    {
+        ImmutableArray<int> numbers = [];
+        for (var number = 0; number < end; number++) if (!_acknowledged.Contains(number)) numbers = numbers.Add(number);
+        return numbers;
+    }
+
+    private static ImmutableArray<int> Including(ImmutableArray<int> sorted, int number) =>
+        sorted.BinarySearch(number) is < 0 and var missing ? sorted.Insert(~missing, number) : sorted;
 
     /// <summary>Returns the first sequence number of one of the simulated producer's batches. The numbers are chosen so
     /// that they wrap around to 0 in the producer's second batch.</summary>
@@ -176,50 +182,56 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     private static int RecordsOf(int number) => number switch { 0 => int.MaxValue, 1 => 2, _ => 1 };
 
     private ProducerBatch BatchOf(short epoch, int number) =>
-        new(1, epoch, FirstOf(number), RecordsOf(number), _log.Length);
+        new(ProducerId, epoch, FirstOf(number), RecordsOf(number), _log.Length);
 
     private static int NumberOf(ProducerBatch batch) =>
         batch.Records switch { int.MaxValue => 0, 2 => 1, _ => batch.FirstSequence + 1 };
 
-    private static string Name(int epoch, int number) => epoch == 0 ? $"{number}" : $"{number} of epoch {epoch}";
-
-    /// <summary>Delivers a producer's batch to the leader. The leader accepts or refuses the batch, depending on its
-    /// producer epoch and sequence number.</summary>
+    /// <summary>A batch reaches the leader. The leader compares the batch with what it knows of the producer, and
+    /// accepts or refuses the batch.</summary>
     private ProducerWorld Takes(short epoch, int number, bool isHeard)
     {
         var batch = BatchOf(epoch, number);
         var verdict = _setup.Rules.Judge(_known, batch, isWhole: true);
-        if (verdict.Error != ReplicaError.None)
-            return this
-                with { Reached = Reached | TurnedAway | (verdict.Error == ReplicaError.InvalidProducerEpoch ? Fenced
-                    : 0), Trail = [$"the leader refuses batch {Name(epoch, number)}: {verdict.Error}"] };
-        if (verdict.Duplicate is { } there) return Repeats(number, (int)there.BaseOffset, isHeard);
-
-        return (this with
+        var after = verdict switch
         {
-            _log = _log.Add(batch), _known = _known.With(batch), _taken = isHeard ? _taken.Add(number)
-                : _taken, Trail = [$"the leader appends batch {Name(epoch, number)}"],
-            Reached = Reached | (number == 1 ? WentRound : 0) | (epoch > 0 ? Renewed : 0) | (epoch < _epoch
-                ? FormerWrote : 0),
-        }).Judged();
+            { Error: ReplicaError.InvalidProducerEpoch } => this with { Reached = Reached | TurnedAway | Fenced },
+            { Error: not ReplicaError.None } => this with { Reached = Reached | TurnedAway },
+            { Duplicate: { } original } => Repeats(number, (int)original.BaseOffset, isHeard),
+            _ => Appends(batch, number, isHeard),
+        };
+        // A damaged log explains more than a difference from the model, so the model is asked last.
+        return after.With(after.Breach ?? CompareWithModel(new(epoch, number), verdict));
     }
+
+    private ProducerWorld Appends(ProducerBatch batch, int number, bool isHeard) => (this with
+    {
+        _log = _log.Add(batch),
+        _known = _known.With(batch),
+        _taken = isHeard ? Including(_taken, number) : _taken,
+        Reached = Reached
+            | (number == 1 ? WentRound : 0)
+            | (batch.Epoch > 0 ? Renewed : 0)
+            | (batch.Epoch < _epoch ? FormerWrote : 0),
+    }).Judged();
 
     private ProducerWorld Repeats(int number, int at, bool isHeard) => (this with
     {
-        _acknowledged = isHeard && at < _copied ? _acknowledged.Add(number) : _acknowledged, _taken = isHeard
-            && at >= _copied ? _taken.Add(number) : _taken, Reached = Reached | Repeated,
-        Trail = [$"the leader already has batch {number}"],
+        _acknowledged = isHeard && at < _copied ? Including(_acknowledged, number) : _acknowledged,
+        _taken = isHeard && at >= _copied ? Including(_taken, number) : _taken,
+        Reached = Reached | Repeated,
     }).Judged();
 
     private ProducerWorld Copies()
     {
-        var batch = _log[_copied];
-        var (number, isTold) = (NumberOf(batch), batch.Epoch == _epoch && _taken.Contains(NumberOf(batch)));
+        var (epoch, number) = NameOf(_log[_copied]);
+        var isTold = epoch == _epoch && _taken.Contains(number);
         return (this with
         {
-            _copied = _copied + 1, _acknowledged = isTold ? _acknowledged.Add(number) : _acknowledged, _taken = isTold
-                ? _taken.Remove(number) : _taken, Reached = Reached | Committed,
-            Trail = [$"the follower copies batch {Name(batch.Epoch, number)}{(isTold ? ", now acknowledged" : "")}"],
+            _copied = _copied + 1,
+            _acknowledged = isTold ? Including(_acknowledged, number) : _acknowledged,
+            _taken = isTold ? _taken.Remove(number) : _taken,
+            Reached = Reached | Committed,
         }).Judged();
     }
 
@@ -228,38 +240,49 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     /// <remarks>The next batch that the old producer would send may also arrive.</remarks>
     private ProducerWorld Renews() => this with
     {
-        _renewals = _renewals - 1, _epoch = (short)(_epoch + 1),
-            _told = [.. _told, .. _acknowledged.Select(number => (_epoch, FirstOf(number)))],
-        _former = [.. Enumerable.Range(FirstOpen, Math.Min(_next + 1, _setup.Records) - FirstOpen)
-            .Where(number => !_acknowledged.Contains(number))],
-        _next = 0, _flight = [], _late = [], _taken = [], _acknowledged = [],
-            Trail = [$"a new producer replaces the present one, with epoch {_epoch + 1}"],
+        _renewals = _renewals - 1,
+        _epoch = (short)(_epoch + 1),
+        _told = AllAcknowledged,
+        _former = UnacknowledgedBelow(Math.Min(_next + 1, _setup.Records)),
+        _next = 0,
+        _flight = [],
+        _late = [],
+        _taken = [],
+        _acknowledged = [],
     };
 
     /// <summary>Simulates a failover to the follower. The new leader rebuilds the state of the idempotent producers
     /// from its own log. Batches in flight to the old leader are lost.</summary>
     private ProducerWorld FailsOver() => (this with
     {
-        _failovers = _failovers - 1, _log = _log[.._copied], _known = _setup.Rules.Of(_log[.._copied]), _late = [],
-            Reached = Reached | (_acknowledged.Count < _next ? FailedOver : 0),
-            Trail = [$"the follower becomes leader, with {_copied} batches"],
-    }).Reconnects().Judged();
+        _failovers = _failovers - 1,
+        _log = _log[.._copied],
+        _known = _setup.Rules.Of(_log[.._copied]),
+        _flight = UnacknowledgedBelow(_next),
+        _late = [],
+        _taken = [],
+        Reached = Reached | (_acknowledged.Length < _next ? FailedOver : 0),
+    }).Judged();
 
-    private ProducerWorld Reconnects() =>
-        this
-            with { _flight = [.. Enumerable.Range(FirstOpen, _next - FirstOpen)
-                .Where(number => !_acknowledged.Contains(number))], _taken = [] };
+    private ProducerWorld Judged() => With(
+        Judge(ProducerInvariants.FencedProducersStayOut, _log)
+        ?? Judge(ProducerInvariants.RecordsAreAppendedOnceInOrder, _log)
+        ?? Judge(ProducerInvariants.AcknowledgedRecordsAreInTheLog, (_log, AllAcknowledged)));
 
-    private ProducerWorld Judged() => this with
+    private ProducerWorld With(Breach? breach) => breach == Breach ? this : this with { Breach = breach };
+
+    private Breach? Judge<T>(Invariant<T> invariant, T seen) =>
+        IsBroken(invariant, seen) ? new(invariant.Rule, invariant.Claim, Explanations.Of(invariant.Rule)) : null;
+
+    private Breach? CompareWithModel(BatchName batch, ProducerVerdict actual)
     {
-        Breach = Judge(ProducerInvariants.FencedProducersStayOut, _log)
-            ?? Judge(ProducerInvariants.RecordsAreAppendedOnceInOrder, _log)
-            ?? Judge(ProducerInvariants.AcknowledgedRecordsAreInTheLog,
-                (_log, [.. _told, .. _acknowledged.Select(number => (_epoch, FirstOf(number)))])),
-    };
+        var (invariant, expected) = (ProducerInvariants.VerdictsFollowFromTheLog, VerdictModel.Predict(_log, batch));
+        if (!IsBroken(invariant, (expected, actual))) return null;
+        return new(invariant.Rule, invariant.Claim, Explanations.Misjudged(batch, expected, actual));
+    }
 
-    private Breach? Judge<T>(Invariant<T> claim, T of) =>
-        (_setup.Judged.IsEmpty || _setup.Judged.Contains(claim.Rule)) && !claim.Holds(of)
-        ? new(claim.Rule, claim.Claim,
-            new ProducerVerdicts(Leader, Producer, Logged, Saved).Of(claim.Rule)) : null;
+    private bool IsBroken<T>(Invariant<T> invariant, T seen) =>
+        (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(seen);
+
+    private ProducerVerdicts Explanations => new(Leader, Producer, Logged, Saved);
 }

@@ -1,0 +1,58 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using Reference.Worlds.Partitions;
+
+namespace Reference.Systematic.Worlds;
+
+/// <summary>Explores wrong rules that damage no log and expel no follower. Only the comparison with a model can find
+/// such a rule.</summary>
+public class ExploredModelTests
+{
+    [Fact]
+    public void Only_the_model_notices_a_refused_duplicate() => AssertOnlyTheModelNotices(new DuplicateRefused());
+
+    [Fact]
+    public void Only_the_model_notices_a_duplicate_with_a_wrong_offset() =>
+        AssertOnlyTheModelNotices(new DuplicateAtLastOffset());
+
+    [Fact]
+    public void Only_the_model_notices_a_wrong_error() => AssertOnlyTheModelNotices(new FencedAsOutOfOrder());
+
+    [Fact]
+    public void The_model_notices_a_leader_that_commits_without_its_follower() => Assert.Equal("REPL-INV-25",
+        BrokenIn(new LoadWorld((me, lag) => new CommitsAlone(me, lag), ticks: 4, isJudged: true)));
+
+    private static void AssertOnlyTheModelNotices(ProducerRules rules)
+    {
+        var setup = PartitionWorlds.Producer(rules, records: 2, breaks: 1, refusals: 0, restarts: 0);
+        Assert.Equal("REPL-INV-24", BrokenIn(new ProducerWorld(setup)));
+        Assert.Null(BrokenIn(new ProducerWorld(setup with { Judged = ["REPL-INV-20", "REPL-INV-21", "REPL-INV-23"] })));
+    }
+
+    private static string? BrokenIn<TWorld>(TWorld start) where TWorld : class, IWorld<TWorld> =>
+        Explorer.Run(new WorldModel<TWorld>(() => start, 0)).Violation?.Broken.Invariant;
+
+    private sealed class DuplicateRefused : ProducerRules
+    {
+        protected override ProducerBatch? DuplicateOf(ProducerState state, ProducerBatch batch) => null;
+    }
+
+    private sealed class DuplicateAtLastOffset : ProducerRules
+    {
+        protected override ProducerBatch? DuplicateOf(ProducerState state, ProducerBatch batch) =>
+            base.DuplicateOf(state, batch) is null ? null : batch with { BaseOffset = state.Batches[^1].BaseOffset };
+    }
+
+    private sealed class FencedAsOutOfOrder : ProducerRules
+    {
+        protected override ProducerVerdict OfOtherEpoch(ProducerState state, ProducerBatch batch) =>
+            batch.Epoch > state.Epoch ? base.OfOtherEpoch(state, batch)
+                : ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence);
+    }
+
+    private sealed class CommitsAlone(BrokerId me, long lagMs) : Replica(me, lagMs)
+    {
+        protected override long HighWatermarkOf(ReplicaState s) => s.Log.End;
+    }
+}
