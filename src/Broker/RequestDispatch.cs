@@ -52,8 +52,10 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         ListGroupsRequest => await groups.ListAsync().ConfigureAwait(false),
         DeleteGroupsRequest r => await groups.DeleteAsync(r).ConfigureAwait(false),
         LeaderAndIsrRequest r => await Obey(r.ControllerEpoch, () => LeaderAndIsr(r, caller)).ConfigureAwait(false),
-        StopReplicaRequest r => await Obey(r.ControllerEpoch, () => StopReplica(r, caller)).ConfigureAwait(false),
-        UpdateMetadataRequest r => await Obey(r.ControllerEpoch, () => UpdateMetadata(r, caller)).ConfigureAwait(false),
+        StopReplicaRequest r =>
+            await Confirm(r, Obey(r.ControllerEpoch, () => StopReplica(r, caller))).ConfigureAwait(false),
+        UpdateMetadataRequest r =>
+            await Confirm(r, Obey(r.ControllerEpoch, () => UpdateMetadata(r, caller))).ConfigureAwait(false),
         _ => throw new MalformedRequestException($"{api.Key} isn't supported"),
     };
 
@@ -78,6 +80,25 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         if (_fence.IsNeverGranted(controllerEpoch, _granted.Latest)) await _granted.ReadAgain().ConfigureAwait(false);
         return await InOrder(order).ConfigureAwait(false);
     }
+
+    /// <summary>Returns the response to a controller's command. If the command deletes a topic, the response waits for
+    /// this broker's writes to ZooKeeper, which could otherwise change a new topic with the same name.</summary>
+    [Rule("CTRL-DELETE-4")]
+    private async Task<T> Confirm<T>(Message command, Task<T> obeying) where T : Message
+    {
+        var response = await obeying.ConfigureAwait(false);
+        if (ConfirmsDeletion(command, response)) await cluster.FinishWrites().ConfigureAwait(false);
+        return response;
+    }
+
+    private static bool ConfirmsDeletion(Message command, Message response) => (command, response) switch
+    {
+        (StopReplicaRequest stop, StopReplicaResponse { Error: ErrorCode.None }) =>
+            stop.Topics.SelectMany(t => t.Partitions).Any(p => p.Delete),
+        (UpdateMetadataRequest update, UpdateMetadataResponse { Error: ErrorCode.None }) =>
+            update.Topics.SelectMany(t => t.Partitions).Any(p => p.Leader == PartitionOrder.DeletedLeader.Value),
+        _ => false,
+    };
 
     /// <summary>Carries out the commands of controllers one after the other, even if they arrive on different
     /// connections.</summary>

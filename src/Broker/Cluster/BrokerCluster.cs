@@ -64,6 +64,8 @@ public sealed class BrokerCluster : ICluster
     /// <summary>The current settings of this broker and of the topics that it uses.</summary>
     public TopicConfigs Configs { get; }
 
+    internal WritesInFlight Writes { get; } = new();
+
     /// <inheritdoc/>
     public BrokerEpoch RegistrationOf(BrokerId broker) =>
         View.Brokers.TryGetValue(broker.Value, out var address) ? address.Registration : BrokerEpoch.Unknown;
@@ -138,6 +140,7 @@ public sealed class BrokerCluster : ICluster
     /// <inheritdoc/>
     public async Task<int?> WriteIsr(PartitionId partition, WriteIsr order)
     {
+        using var write = Writes.Begin();
         var client = _session.Client;
         var state = new PartitionState(Self, order.LeaderEpoch, order.Isr, order.Elr, order.ControllerEpoch,
             order.ExpectedVersion);
@@ -160,6 +163,19 @@ public sealed class BrokerCluster : ICluster
         {
             return null;
         }
+    }
+
+    /// <summary>Waits until ZooKeeper has applied or dropped each change of an ISR or of settings that this broker has
+    /// begun.</summary>
+    public async Task FinishWrites()
+    {
+        await Writes.EndedAsync().ConfigureAwait(false);
+        // ZooKeeper can still apply a write whose connection broke, but not after it has responded to a later sync.
+        await Retry(async client =>
+        {
+            await client.SyncAsync().ConfigureAwait(false);
+            return true;
+        }).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>

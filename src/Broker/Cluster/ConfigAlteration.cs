@@ -49,6 +49,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     private async Task<AlterConfigsResult[]> AnswerAsync(ImmutableArray<(sbyte Type, string Name, Change Change)> asked,
         bool validateOnly)
     {
+        using var write = cluster.Writes.Begin();
         var results = new List<AlterConfigsResult>();
         foreach (var (type, name, change) in asked)
         {

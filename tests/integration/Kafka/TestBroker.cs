@@ -21,7 +21,8 @@ internal sealed class TestBroker : IAsyncDisposable
     public int Port => Broker.Endpoint!.Port;
 
     public static async Task<TestBroker> StartAsync(int id, string zooKeeper,
-        Func<BrokerSettings, BrokerSettings>? change = null, string? folder = null, ILoggerFactory? log = null)
+        Func<BrokerSettings, BrokerSettings>? change = null, string? folder = null, ILoggerFactory? log = null,
+        INetwork? network = null)
     {
         var data = folder ?? Directory.CreateTempSubdirectory($"broker-{id}-").FullName;
         var settings = new BrokerSettings
@@ -43,8 +44,8 @@ internal sealed class TestBroker : IAsyncDisposable
                 .SetMinimumLevel(Environment.GetEnvironmentVariable("BROKER_LOG") is { } level
                     ? Enum.Parse<LogLevel>(level) : LogLevel.Warning));
         var broker =
-            new TestBroker(new(change?.Invoke(settings) ?? settings, TcpNetwork.Instance, disk, SystemClock.Instance,
-                logs, BrokerObservers.None), disk, data, folder is null);
+            new TestBroker(new(change?.Invoke(settings) ?? settings, network ?? TcpNetwork.Instance, disk,
+                SystemClock.Instance, logs, BrokerObservers.None), disk, data, folder is null);
         try
         {
             await broker.Broker.StartAsync();
