@@ -318,6 +318,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         DeleteTopics = settings.DeleteTopicEnable,
         AutoLeaderRebalance = settings.AutoLeaderRebalanceEnable,
         LeaderImbalanceCheckMs = settings.LeaderImbalanceCheckIntervalSeconds * 1000,
+        LeaderImbalancePercent = settings.LeaderImbalancePerBrokerPercentage,
     };
 
     private static IPAddress AddressOf(string host) => host switch

@@ -32,6 +32,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         ("group.max.session.timeout.ms", s => Text(s.GroupMaxSessionTimeoutMs)),
         ("group.min.session.timeout.ms", s => Text(s.GroupMinSessionTimeoutMs)),
         ("leader.imbalance.check.interval.seconds", s => Text(s.LeaderImbalanceCheckIntervalSeconds)),
+        ("leader.imbalance.per.broker.percentage", s => Text(s.LeaderImbalancePerBrokerPercentage)),
         ("listeners", s => $"PLAINTEXT://{s.Listener.Host}:{s.Listener.Port}"),
         ("log.cleaner.backoff.ms", s => Text(s.LogCleanerBackoffMs)),
         ("log.cleaner.delete.retention.ms", s => Text(s.LogCleanerDeleteRetentionMs)),

@@ -54,6 +54,8 @@ public sealed record BrokerSettings
 
     public int LeaderImbalanceCheckIntervalSeconds { get; init; } = 300;
 
+    public int LeaderImbalancePerBrokerPercentage { get; init; } = 10;
+
     public bool ControlledShutdownEnable { get; init; } = true;
 
     public int ReplicaLagTimeMaxMs { get; init; } = 10_000;
@@ -215,7 +217,9 @@ public sealed record BrokerSettings
             DeleteTopicEnable = p.Bool("delete.topic.enable", true),
             UncleanLeaderElectionEnable = p.Bool("unclean.leader.election.enable", false),
             AutoLeaderRebalanceEnable = p.Bool("auto.leader.rebalance.enable", true),
-            LeaderImbalanceCheckIntervalSeconds = p.Int("leader.imbalance.check.interval.seconds", 300, 1),
+            LeaderImbalanceCheckIntervalSeconds =
+                p.Int("leader.imbalance.check.interval.seconds", 300, 1, int.MaxValue / 1000),
+            LeaderImbalancePerBrokerPercentage = p.Int("leader.imbalance.per.broker.percentage", 10, 0, 100),
             ControlledShutdownEnable = p.Bool("controlled.shutdown.enable", true),
             ReplicaLagTimeMaxMs = p.Int("replica.lag.time.max.ms", 10_000, 1),
             ReplicaFetchWaitMaxMs = p.Int("replica.fetch.wait.max.ms", 500, 1),

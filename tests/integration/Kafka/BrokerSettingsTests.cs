@@ -1,0 +1,20 @@
+using Reference.Broker.Settings;
+using Reference.Hosting;
+
+namespace Reference.Integration.Kafka;
+
+public class BrokerSettingsTests
+{
+    [Fact]
+    public void An_operator_can_set_the_tolerated_leader_imbalance() =>
+        Assert.Equal(25, With("leader.imbalance.per.broker.percentage=25").LeaderImbalancePerBrokerPercentage);
+
+    [Theory]
+    [InlineData("leader.imbalance.per.broker.percentage", 101)]
+    [InlineData("leader.imbalance.check.interval.seconds", int.MaxValue)]
+    public void The_error_for_a_value_that_is_too_large_names_the_setting(string key, int value) => Assert.Contains(
+        key, Assert.Throws<UserError>(() => With($"{key}={value}")).Message, StringComparison.Ordinal);
+
+    private static BrokerSettings With(string line) => BrokerSettings.From(Properties.Parse("server.properties",
+        ["broker.id=1", "zookeeper.connect=localhost:2181", "log.dirs=data", line]));
+}
