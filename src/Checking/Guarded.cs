@@ -93,5 +93,5 @@ public static class Thrown
     /// <summary>Converts an exception that a state machine has thrown into a report of a broken invariant.</summary>
     public static Broken Of(Exception e) =>
         new(Claim, "a core accepts every input in every state that it can reach",
-            $"the core threw an exception: {e.Message}");
+            $"the core threw an exception: {e.Message.ReplaceLineEndings(" ")}");
 }
