@@ -163,6 +163,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <remarks>The change is on disk when this method returns.</remarks>
     public void RestartAt(long offset)
     {
+        ExpectLess(0);      // A crash in this method can leave any number of the old segments, or none.
         _truncations++;
         _passes = [];
         _cursors.Clear();

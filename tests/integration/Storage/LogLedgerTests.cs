@@ -87,9 +87,30 @@ public class LogLedgerTests : LogOnDisk
         folder = OpenFolder();
         Assert.Empty(folder.Lost.Partitions);
         folder.Logs[T].RestartAt(2);
-        folder.Logs[T].Vouch();
         folder.Abandon();
         folder = OpenFolder("two");
+        Assert.Empty(folder.Lost.Partitions);
+        folder.Abandon();
+    }
+
+    [Theory, Trait("Rule", "LOG-LEDGER-1")]
+    [InlineData(3, "one")]
+    [InlineData(0, "one")]
+    [InlineData(3, "two")]
+    public async Task A_crash_while_a_log_is_being_emptied_is_not_reported_as_a_loss(int segmentsLeft, string bootId)
+    {
+        await WriteAsync(stopInOrder: true);
+        var disk = new TroubledDisk(Disk);
+        var folder = LogFolder.Open(disk, Clock, _ => Small, "one", Said);
+        disk.BeforeFolderFlush = () =>
+        {
+            if (Segments.Length == segmentsLeft) throw new IOException("the broker crashes");
+        };
+
+        Assert.Throws<IOException>(() => folder.Logs[T].RestartAt(50));
+        folder.Abandon();
+
+        folder = OpenFolder(bootId);
         Assert.Empty(folder.Lost.Partitions);
         folder.Abandon();
     }

@@ -24,6 +24,9 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
     /// <summary>Background flushes wait until this task has completed.</summary>
     public Task BackgroundFlushesWaitFor { get; init; } = Task.CompletedTask;
 
+    /// <summary>Runs before each flush of a folder. A test can throw an exception here to simulate a crash.</summary>
+    public Action BeforeFolderFlush { get; set; } = () => { };
+
     public string Root => disk.Root;
 
     public bool Exists(string path) => disk.Exists(path);
@@ -43,7 +46,11 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
 
     public void DeleteFolder(string folder) => disk.DeleteFolder(folder);
 
-    public void FlushFolder(string folder) => disk.FlushFolder(folder);
+    public void FlushFolder(string folder)
+    {
+        BeforeFolderFlush();
+        disk.FlushFolder(folder);
+    }
 
     public IDisposable? TryLock(string path) => disk.TryLock(path);
 
