@@ -1,6 +1,7 @@
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Partitions;
 
@@ -60,9 +61,26 @@ public sealed class FetchSession(int id, bool isFollowers, long nowMs)
     /// <summary>The index of the partition that comes first in the next fetch response.</summary>
     public int First => _first < Partitions.Count ? _first : 0;
 
-    /// <summary>Makes the next fetch response start with the partition at index <c>at + 1</c>. Rotating the order keeps
-    /// the first partitions from filling every response.</summary>
-    public void GoOnAfter(int at) => _first = at + 1;
+    /// <summary>Remembers the high watermarks and log start offsets that a fetch response reports to the
+    /// client.</summary>
+    /// <remarks>The next response starts after the last partition that returned records. Rotating the order keeps the
+    /// first partitions from filling every response.</remarks>
+    /// <param name="response">A response that lists only partitions of this session.</param>
+    public void NoteSent(FetchResponse response)
+    {
+        var at = First;
+        foreach (var topic in response.Topics)
+        {
+            foreach (var result in topic.Partitions)
+            {
+                // A response keeps the session's order, so one pass over the session finds all partitions.
+                while (Partitions[at].Id != new PartitionId(topic.Name, result.Index)) at = (at + 1) % Partitions.Count;
+                (Partitions[at].ToldHighWatermark, Partitions[at].ToldLogStart) = result.Error == ErrorCode.None
+                    ? (result.HighWatermark, result.LogStartOffset) : (-1, -1);
+                if (result.Records.Length > 0) _first = at + 1;
+            }
+        }
+    }
 
     /// <summary>Applies a fetch request to this fetch session, by adding, updating and removing partitions.</summary>
     public void Update(FetchRequest request, long nowMs)

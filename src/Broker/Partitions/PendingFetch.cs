@@ -100,6 +100,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
             slices.Dispose();
             return false;
         }
+        _session.NoteSent(response);
         response.Hold(slices);
         slices.CountAsSent(IsFollowers);
         Finish(response);
@@ -126,12 +127,11 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     {
         var topics = new List<(string Name, List<FetchPartitionResult> Partitions)>();
         var bytes = 0;
-        var (count, first, last) = (_session.Partitions.Count, _session.First, -1);
+        var (count, first) = (_session.Partitions.Count, _session.First);
         wrong = false;
         for (var n = 0; n < count; n++)
         {
-            var at = (first + n) % count;
-            var wanted = _session.Partitions[at];
+            var wanted = _session.Partitions[(first + n) % count];
             var (partition, fetchable) = FetchableOf(wanted);
             var result = new FetchPartitionResult { Index = wanted.Id.Partition, Error = (ErrorCode)fetchable.Error };
             wrong |= fetchable.Error != ReplicaError.None;
@@ -151,17 +151,13 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
                 {
                     slices.Add(partition, slice);
                     bytes += slice.Length;
-                    last = at;
                     result.Records = new(slice.Memory);
                 }
             }
             if (!_isWhole && !IsNews(wanted, result)) continue;
-            (wanted.ToldHighWatermark, wanted.ToldLogStart) = result.Error == ErrorCode.None
-                ? (result.HighWatermark, result.LogStartOffset) : (-1, -1);
             if (topics.Count == 0 || topics[^1].Name != wanted.Id.Topic) topics.Add((wanted.Id.Topic, []));
             topics[^1].Partitions.Add(result);
         }
-        if (last >= 0) _session.GoOnAfter(last);
         response.Topics =
             [.. topics.Select(topic => new FetchTopicResult { Name = topic.Name, Partitions = [.. topic.Partitions] })];
         return bytes;

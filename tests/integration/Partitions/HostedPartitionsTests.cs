@@ -139,6 +139,33 @@ public class HostedPartitionsTests
         using (var response = await leader.Send(Apis.Fetch, forget)) Assert.Empty(response.Topics);
     }
 
+    [Fact, Trait("Rule", "FETCH-SESSION-2")]
+    public async Task A_fetch_that_waits_for_min_bytes_omits_no_change_and_skips_no_partition()
+    {
+        var (all, leader) = await One();
+        await using var _ = all;
+        using var __ = leader;
+        var request = Fetch((T0, 0, -1), (T1, 0, -1));
+        request.SessionEpoch = 0;
+        using (var response = await leader.Send(Apis.Fetch, request)) request.SessionId = response.SessionId;
+        await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, 1, "a"));
+        await ReplicationTests.Produce(leader, ReplicationTests.Batch(T1, 1, "b"));
+        // Only the first partition of each response has room for a batch.
+        foreach (var topic in request.Topics) topic.Partitions[0].MaxBytes = 1;
+        (request.MaxWaitMs, request.MinBytes) = (1, 100_000);
+
+        Assert.Equal([(0, true), (1, false)], await Next());
+        Assert.Equal([(1, true)], await Next());
+        Assert.Equal([(0, true)], await Next());
+
+        async Task<List<(int Partition, bool HasRecords)>> Next()
+        {
+            request.SessionEpoch++;
+            using var response = await leader.Send(Apis.Fetch, request);
+            return [.. response.Topics[0].Partitions.Select(result => (result.Index, result.Records.Length > 0))];
+        }
+    }
+
     [Fact]
     public async Task Offsets_can_be_found_by_timestamp()
     {
