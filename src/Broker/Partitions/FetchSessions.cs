@@ -20,10 +20,11 @@ public sealed class FetchSessions(int slots)
         {
             _sessions.Remove(request.SessionId);
             var isFollowers = request.ReplicaId >= 0;
-            var whole = new FetchSession(request.SessionEpoch == InitialEpoch && HasRoom(isFollowers, nowMs) ? NewId()
-                : Sessionless, isFollowers, nowMs);
+            var wantsSession = request.SessionEpoch == InitialEpoch
+                && request.Topics.Any(topic => topic.Partitions.Length > 0);
+            var id = wantsSession && HasRoom(isFollowers, nowMs) ? NewId() : Sessionless;
+            var whole = new FetchSession(id, isFollowers, nowMs);
             whole.Update(request, nowMs);
-            if (whole.Partitions.Count == 0) whole = new(Sessionless, isFollowers, nowMs);
             if (whole.Id != Sessionless) _sessions[whole.Id] = whole;
             return (whole, ErrorCode.None, true);
         }
@@ -42,12 +43,10 @@ public sealed class FetchSessions(int slots)
     private bool HasRoom(bool isFollowers, long nowMs)
     {
         if (_sessions.Count < slots) return true;
-        if (slots == 0) return false;
-        var oldest = _sessions.Values.OrderBy(session => session.IsFollowers && isFollowers)
-            .ThenBy(session => session.UsedMs).First();
-        if (nowMs - oldest.UsedMs < EvictableAfterMs && !(isFollowers && !oldest.IsFollowers)) return false;
-        _sessions.Remove(oldest.Id);
-        return true;
+        var evicted = _sessions.Values
+            .Where(session => nowMs - session.UsedMs >= EvictableAfterMs || (isFollowers && !session.IsFollowers))
+            .MinBy(session => session.UsedMs);
+        return evicted is not null && _sessions.Remove(evicted.Id);
     }
 
     private int NewId()

@@ -32,6 +32,31 @@ public class FetchSessionsTests
         Assert.Equal(0, sessions.For(Open(), 3).Session!.Id);
     }
 
+    [Theory, Trait("Rule", "FETCH-SESSION-3")]
+    [InlineData(119_999, ErrorCode.FetchSessionIdNotFound)]
+    [InlineData(120_000, ErrorCode.None)]
+    public void A_follower_evicts_an_active_consumer_only_if_no_session_is_stale(long nowMs, ErrorCode error)
+    {
+        var sessions = new FetchSessions(slots: 2);
+        sessions.For(Open(replica: 2), 0);
+        var consumer = sessions.For(Open(), 119_000).Session!.Id;
+
+        Assert.NotEqual(0, sessions.For(Open(replica: 3), nowMs).Session!.Id);
+
+        Assert.Equal(error, sessions.For(new() { SessionId = consumer, SessionEpoch = 1 }, nowMs).Error);
+    }
+
+    [Fact, Trait("Rule", "FETCH-SESSION-3")]
+    public void A_fetch_without_partitions_evicts_no_session()
+    {
+        var sessions = new FetchSessions(slots: 1);
+        var consumer = sessions.For(Open(), 0).Session!.Id;
+
+        Assert.Equal(0, sessions.For(new() { ReplicaId = 2, SessionEpoch = 0 }, 1).Session!.Id);
+
+        Assert.Equal(ErrorCode.None, sessions.For(new() { SessionId = consumer, SessionEpoch = 1 }, 2).Error);
+    }
+
     [Fact, Trait("Rule", "FETCH-SESSION-1")]
     public void Session_epochs_count_up_and_epoch_minus_1_ends_the_session()
     {
