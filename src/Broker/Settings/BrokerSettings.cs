@@ -196,9 +196,12 @@ public sealed record BrokerSettings
             $"PLAINTEXT://{(listener.Host is "0.0.0.0" or "" ? "127.0.0.1" : listener.Host)}:{listener.Port}"));
         var folders = p.List("log.dirs", p.Text("log.dir", "/tmp/kafka-logs"));
         if (folders.Count != 1) throw p.Wrong("log.dirs", string.Join(',', folders), "one folder");
-        var rollHours = p.Long("log.roll.hours", 168, 1);
-        var retentionHours = p.Long("log.retention.hours", 168, -1);
-        var retentionMinutes = p.Long("log.retention.minutes", retentionHours < 0 ? -1 : retentionHours * 60, -1);
+        // Longer times would overflow when they are converted to milliseconds.
+        const long mostMinutes = long.MaxValue / 60_000, mostHours = mostMinutes / 60;
+        var rollHours = p.Long("log.roll.hours", 168, 1, mostHours);
+        var retentionHours = p.Long("log.retention.hours", 168, -1, mostHours);
+        var retentionMinutes =
+            p.Long("log.retention.minutes", retentionHours < 0 ? -1 : retentionHours * 60, -1, mostMinutes);
         var settings = new BrokerSettings
         {
             BrokerId = id,
@@ -254,7 +257,7 @@ public sealed record BrokerSettings
             OffsetsTopicNumPartitions = p.Int("offsets.topic.num.partitions", 50, 1),
             OffsetsTopicReplicationFactor = p.Int("offsets.topic.replication.factor", 3, 1, short.MaxValue),
             OffsetsTopicSegmentBytes = p.Int("offsets.topic.segment.bytes", 100 * 1024 * 1024, 14),
-            OffsetsRetentionMs = p.Long("offsets.retention.minutes", 7 * 24 * 60, 1) * 60_000,
+            OffsetsRetentionMs = p.Long("offsets.retention.minutes", 7 * 24 * 60, 1, mostMinutes) * 60_000,
             OffsetsRetentionCheckIntervalMs = p.Long("offsets.retention.check.interval.ms", 600_000, 1),
             OffsetsCommitTimeoutMs = p.Int("offsets.commit.timeout.ms", 5000, 1),
             OffsetMetadataMaxBytes = p.Int("offset.metadata.max.bytes", 4096),

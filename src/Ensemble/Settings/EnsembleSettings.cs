@@ -85,7 +85,7 @@ public sealed record EnsembleSettings
     /// <exception cref="UserError">A key or value is unknown, missing or wrong.</exception>
     public static EnsembleSettings From(Properties p, int? id = null)
     {
-        var tick = p.Int("tickTime", 2000, 1);
+        var tick = p.Int("tickTime", 2000, 1, int.MaxValue / 20);   // The default maxSessionTimeout is 20 ticks.
         var dataDir =
             Path.GetFullPath(p.Required("dataDir", "the folder where this server keeps its log and snapshots"));
         var port = p.Int("clientPort", 0, 1, 65535);
@@ -127,7 +127,7 @@ public sealed record EnsembleSettings
             ClientAddress = new(ip, port),
             TickTime = tick,
             InitLimit = p.Int("initLimit", 10, 1),
-            SyncLimit = p.Int("syncLimit", 5, 1),
+            SyncLimit = p.Int("syncLimit", 5, 1, int.MaxValue / tick),
             SnapCount = p.Int("snapCount", 100_000, 2),
             SnapRetainCount = p.Int("autopurge.snapRetainCount", 3, 3),
             MaxClientCnxns = p.Int("maxClientCnxns", 60),

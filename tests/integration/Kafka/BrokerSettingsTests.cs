@@ -12,7 +12,11 @@ public class BrokerSettingsTests
     [Theory]
     [InlineData("leader.imbalance.per.broker.percentage", 101)]
     [InlineData("leader.imbalance.check.interval.seconds", int.MaxValue)]
-    public void The_error_for_a_value_that_is_too_large_names_the_setting(string key, int value) => Assert.Contains(
+    [InlineData("log.roll.hours", long.MaxValue / 3_600_000 + 1)]
+    [InlineData("log.retention.hours", long.MaxValue / 3_600_000 + 1)]
+    [InlineData("log.retention.minutes", long.MaxValue / 60_000 + 1)]
+    [InlineData("offsets.retention.minutes", long.MaxValue)]
+    public void The_error_for_a_value_that_is_too_large_names_the_setting(string key, long value) => Assert.Contains(
         key, Assert.Throws<UserError>(() => With($"{key}={value}")).Message, StringComparison.Ordinal);
 
     private static BrokerSettings With(string line) => BrokerSettings.From(Properties.Parse("server.properties",
