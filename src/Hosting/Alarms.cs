@@ -20,7 +20,7 @@ public sealed class Alarms<TName>(IClock clock, Action<TName> ring) : IDisposabl
     /// the old time.</summary>
     public void Set(TName name, long ms)
     {
-        var due = clock.NowMs + ms;
+        var due = clock.NowMs + Math.Min(ms, long.MaxValue / 2);    // A longer delay could overflow the sum.
         lock (_gate)
         {
             if (_ended) return;
@@ -56,7 +56,8 @@ public sealed class Alarms<TName>(IClock clock, Action<TName> ring) : IDisposabl
         _wait?.Cancel();
         _wait = new CancellationTokenSource();
         _waitsFor = due;
-        _ = WaitAsync(due - clock.NowMs, _wait);
+        // .NET limits the length of a delay. If the wait ends before an alarm is due, TakeDue starts another wait.
+        _ = WaitAsync(Math.Min(due - clock.NowMs, int.MaxValue), _wait);
     }
 
     private async Task WaitAsync(long ms, CancellationTokenSource wait)

@@ -85,6 +85,20 @@ public sealed class Machine
     }
 
     [Fact]
+    public async Task An_alarm_with_the_longest_possible_delay_does_not_block_other_alarms()
+    {
+        var rung = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var clock = SystemClock.Instance;
+        while (clock.NowMs == 0) await Task.Yield();    // At time 0, adding a delay can't overflow.
+        using var alarms = new Alarms<string>(clock, rung.SetResult);
+
+        alarms.Set("never", long.MaxValue);
+        alarms.Set("soon", 1);
+
+        Assert.Equal("soon", await rung.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
+    [Fact]
     public async Task A_full_queue_makes_its_sender_wait()
     {
         var inbox = new MessageQueue<int>(capacity: 2);
