@@ -171,7 +171,7 @@ public sealed class PeerPort : IDisposable
     }
 
     private FrameReader NewReader(IConnection connection) =>
-        new(connection, Math.Max(4 * 1024 * 1024, 2 * _settings.JuteMaxBuffer), ReadAhead);
+        new(connection, Math.Max(4 * 1024 * 1024, int.CreateSaturating(2L * _settings.JuteMaxBuffer)), ReadAhead);
 
     /// <summary>Closes a connection when the server's listening port is closed. <c>Dispose</c> unregisters the callback
     /// that does this, without waiting for a running callback to finish.</summary>
