@@ -110,11 +110,13 @@ public sealed partial class RuleIndex
     /// <summary>Returns the name of the method or type to which the attribute on the given line belongs.</summary>
     private static string Member(string[] lines, int number)
     {
-        for (var at = number; at < lines.Length && at < number + 12; at++)
+        var isInAttribute = true;
+        for (var at = number; at < lines.Length; at++)
         {
-            var line = Attributes().Replace(lines[at], "").Trim();
+            var line = lines[at].Trim();
             if (line.Length == 0 || line.StartsWith("//", StringComparison.Ordinal)) continue;
-            if (MemberName().Match(line) is { Success: true } name) return name.Groups[1].Value;
+            if (isInAttribute || line.StartsWith('[')) isInAttribute = !AttributeEnd().IsMatch(line);
+            else if (MemberName().Match(line) is { Success: true } name) return name.Groups[1].Value;
         }
         return "?";
     }
@@ -132,10 +134,11 @@ public sealed partial class RuleIndex
     [GeneratedRegex("""Trait\("Rule", ?"([^"]+)"\)""")]
     private static partial Regex TestCitation();
 
-    [GeneratedRegex("""^\s*(\[[^\]]*\]\s*)+""")]
-    private static partial Regex Attributes();
+    [GeneratedRegex("""\]\s*(//.*)?$""")]
+    private static partial Regex AttributeEnd();
 
+    // A name must begin with a capital letter. Otherwise, "virtual (int, int) Pair()" would have the name "virtual".
     [GeneratedRegex(
-        """(?:\b(?:class|record struct|record|struct)\s+(?=\w)|\b)(\w+)(?:<[^>]*>)?\s*(?:\(|=>|=|\{|;|$)""")]
+        """(?:\b(?:class|record struct|record|struct)\s+(?=\w)|\b)([A-Z]\w*)(?:<[^>]*>)?\s*(?:\(|=>|=|\{|;|$)""")]
     private static partial Regex MemberName();
 }

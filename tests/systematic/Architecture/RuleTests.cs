@@ -7,6 +7,11 @@ public class RuleTests
         Assert.Empty(RuleIndex.Read(RuleIndex.Root()).Faults);
 
     [Fact]
+    public void The_index_names_the_member_behind_each_citation() =>
+        Assert.All(RuleIndex.Read(RuleIndex.Root()).Rules.SelectMany(rule => rule.Code.Concat(rule.Tests)),
+            member => Assert.Matches("^(?!InlineData |MemberData |Trait )[A-Z]", member));
+
+    [Fact]
     public void The_generated_index_of_rules_is_current()
     {
         var root = RuleIndex.Root();
