@@ -18,7 +18,7 @@ public sealed partial record ControllerState
     public static readonly Invariant<(ControllerState Before, ControllerState After)> SuspectBrokersLeaveTheIsr =
         new("CTRL-INV-5",
         "the controller writes no ISR or ELR with a broker that may lack acknowledged records, unless that broker is "
-            + "the only one",
+            + "the only one or the partition is new",
         step => Decided(step).Where(c => c.State.Version > 0)
             .Select(c => (c.Partition, Eligible: c.State.Isr.Union(c.State.Elr)))
             .All(c => c.Eligible.Count == 1 || c.Eligible.All(e => !step.After.Brokers.TryGetValue(e, out var b)

@@ -82,8 +82,8 @@ public sealed partial record PartitionHistory(
 
     [Rule("REPL-INV-15")]
     public static readonly Invariant<PartitionHistory> AcknowledgedRecordsAreReplicated = new("REPL-INV-15",
-        "when a record was acknowledged with acks=all, min.insync.replicas replicas had it, not counting what a power "
-            + "loss had just removed",
+        "when a record was acknowledged with acks=all, min.insync.replicas replicas had it, or had just lost it in a "
+            + "power failure",
         p => p.Acknowledged.All(promise => promise.Copies >= promise.Wanted));
 
     [Rule("REPL-INV-16")]
