@@ -27,9 +27,11 @@ public static class ReplicaInvariants
     [Rule("REPL-INV-4")]
     public static readonly Invariant<(ReplicaState Before, ReplicaState After)> HighWatermarkNeverGoesBack =
         new("REPL-INV-4",
-        "the high watermark goes back only when a follower truncates its log below it",
-        step => !SameTerm(step) || step.After.HighWatermark >= step.Before.HighWatermark
-            || (step.Before.Phase != ReplicaPhase.Leading && step.After.HighWatermark == step.After.Log.End));
+        "the high watermark goes back only when a follower truncates its log below it, or when the replica is deleted",
+        step => step.After.HighWatermark >= step.Before.HighWatermark || IsDeleted(step.After)
+            || (step.Before.Phase != ReplicaPhase.Leading
+                && step.After.Phase is ReplicaPhase.Truncating or ReplicaPhase.Fetching
+                && step.After.HighWatermark == step.After.Log.End));
 
     [Rule("REPL-INV-5")]
     public static readonly Invariant<(ReplicaState Before, ReplicaState After)> LeadersOnlyAppend = new("REPL-INV-5",
@@ -44,7 +46,7 @@ public static class ReplicaInvariants
             + "the replica is deleted",
         step => step.After.EnteredEpoch >= step.Before.EnteredEpoch
             && !(SameTerm(step) && step.After.Partition!.Version < step.Before.Partition!.Version)
-            || (step.After.Phase == ReplicaPhase.Offline && step.After.Partition is null));
+            || IsDeleted(step.After));
 
     /// <summary>The invariants that must be true in every state of a replica.</summary>
     public static readonly ImmutableArray<Invariant<ReplicaState>> OfState =
@@ -53,6 +55,8 @@ public static class ReplicaInvariants
     /// <summary>The invariants that compare the states of a replica before and after an input.</summary>
     public static readonly ImmutableArray<Invariant<(ReplicaState Before, ReplicaState After)>> OfStep =
         [HighWatermarkNeverGoesBack, LeadersOnlyAppend, EpochNeverGoesBack];
+
+    private static bool IsDeleted(ReplicaState s) => s is { Phase: ReplicaPhase.Offline, Partition: null, Log.End: 0 };
 
     private static bool SameTerm((ReplicaState Before, ReplicaState After) step) =>
         step.Before.Partition is { } before && step.After.Partition is { } after

@@ -19,7 +19,7 @@ internal static class ReplicaVerdicts
             "REPL-INV-3" => Leadership(broker, now),
             "REPL-INV-4" => ("A high watermark moves backward.",
                 $"The high watermark of broker {broker} was {was.HighWatermark}.",
-                $"Yet it is now {now.HighWatermark}, in the same leader epoch."),
+                $"Yet it is now {now.HighWatermark}."),
             "REPL-INV-5" => ("A leader deletes records.",
                 $"The log of broker {broker} reached {Range(was.Log)}.",
                 $"Yet the log now reaches {Range(now.Log)}, although the broker still leads."),
