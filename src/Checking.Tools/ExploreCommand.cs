@@ -52,6 +52,11 @@ public static class ExploreCommand
         {
             world, list, nightly, quick, seed, max, workers, whole, json, save,
         };
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(save) is not null && result.GetValue(whole))
+                result.AddError("--save doesn't work with --no-reduction, because the command replay uses reductions.");
+        });
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(list))
@@ -79,7 +84,7 @@ public static class ExploreCommand
                 if (found.Violation is { } violation)
                 {
                     violations++;
-                    each.Tell(violation, Console.Out);
+                    each.Tell(violation, Console.Out, reduced: !parsed.GetValue(whole));
                     save.Save(parsed, each.Make(true), violation.In(each.Name), Engine);
                 }
                 ledgers.Add(ToJson(each.Name, parsed.GetValue(seed), found));
@@ -94,6 +99,8 @@ public static class ExploreCommand
     /// <summary>Explores a simulation, and prints the progress and the totals.</summary>
     private static Exploration Explore(ExploredWorld world, ExplorationRequest request)
     {
+        if (!request.Reduced && world.MakeUnreduced is null)
+            Console.Error.WriteLine($"{world.Name}: --no-reduction has no effect on this world");
         var watch = new Watcher(world.Name);
         var found = world.Explore(request with { Bounds = request.Bounds with { Watch = watch.See } });
         watch.End();

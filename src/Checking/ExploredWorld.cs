@@ -17,8 +17,17 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
     /// only if the user names it.</summary>
     public bool HasBug { get; init; }
 
-    /// <summary>Prints the run that breaks an invariant.</summary>
-    public void Tell(Violation violation, TextWriter to) => Story.Tell(Make(true), violation.In(Name), to);
+    /// <summary>Creates the simulation like <see cref="Make"/>, but without its optional state-space reductions. Null
+    /// if the reductions can't be switched off.</summary>
+    public Func<bool, Stage>? MakeUnreduced { get; init; }
+
+    /// <summary>Prints the run that breaks an invariant. The parameter <c>reduced</c> says whether the search that
+    /// found the run used state-space reductions.</summary>
+    public void Tell(Violation violation, TextWriter to, bool reduced = true)
+    {
+        var make = reduced ? Make : MakeUnreduced ?? Make;
+        Story.Tell(make(true), violation.In(Name), to);
+    }
 
     /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. The function <c>make</c> creates the
     /// simulation, and its argument says whether events must be described in words.</summary>

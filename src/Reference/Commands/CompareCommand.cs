@@ -22,7 +22,7 @@ public static class CompareCommand
         };
         var command = new Command("compare", "Test the shortcuts with which the command explore skips states. For many "
             + "bugs, compare the results with and without the shortcuts. Example: compare --only zab-broadcast. Exit "
-            + "code 1: the results differ.")
+            + "code 1: the results differ. If a search reaches --max-states, its comparison may stay undecided.")
         {
             max, only,
         };
@@ -30,7 +30,7 @@ public static class CompareCommand
         {
             var bounds = new Bounds(parsed.GetValue(max), MaxBytes: 4L << 30);
             var name = parsed.GetValue(only)!;
-            var (compared, different) = (0, 0);
+            var (compared, different, undecided) = (0, 0, 0);
             foreach (var mutant in ComparedMutant.FromZoo.Concat(ComparedMutant.FromRules))
             {
                 if (!$"{mutant.World} {mutant.Name}".Contains(name, StringComparison.OrdinalIgnoreCase)) continue;
@@ -38,8 +38,10 @@ public static class CompareCommand
                 Console.Out.WriteLine(comparison);
                 compared++;
                 if (comparison.Difference is not null) different++;
+                if (comparison.IsUndecided) undecided++;
             }
-            Console.Out.WriteLine($"compared the results for {compared} bugs: {different} differ");
+            Console.Out.WriteLine($"compared the results for {compared} bugs: {compared - different - undecided} "
+                + $"agree, {different} differ, {undecided} undecided");
             return different == 0 ? 0 : 1;
         });
         return command;

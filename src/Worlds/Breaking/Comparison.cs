@@ -12,9 +12,12 @@ namespace Reference.Worlds.Breaking;
 /// <summary>The results of searching for the same injected bug twice: with and without state-space
 /// reductions.</summary>
 /// <remarks><paramref name="Difference"/> names an invariant that only one of the two explorations breaks. It is null
-/// if the results agree.</remarks>
+/// if no such invariant was found.</remarks>
 public sealed record Comparison(string World, string Mutant, Exploration Reduced, Exploration Whole, string? Difference)
 {
+    /// <summary>Whether a search stopped too early to show if state-space reductions change its result.</summary>
+    public bool IsUndecided { get; private init; }
+
     /// <summary>Checks that state-space reductions don't change which invariants an injected bug violates. To do so,
     /// the method explores the simulation once with the reductions and once without them.</summary>
     /// <remarks>An exploration ends at the first broken invariant, and simplifications may change which invariant is
@@ -24,18 +27,30 @@ public sealed record Comparison(string World, string Mutant, Exploration Reduced
     {
         var (reduced, whole) = (mutant.Explore([], true, bounds), mutant.Explore([], false, bounds));
         var (seen, real) = (InvariantOf(reduced), InvariantOf(whole));
-        var difference = Misses(true, real, seen) ? $"reductions hide {real}"
-            : Misses(false, seen, real) ? $"only reductions break {seen}" : null;
-        return new(mutant.World, mutant.Name, reduced, whole, difference);
+        var (hides, invents) = (Misses(true, real, seen), Misses(false, seen, real));
+        var difference = hides is true ? $"reductions hide {real}"
+            : invents is true ? $"only reductions break {seen}" : null;
+        var agree = seen is null && real is null ? reduced.Fixpoint && whole.Fixpoint
+            : hides is false && invents is false;
+        return new(mutant.World, mutant.Name, reduced, whole, difference)
+        {
+            IsUndecided = difference is null && !agree,
+        };
 
-        bool Misses(bool reduced, string? invariant, string? own) =>
-            invariant is not null && invariant != own && mutant.Explore([invariant], reduced, bounds).Fixpoint;
+        // Returns null if the search stops early without breaking the invariant.
+        bool? Misses(bool reduced, string? invariant, string? own)
+        {
+            if (invariant is null || invariant == own) return false;
+            var found = mutant.Explore([invariant], reduced, bounds);
+            return InvariantOf(found) == invariant ? false : found.Fixpoint ? true : null;
+        }
     }
 
     /// <summary>Returns one line that compares the explorer's results with and without state-space reduction.</summary>
     public override string ToString() =>
         $"{World} {Mutant}: {Verdict(Reduced)} with reductions, {Verdict(Whole)} without"
-        + (Difference is null ? "" : $": DIFFERENT, {Difference}");
+        + (Difference is null ? "" : $": DIFFERENT, {Difference}")
+        + (IsUndecided ? ": UNDECIDED, a search stopped before it had visited all states" : "");
 
     private static string? InvariantOf(Exploration found) => found.Violation?.Broken.Invariant;
 

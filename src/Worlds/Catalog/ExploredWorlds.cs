@@ -20,22 +20,22 @@ public static class ExploredWorlds
             EnsembleWorlds.Election())
             with { IsLong = true },
         Of("oracle-1",
-            "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 crash",
+            "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 1)),
         Of("oracle-2",
-            "ZAB without elections: 3 servers, 2 epochs, 1 proposal, 1 crash, 1 broken link",
+            "ZAB without elections: 3 servers, 2 epochs, 1 proposal, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 2, proposals: 1)),
         Of("oracle-1-snapshot",
-            "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 snapshot, 1 crash",
+            "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 snapshot, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 1, snapshots: 1)),
         Of("oracle-2-2",
-            "ZAB without elections: 3 servers, 2 epochs, 2 proposals, 1 crash, 1 broken link",
+            "ZAB without elections: 3 servers, 2 epochs, 2 proposals, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 2)) with { IsLong = true },
         Of("oracle-snapshots",
-            "ZAB without elections: 3 servers, 2 epochs, 2 proposals, 1 snapshot, 1 crash",
+            "ZAB without elections: 3 servers, 2 epochs, 2 proposals, 1 snapshot, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 2, snapshots: 1)) with { IsLong = true },
         Of("lost-disk",
-            "ZAB without elections: 3 servers, 2 epochs, 1 proposal, 1 disk that loses its data",
+            "ZAB without elections: 3 servers, 2 epochs, 1 proposal, 1 disk that loses its data, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 2, crashes: 0, proposals: 1) with { LostDisks = 1 }),
         Of("full-1",
             "ZAB with elections: 3 servers, 1 round, 1 proposal",
@@ -59,62 +59,55 @@ public static class ExploredWorlds
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 3 leader epochs, "
             + "1 record, the ISR shrinks once and expands once",
             PartitionWorlds.Isr(records: 1, crashes: 0)),
-        ExploredWorld.Of("cluster-2",
+        Of("cluster-2",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 expired session, 1 record",
-            tells => ClusterWorld.Start(ClusterWorlds.Cluster(brokers: 2, minInSync: 1, crashes: 0).Narration(tells))),
-        ExploredWorld.Of("cluster-seat",
+            ClusterWorlds.Cluster(brokers: 2, minInSync: 1, crashes: 0)),
+        Of("cluster-seat",
             "a partition with real controllers: 3 replicas, 2 controllers, 1 expired session, the znode /controller "
             + "is deleted once",
-            tells =>
-            ClusterWorld.Start((ClusterWorlds.Cluster(crashes: 0, records: 0) with { Ousts = 1 }).Narration(tells))),
-        ExploredWorld.Of("cluster-kill",
+            ClusterWorlds.Cluster(crashes: 0, records: 0) with { Ousts = 1 }),
+        Of("cluster-kill",
             "a partition with real controllers: 3 replicas, 2 controllers, 1 record, 1 killed broker that refuses "
             + "connections",
-            tells => ClusterWorld.Start((ClusterWorlds.Cluster(expiries: 0, onlyKills: true) with { Refuses = true })
-                .Narration(tells))),
-        ExploredWorld.Of("cluster-crash",
+            ClusterWorlds.Cluster(expiries: 0, onlyKills: true) with { Refuses = true }),
+        Of("cluster-crash",
             "a partition with real controllers: 3 replicas, 2 controllers, 1 record, 1 power loss",
-            tells => ClusterWorld.Start(ClusterWorlds.Cluster(expiries: 0).Narration(tells))),
-        ExploredWorld.Of("cluster-disk",
+            ClusterWorlds.Cluster(expiries: 0)),
+        Of("cluster-disk",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 1 controller, 1 record, 1 killed "
             + "broker whose disk may lose records",
-            tells => ClusterWorld.Start((ClusterWorlds.Cluster(controllers: 1, expiries: 0, onlyKills: true)
-                with { DiskLosses = 1 }).Narration(tells))),
-        ExploredWorld.Of("cluster-disk-power",
+            ClusterWorlds.Cluster(controllers: 1, expiries: 0, onlyKills: true) with { DiskLosses = 1 }),
+        Of("cluster-disk-power",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 1 controller, 1 record, 1 power "
             + "loss, 1 disk that may lose records",
-            tells => ClusterWorld.Start((ClusterWorlds.Cluster(controllers: 1, expiries: 0) with { DiskLosses = 1 })
-                .Narration(tells))),
-        ExploredWorld.Of("cluster-disk-all",
+            ClusterWorlds.Cluster(controllers: 1, expiries: 0) with { DiskLosses = 1 }),
+        Of("cluster-disk-all",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 1 controller, 1 record, 3 killed "
             + "brokers, 1 disk that may lose records",
-            tells => ClusterWorld.Start(
-                (ClusterWorlds.Cluster(controllers: 1, crashes: 3, expands: 0, expiries: 0, onlyKills: true)
-                    with { DiskLosses = 1 }).Narration(tells))) with { IsLong = true },
-        ExploredWorld.Of("cluster-notes",
+            ClusterWorlds.Cluster(controllers: 1, crashes: 3, expands: 0, expiries: 0, onlyKills: true)
+                with { DiskLosses = 1 }) with { IsLong = true },
+        Of("cluster-notes",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 record, 1 killed broker, leaders leave "
             + "notes of ISR changes, controllers read znodes one by one",
-            tells => ClusterWorld.Start((ClusterWorlds.Cluster(brokers: 2, expiries: 0, onlyKills: true)
-                with { LeavesNotes = true, ReadsOneByOne = true }).Narration(tells))),
-        ExploredWorld.Of("cluster-forged",
+            ClusterWorlds.Cluster(brokers: 2, expiries: 0, onlyKills: true)
+                with { LeavesNotes = true, ReadsOneByOne = true }),
+        Of("cluster-forged",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 expired session, 1 record, 1 client "
             + "that pretends to be a broker",
-            tells => ClusterWorld.Start((ClusterWorlds.Cluster(brokers: 2, crashes: 0) with { Forgeries = 1 })
-                .Narration(tells))),
-        ExploredWorld.Of("topic-again",
+            ClusterWorlds.Cluster(brokers: 2, crashes: 0) with { Forgeries = 1 }),
+        Of("topic-again",
             "a partition with real controllers: 2 replicas, 1 controller, 1 broken connection, the topic is deleted "
             + "and created again",
-            tells => ClusterWorld.Start(
-                (ClusterWorlds.Cluster(brokers: 2, controllers: 1, minInSync: 1, crashes: 0, expiries: 0, records: 0,
-                    breaks: 1) with { Deletions = 1 }).Narration(tells))),
-        ExploredWorld.Of("isr-controller",
+            ClusterWorlds.Cluster(brokers: 2, controllers: 1, minInSync: 1, crashes: 0, expiries: 0, records: 0,
+                breaks: 1) with { Deletions = 1 }),
+        Of("isr-controller",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 2 controllers, 1 expired "
             + "session, 1 power loss, 1 record, leaders never expand the ISR",
-            tells => ClusterWorld.Start(ClusterWorlds.Cluster(expands: 0).Narration(tells))) with { IsLong = true },
-        ExploredWorld.Of("isr-controller-expand",
+            ClusterWorlds.Cluster(expands: 0)) with { IsLong = true },
+        Of("isr-controller-expand",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 2 controllers, 1 expired "
             + "session, 1 power loss, 1 record, leaders may expand the ISR once",
-            tells => ClusterWorld.Start(ClusterWorlds.Cluster().Narration(tells))) with { IsLong = true },
+            ClusterWorlds.Cluster()) with { IsLong = true },
         ExploredWorld.Of("group-2",
             "a consumer group: 2 members, 1 partition, 2 generations, 1 commit, 1 new coordinator, 1 slow member",
             tells => new GroupWorld(GroupWorlds.Group(members: 2, partitions: 1, commits: 1, crashes: 0)
@@ -159,13 +152,13 @@ public static class ExploredWorlds
             + "2 records, 1 power loss, the ISR shrinks once and expands once",
             PartitionWorlds.Isr()) with { IsLong = true },
         Of("oracle",
-            "ZAB without elections: 3 servers, 3 epochs, 2 proposals, 1 crash, 1 broken link",
+            "ZAB without elections: 3 servers, 3 epochs, 2 proposals, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle()) with { IsLong = true },
         Of("oracle-3",
-            "ZAB without elections: 3 servers, 3 epochs, 3 proposals, 2 crashes, 1 broken link",
+            "ZAB without elections: 3 servers, 3 epochs, 3 proposals, 2 crashes, unlimited timeouts",
             EnsembleWorlds.Oracle(crashes: 2, proposals: 3)) with { IsLong = true },
         Of("oracle-5",
-            "ZAB without elections: 5 servers, 1 epoch, 1 proposal, 1 crash",
+            "ZAB without elections: 5 servers, 1 epoch, 1 proposal, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(servers: 5, rounds: 1, proposals: 1, breaks: 0)) with { IsLong = true },
         Of("election-2",
             "an election: 3 servers with different histories, 1 of them starts late, 2 rounds, 1 crash",
@@ -205,19 +198,44 @@ public static class ExploredWorlds
 
     /// <summary>Describes the simulation of an ensemble, so that the command <c>explore</c> can visit its
     /// states.</summary>
-    private static ExploredWorld Of(string name, string says, ZabSetup setup) => new(name, says,
+    private static ExploredWorld Of(string name, string says, ZabSetup setup) => Reducible(name, says, setup.Servers,
         request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
         // A ZabSetup caches state machines. Each run gets a copy of the ZabSetup, so that runs don't share the cache.
-        _ => new Stage<ZabWorld>(() => ZabWorld.Start(setup with { })) { World = name, Nodes = setup.Servers });
+        (_, reduced) => ZabWorld.Start(setup with { Reduced = reduced }));
 
     /// <summary>Creates the catalog entry for a simulation of one partition. The simulation appoints leaders directly,
     /// without a controller.</summary>
-    private static ExploredWorld Of(string name, string says, IsrSetup setup) => new(name, says,
-        request =>
-            Explorer.Run(
-                new WorldModel<IsrWorld>(() =>
-                    IsrWorld.Start(setup with { Reduced = request.Reduced, Seed = request.Seed, Tells = false }),
-                        request.Seed), request.Bounds),
-        tells => new Stage<IsrWorld>(() => IsrWorld.Start(tells ? setup : setup with { Tells = false }))
-            { World = name, Nodes = setup.Brokers });
+    private static ExploredWorld Of(string name, string says, IsrSetup setup) => Reducible(name, says, setup.Brokers,
+        request => Explore(request,
+            () => IsrWorld.Start(setup with { Reduced = request.Reduced, Seed = request.Seed, Tells = false })),
+        (tells, reduced) => IsrWorld.Start(setup with { Tells = tells, Reduced = reduced }));
+
+    /// <summary>Creates the catalog entry for a simulation in which controllers elect a partition's leaders.</summary>
+    private static ExploredWorld Of(string name, string says, ClusterSetup setup)
+    {
+        return Reducible(name, says, nodes: 1, request => Explore(request, () => Start(false, request.Reduced)), Start);
+
+        ClusterWorld Start(bool tells, bool reduced) =>
+            ClusterWorld.Start(setup.Narration(tells) with { Reduced = reduced });
+    }
+
+    /// <summary>Creates the catalog entry for a simulation whose state-space reductions can be switched off.</summary>
+    /// <remarks>The first argument of <paramref name="start"/> says whether to describe events in words. The second
+    /// argument says whether to use reductions.</remarks>
+    private static ExploredWorld Reducible<TWorld>(string name, string says, int nodes,
+        Func<ExplorationRequest, Exploration> explore, Func<bool, bool, TWorld> start)
+        where TWorld : class, IWorld<TWorld>
+    {
+        return new(name, says, explore, tells => Make(tells, reduced: true))
+        {
+            MakeUnreduced = tells => Make(tells, reduced: false),
+        };
+
+        Stage Make(bool tells, bool reduced) =>
+            new Stage<TWorld>(() => start(tells, reduced)) { World = name, Nodes = nodes };
+    }
+
+    private static Exploration Explore<TWorld>(ExplorationRequest request, Func<TWorld> start)
+        where TWorld : class, IWorld<TWorld> =>
+        Explorer.Run(new WorldModel<TWorld>(start, request.Seed), request.Bounds);
 }

@@ -12,7 +12,7 @@ internal static class Limits
     public static string Of(ZabSetup s) => $"{Kind(s.Grain)}: {s.Servers} servers" + AtMost(
         (s.Grain == Grain.Whole ? 0 : s.Rounds, s.Grain == Grain.Oracle ? "epoch" : "election round"),
         (s.Proposals, "write"), (s.Snapshots, "snapshot"), (s.Crashes, "power failure"),
-        (s.Breaks, "broken connection"), (s.LostDisks, "emptied disk"));
+        (ZabMoves.IsOracle(s) ? 0 : s.Breaks, "broken connection"), (s.LostDisks, "emptied disk"));
 
     public static string Of(IsrSetup s) => $"a partition whose leaders the simulation chooses: {Replicas(s)}" + AtMost(
         (s.Epochs, "leader epoch"), (s.Records, "record"), Crashes(s), (s.Shrinks, "ISR reduction"),

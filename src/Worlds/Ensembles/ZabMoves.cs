@@ -173,7 +173,7 @@ public static class ZabMoves
 
     /// <summary>Returns whether the simulation runs without elections and omits redundant events. For example, it omits
     /// broken connections, because timeouts have the same effect.</summary>
-    private static bool IsOracle(ZabSetup setup) => setup is { Grain: Grain.Oracle, Reduced: true };
+    internal static bool IsOracle(ZabSetup setup) => setup is { Grain: Grain.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)
     {

@@ -3,6 +3,7 @@ using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Breaking;
+using Reference.Worlds.Catalog;
 using Reference.Worlds.Clusters;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Partitions;
@@ -40,7 +41,37 @@ public class ReductionTests
     {
         var mutants = ComparedMutant.FromRules.Where(m => m.World == "zab-broadcast").ToList();
         Assert.True(mutants.Count > 50, $"only {mutants.Count} mutants");
-        Assert.DoesNotContain(mutants.Select(m => Comparison.Of(m, new())), c => c.Difference is not null);
+        Assert.DoesNotContain(mutants.Select(m => Comparison.Of(m, new())),
+            c => c.Difference is not null || c.IsUndecided);
+    }
+
+    [Fact]
+    public void A_comparison_is_undecided_if_a_search_stops_too_early()
+    {
+        var bug = ComparedMutant.FromZoo.Single(m => m.Name.StartsWith("D9 ", StringComparison.Ordinal));
+        var broken = bug.Explore([], true, new());
+        var stopped = broken with { Violation = null, Fixpoint = false };
+        var complete = stopped with { Fixpoint = true };
+
+        Assert.True(Compare(broken, stopped).IsUndecided);
+        Assert.True(Compare(stopped, broken).IsUndecided);
+        Assert.True(Compare(complete, stopped).IsUndecided);
+        Assert.True(Compare(broken, broken) is { IsUndecided: false, Difference: null });
+        Assert.True(Compare(complete, broken) is { IsUndecided: false, Difference: not null });
+
+        Comparison Compare(Exploration reduced, Exploration whole) =>
+            Comparison.Of(bug with { Explore = (_, isReduced, _) => isReduced ? reduced : whole }, new());
+    }
+
+    [Fact]
+    public void A_cluster_has_more_states_without_reductions()
+    {
+        var world = ExploredWorlds.All.Single(w => w.Name == "cluster-2");
+
+        var reduced = world.Explore(new(0, Reduced: true, new()));
+        var whole = world.Explore(new(0, Reduced: false, new(2 * reduced.States)));
+
+        Assert.True(whole.States > reduced.States, $"{reduced}; {whole}");
     }
 
     [Fact]
