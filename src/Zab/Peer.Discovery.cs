@@ -130,8 +130,9 @@ public partial class Peer
     [Rule("ZAB-DISC-7")]
     protected virtual bool IsAhead(NodeState s, AckEpoch m) => (m.CurrentEpoch, m.LastZxid).CompareTo(Worth(s)) > 0;
 
-    /// <summary>Returns whether so many followers have refused the leader's epoch that the leader can't get a quorum.
-    /// The leader then steps down, and a new election begins.</summary>
+    /// <summary>Returns whether a quorum has answered NEWEPOCH, but too few servers have promised to join the leader's
+    /// epoch. Connected followers that haven't answered yet count as if they had promised. If the result is true, the
+    /// leader steps down.</summary>
     /// <remarks>A follower promises an epoch only once. If its link breaks before the promise arrives, the follower
     /// comes back and answers without a promise.</remarks>
     [Rule("ZAB-DISC-9")]

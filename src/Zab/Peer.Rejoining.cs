@@ -39,9 +39,9 @@ public partial class Peer
 
     /// <summary>The leader proposes an empty transaction if a follower is barred from voting because of data loss. The
     /// follower regains its vote once this transaction is committed.</summary>
-    /// <remarks>Before the follower lost its disk, it may have promised a later epoch to another candidate. Every
-    /// server that could complete the quorum of this candidate knows the new transaction, so the candidate steps
-    /// down.</remarks>
+    /// <remarks>Before the follower lost its disk, it may have promised a later epoch to another candidate. Once the
+    /// empty transaction is committed, at least one server in every quorum has it. A candidate that lacks the
+    /// transaction steps down when it learns of that server's more recent history (ZAB-DISC-7).</remarks>
     [Rule("ZAB-VOTE-3")]
     protected virtual Step ProveQuorum(NodeState s) =>
         s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving })

@@ -117,8 +117,9 @@ public partial class Controller
     /// ISR members have priority, followed by former ISR members that have all committed records. Replicas that may
     /// have lost records come last.</summary>
     /// <remarks>In each set, the first replica of the assignment wins, but brokers that are about to stop come last.
-    /// With <c>unclean.leader.election.enable</c>, any live replica may lead. Replicas with a damaged log then come
-    /// last.</remarks>
+    /// With <c>unclean.leader.election.enable</c>, any live replica may lead. A replica with a damaged log ranks
+    /// last only in the controller's first decision after the damage is reported. A later unclean election can choose
+    /// a replica whose log was emptied.</remarks>
     [Rule("CTRL-LEAD-4")]
     protected virtual BrokerId ElectLeader(ControllerState s, PartitionId id, PartitionView view, BrokerSet isr,
         BrokerSet elr, BrokerSet lastKnown)

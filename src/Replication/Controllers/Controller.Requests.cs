@@ -148,8 +148,9 @@ public partial class Controller
             new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values]),
     };
 
-    /// <summary>Returns true if the controller hasn't sent any cluster metadata to a broker yet. The controller must
-    /// send the metadata before it sends any command to that broker.</summary>
+    /// <summary>Returns true if the controller hasn't sent any cluster metadata to a broker yet. A broker normally
+    /// gets the metadata before any command. While the controller's own broker isn't registered, the controller sends
+    /// commands but no metadata (<see cref="MayInform"/>).</summary>
     [Rule("CTRL-META-2")]
     protected virtual bool KnowsFirst(Outbox outbox) => outbox.IsUntold;
 

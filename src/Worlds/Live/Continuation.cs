@@ -5,8 +5,10 @@ namespace Reference.Worlds.Live;
 
 /// <summary>Converts the observed state of a replicated log in a real cluster into the initial state of a
 /// simulation.</summary>
-/// <remarks>The simulation keeps only the log entries at which a replica's log ends or diverges from another log. A
-/// replica that is ahead of another replica in the real cluster is still ahead in the simulation.</remarks>
+/// <remarks>The simulation keeps only a few log entries: the last committed entry, each replica's last entry, and each
+/// ensemble server's last entry on disk. In the epochs of these entries, the simulation also keeps each replica's last
+/// entry of the epoch, because logs can diverge there. A replica that is ahead of another replica in the real cluster
+/// is still ahead in the simulation.</remarks>
 public sealed class Continuation
 {
     private readonly ReplicatedLog _log;
