@@ -84,7 +84,7 @@ public partial class Controller
                 : TopicRules.Refuse(asked[0], Names(step.State), s.Brokers.Keys, settings, created);
             var assignment = refused is null ? TopicRules.AssignmentOf(asked[0], s.Brokers.Keys, settings) : new([]);
             var next = TopicRules.Load(load, assignment.Partitions);
-            refused ??= TopicRules.RefuseSize(name, assignment) ?? TopicRules.RefuseLoad(name, next, settings);
+            refused ??= TopicRules.RefuseSize(name, assignment) ?? TopicRules.RefuseLoad(name, load, next, settings);
             if (refused is null) (created, load) = (created + assignment.Partitions.Length, next);
             if (refused is not null || m.ValidateOnly)
             {
@@ -151,7 +151,7 @@ public partial class Controller
                 : new([]);
             var added = grown.Partitions.Skip(topic?.Assignment?.Partitions.Length ?? 0).ToImmutableArray();
             var next = TopicRules.Load(load, added);
-            refused ??= TopicRules.RefuseSize(name, grown) ?? TopicRules.RefuseLoad(name, next, settings);
+            refused ??= TopicRules.RefuseSize(name, grown) ?? TopicRules.RefuseLoad(name, load, next, settings);
             if (refused is null) (created, load) = (created + added.Length, next);
             if (refused is not null || m.ValidateOnly)
             {

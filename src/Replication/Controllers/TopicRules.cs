@@ -91,17 +91,19 @@ public static class TopicRules
                 + $"stores at most {LargestAssignment} for a topic. Use fewer partitions or fewer replicas.");
     }
 
-    /// <summary>Returns an error if a broker would store too many replicas. Otherwise, returns null.</summary>
+    /// <summary>Returns an error if a broker that gets a new replica would store too many replicas. Otherwise, returns
+    /// null.</summary>
     /// <param name="topic">The topic that needs the replicas.</param>
-    /// <param name="load">The number of replicas that each broker would hold.</param>
+    /// <param name="before">The number of replicas that each broker holds without the new partitions.</param>
+    /// <param name="after">The number of replicas that each broker would hold with the new partitions.</param>
     /// <param name="settings">The settings with the limit.</param>
     [Rule("CTRL-TOPIC-8")]
-    public static TopicResult? RefuseLoad(string topic, ImmutableSortedDictionary<BrokerId, int> load,
-        ControllerSettings settings)
+    public static TopicResult? RefuseLoad(string topic, ImmutableSortedDictionary<BrokerId, int> before,
+        ImmutableSortedDictionary<BrokerId, int> after, ControllerSettings settings)
     {
         var most = settings.MaxReplicasPerBroker;
-        foreach (var (broker, replicas) in load)
-            if (replicas > most)
+        foreach (var (broker, replicas) in after)
+            if (replicas > most && replicas > before.GetValueOrDefault(broker))
                 return new(topic, ErrorCode.InvalidPartitions,
                     $"Broker {broker} would hold {replicas} replicas, but it can only open the files of {most}. "
                     + $"Use fewer partitions, or raise the limit of open files (ulimit -n).");

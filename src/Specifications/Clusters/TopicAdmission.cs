@@ -83,7 +83,8 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
 
     private ErrorCode Admit(ImmutableArray<ImmutableArray<BrokerId>> added)
     {
-        var loads = Partitions.Concat(added).SelectMany(replicas => replicas).CountBy(id => id);
+        var chosen = added.SelectMany(replicas => replicas).ToHashSet();
+        var loads = Partitions.Concat(added).SelectMany(replicas => replicas).Where(chosen.Contains).CountBy(id => id);
         if (loads.Any(load => load.Value > settings.MaxReplicasPerBroker)) return ErrorCode.InvalidPartitions;
         Partitions.AddRange(added);
         Admitted += added.Length;

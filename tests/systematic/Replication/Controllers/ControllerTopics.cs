@@ -72,6 +72,20 @@ public class ControllerTopicsTests
         Assert.Equal(ErrorCode.InvalidPartitions, Answer(cluster, grown));
     }
 
+    [Fact, Trait("Rule", "CTRL-TOPIC-8")]
+    public void A_broker_with_too_many_replicas_does_not_block_partitions_on_other_brokers()
+    {
+        var cluster = Started(s => s with { MaxReplicasPerBroker = 2 });
+        cluster.Write(0, new CreateEntry(MetadataKey.Topic("a"), new TopicAssignment([[new(1)], [new(1)], [new(1)]])));
+        cluster.Run();
+
+        Assert.Equal(ErrorCode.InvalidPartitions, cluster.Create(SmallCluster.Topic("b", [], 1)).Error);
+        Assert.Equal(ErrorCode.None, cluster.Create(SmallCluster.Topic("c", [], 2)).Error);
+        var grown = cluster.Call(c => new CreatePartitions(c, [new("a", 4, [[new(2)]])], 1000, false));
+        cluster.Run();
+        Assert.Equal(ErrorCode.None, Answer(cluster, grown));
+    }
+
     [Fact, Trait("Rule", "CTRL-TOPIC-2")]
     public void A_new_topic_does_not_inherit_the_settings_of_an_earlier_one()
     {
