@@ -201,9 +201,11 @@ public class GroupConsumer(ConsumerGroupSettings settings)
         s.Beats && s.KnowsCoordinator && !s.IsBeating && nowMs - s.BeatMs >= settings.HeartbeatMs;
 
     /// <summary>Returns whether the application's last poll was more than max.poll.interval.ms ago.</summary>
+    /// <remarks>The limit applies to members that send heartbeats or own partitions. While a cooperative member rejoins
+    /// its group, it owns partitions but sends no heartbeats.</remarks>
     [Rule("GROUP-MEMBER-3")]
     protected virtual bool IsPollOverdue(ConsumerState s, long nowMs) =>
-        s.Beats && nowMs - s.PolledMs > settings.MaxPollMs;
+        (s.Beats || !s.Owned.IsEmpty) && nowMs - s.PolledMs > settings.MaxPollMs;
 
     /// <summary>The application hasn't polled for too long, so the member leaves its group. The member joins again when
     /// the application polls next.</summary>

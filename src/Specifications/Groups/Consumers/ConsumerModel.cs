@@ -99,7 +99,7 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
     /// next heartbeat (GROUP-MEMBER-2).</summary>
     private void CheckDeadlines()
     {
-        if (_isAssigned && _nowMs > PollDueMs)
+        if ((_isAssigned || !Owned.IsEmpty) && _nowMs > PollDueMs)
         {
             DropOut(new Say($" {_nowMs - _polledMs} ms ago"));
             Leave();

@@ -109,6 +109,24 @@ public class MembershipTests
         Assert.Equal("a", stays.State.Member);
     }
 
+    [Theory, Trait("Rule", "GROUP-MEMBER-3")]
+    [InlineData(ConsumerPhase.Joining), InlineData(ConsumerPhase.Syncing), InlineData(ConsumerPhase.Outside)]
+    public void A_cooperative_member_leaves_if_its_application_stops_polling_during_a_rebalance(ConsumerPhase phase)
+    {
+        var c = new Small(Cooperative).Stable(0, 0, 1).Take(new BeatTold(1, GroupError.RebalanceInProgress, 0))
+            .Take(new Polled(0));
+        if (phase != ConsumerPhase.Joining) c.Joined(59_000, generation: 2);
+        if (phase == ConsumerPhase.Outside)
+            c.Take(new SyncTold(c.State.Request, new(GroupError.RebalanceInProgress, default), 59_000));
+        Assert.Equal(phase, c.State.Phase);
+
+        Assert.Empty(c.Take(new Ticked(60_000)).Ordered);
+        c.Take(new Ticked(60_001));
+
+        Assert.Equal([typeof(Lose), typeof(Say), typeof(SendLeave)], c.Ordered.Select(e => e.GetType()));
+        Assert.Empty(c.Synced(60_002, 0, 1).State.Owned);
+    }
+
     [Fact, Trait("Rule", "GROUP-MEMBER-4")]
     public void A_removed_member_gives_up_all_its_partitions()
     {
