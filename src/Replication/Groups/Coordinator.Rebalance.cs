@@ -7,6 +7,8 @@ public partial class Coordinator
 {
     /// <summary>Starts a rebalance, in which the coordinator waits for all members of the group to join again. If the
     /// group was empty, the coordinator instead waits briefly for more members to arrive.</summary>
+    /// <remarks>Members that wait for a SyncGroup response get an error, and a full session timeout in which to join
+    /// again (GROUP-BEAT-2).</remarks>
     [Rule("GROUP-REBALANCE-1")]
     protected virtual Step PrepareRebalance(CoordinatorState s, Group group, long nowMs)
     {
@@ -21,9 +23,10 @@ public partial class Coordinator
             Phase = GroupPhases.After(group.Phase, GroupTrigger.MembershipChanged), SinceMs = nowMs, RebalanceMs = due,
             InitialUntilMs = isFirst ? nowMs + group.RebalanceTimeoutMs : null, Grew = false, Unsaved = false,
         };
-        return new Step(s.With(next),
+        var answered = new Step(s.With(next),
             [.. syncing.Select(m => new Answer(m.Sync!.Value, new SyncAnswer(GroupError.RebalanceInProgress, default))),
-                new SetRebalanceAlarm(group.Name, due)])
+                new SetRebalanceAlarm(group.Name, due)]);
+        return syncing.Aggregate(answered, (step, m) => step.Then(after => Beat(after, group.Name, m.Id, nowMs)))
             .Then(after => TryComplete(after, group.Name, nowMs));
     }
 

@@ -88,7 +88,10 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
             switch (member.Waiting)
             {
                 case JoinRequested when !IsPreparing: Grant(member, GenerationFor(member)); break;
-                case SyncRequested when IsPreparing: Reject(member, GroupError.RebalanceInProgress); break;
+                case SyncRequested when IsPreparing:
+                    Reject(member, GroupError.RebalanceInProgress);
+                    member.SeenMs = NowMs;
+                    break;
                 case SyncRequested when Phase == GroupPhase.Stable:
                     Grant(member, new SyncAnswer(GroupError.None, member.Assignment));
                     break;

@@ -278,6 +278,23 @@ public class CoordinatorMembersTests
         Assert.Equal(g.Now + 20_000, g.SessionAlarms["a"]);
     }
 
+    [Fact, Trait("Rule", "GROUP-BEAT-2")]
+    public void A_member_has_a_full_session_after_a_rebalance_interrupts_its_sync()
+    {
+        var g = SmallGroup.Stable("a", "b");
+        g.Join("", "a");
+        g.Join("", "b");
+        var sync = g.Sync("b");
+
+        g.Now += 10_000;
+        g.Take(new SessionDue("g", "a", g.Now));
+        g.Take(new SessionDue("g", "b", g.Now));
+
+        Assert.Equal(GroupError.RebalanceInProgress, g.Error(sync));
+        Assert.Equal(["b"], g.Group.Members.Keys);
+        Assert.Equal(g.Now + 10_000, g.SessionAlarms["b"]);
+    }
+
     [Fact, Trait("Rule", "GROUP-LEAVE-1")]
     public void The_other_members_rebalance_when_a_member_leaves()
     {
