@@ -15,7 +15,8 @@ public static class EnsembleDisks
 {
     private const int Writes = 100;
 
-    /// <summary>Empties the data folder of one server after the other. Returns the number of lost writes.</summary>
+    /// <summary>Restarts an ensemble several times, and empties one server's data folder at each restart. Returns the
+    /// number of acknowledged writes that were lost.</summary>
     public static async Task<int> RunAsync(string folder, bool kill, int times)
     {
         await using var cluster = LocalCluster.OnFreePorts(folder);

@@ -98,8 +98,8 @@ public static class GroupTakeovers
             _process.BeginErrorReadLine();
         }
 
-        /// <summary>Returns the partitions from which this consumer has read a record in the last
-        /// <paramref name="within"/> milliseconds.</summary>
+        /// <summary>Returns the partitions from which this consumer has recently read a record. The argument says how
+        /// many milliseconds to look back.</summary>
         public HashSet<int> Reads(int within) =>
             [.. _read.Where(r => Environment.TickCount64 - r.Value < within).Select(r => r.Key)];
 

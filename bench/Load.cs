@@ -29,8 +29,8 @@ public sealed record Load(string Name, Func<LocalCluster, TimeSpan, Task<Measure
                (cluster, time) => Produce(cluster, codec, bytes, time)),
     ];
 
-    /// <summary>Measures how fast one client can write to a znode while connected to a follower. The client keeps
-    /// <paramref name="window"/> requests in flight.</summary>
+    /// <summary>Measures how fast one client can write to a znode while connected to a follower. The parameter
+    /// <c>window</c> is the number of requests that the client keeps in flight.</summary>
     private static async Task<Measurement> EnsembleWrites(LocalCluster cluster, int window, TimeSpan time)
     {
         var leader = await ClusterProbe.EnsembleLeader(cluster);

@@ -15,8 +15,8 @@ public static class Takeovers
 {
     private const string Topic = "takeover";
 
-    /// <summary>Runs a benchmark that kills and restarts ensemble leaders and partition leaders.
-    /// <paramref name="times"/> is the number of repetitions of each measurement.</summary>
+    /// <summary>Runs a benchmark that kills and restarts ensemble leaders and partition leaders. The parameter
+    /// <c>times</c> says how often each measurement is repeated.</summary>
     public static async Task<int> RunAsync(string? dir, int times)
     {
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-takeover-").FullName;

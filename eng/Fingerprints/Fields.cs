@@ -9,8 +9,8 @@ internal sealed class Field(ISymbol symbol, ITypeSymbol type, ImmutableArray<str
 
     public ITypeSymbol Type { get; } = type;
 
-    /// <summary>The parts of this field that the attribute <c>[NotInFingerprint]</c> excludes from the hash. A null
-    /// entry excludes the whole field.</summary>
+    /// <summary>Lists what this field's <c>[NotInFingerprint]</c> attributes exclude from the hash, such as <c>Key</c>
+    /// for a dictionary's keys. If the list contains null, the whole field is excluded.</summary>
     public ImmutableArray<string?> Omitted { get; } = omitted;
 }
 

@@ -13,8 +13,8 @@ internal sealed record Options(string Root, string Core, ulong Seed, int Count, 
 /// simulations or unit tests detect each change.</summary>
 internal sealed class Experiment(Options options) : IDisposable
 {
-    /// <summary>A multiplier for the time limit when simulations run on the unmutated code. The extra time lets them
-    /// reach rarely executed lines.</summary>
+    /// <summary>The time limit is multiplied by this factor for simulations of the unmutated code. With the extra time,
+    /// these simulations can reach rarely executed lines.</summary>
     private const int ControlFactor = 10;
 
     private readonly Dictionary<string, string> _equivalents = Equivalents.Parse(

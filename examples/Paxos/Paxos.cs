@@ -49,8 +49,9 @@ public class Paxos() : Protocol<Node, Message>(nodes: 3)
         return new(s, s.Promises == Majority ? ToAll(new Accept(new(node, value))) : []);
     }
 
-    /// <summary>Returns the latest accepted value, because a quorum may already have chosen it. If no value has been
-    /// accepted, returns the proposer's own value.</summary>
+    /// <summary>Returns the value to propose. If acceptors have already accepted values, the proposer must use the
+    /// latest one, which a quorum may have chosen. If they have accepted nothing, the proposer uses its own
+    /// value.</summary>
     protected virtual string ValueToPropose(Proposal latest, string own) => latest.Ballot > 0 ? latest.Value : own;
 }
 

@@ -81,8 +81,9 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         return await InOrder(order).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the response to a controller's command. If the command deletes a topic, the response waits for
-    /// this broker's writes to ZooKeeper, which could otherwise change a new topic with the same name.</summary>
+    /// <summary>Returns the response to a controller's command. Before the broker confirms a topic's deletion, it waits
+    /// for its own ZooKeeper writes to finish. Otherwise, a delayed write could change a new topic with the same
+    /// name.</summary>
     [Rule("CTRL-DELETE-4")]
     private async Task<T> Confirm<T>(Message command, Task<T> obeying) where T : Message
     {

@@ -7,7 +7,8 @@ public enum Broken
     /// <summary>Acknowledged data no longer exists.</summary>
     Lost,
 
-    /// <summary>An acknowledged record has another partition or offset than its acknowledgement says.</summary>
+    /// <summary>A record was acknowledged, but was later found in a different partition or at a different
+    /// offset.</summary>
     Misplaced,
 
     /// <summary>The content of a record or znode differs from what was written.</summary>

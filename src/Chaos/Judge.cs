@@ -49,8 +49,8 @@ public sealed class Judge
     /// <summary>Reports a part of the cluster that still doesn't work after the last fault.</summary>
     public void NotHealed(string what) => _findings.Add(Broken.NotHealed, what);
 
-    /// <summary>Records the result of one pass in which the test read back all records. <see cref="Summary"/> reports
-    /// the lowest record count of all passes.</summary>
+    /// <summary>Stores how many records the test found when it read them all back. If the test reads them several
+    /// times, the lowest count is kept for the summary.</summary>
     public void ReadBack(RecordReading reading)
     {
         reading.End();

@@ -94,8 +94,8 @@ public sealed class RecordJudge
 
     internal void Report(Broken kind, string what) => _findings.Add(kind, what);
 
-    /// <summary>Reports an acknowledged record that is missing or has another offset. A record is reported only once,
-    /// even if it is missing on several brokers.</summary>
+    /// <summary>Reports an acknowledged record that is missing or whose offset has changed. A record is reported only
+    /// once, even if it is missing on several brokers.</summary>
     internal void ReportMissing(Broken kind, int producer, int number, string what)
     {
         lock (_gate)
@@ -121,8 +121,9 @@ public sealed class RecordJudge
         lock (_gate) return _places[producer].Count;
     }
 
-    /// <summary>Checks whether a consumer read a wrong record at the given offset. Returns the name of the wrong
-    /// record, or null if there is none.</summary>
+    /// <summary>Checks what a consumer has read at the given offset. The parameters <c>producer</c> and <c>number</c>
+    /// identify the expected record. If the consumer read a different record, returns a description of that record.
+    /// Otherwise, returns null.</summary>
     internal string? ConsumedOther(string topic, int partition, long offset, int producer, int number)
     {
         lock (_gate)

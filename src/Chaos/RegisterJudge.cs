@@ -82,7 +82,8 @@ public sealed class RegisterJudge(Findings findings)
 
     private sealed record Write(int Expected, int NewestAtStart)
     {
-        /// <summary>The znode's version after this write, or null if no client has seen the written value.</summary>
+        /// <summary>The znode version that this write created. Null until a client reports seeing the written
+        /// value.</summary>
         public int? Version { get; set; }
 
         public bool IsRefused { get; set; }

@@ -60,8 +60,8 @@ public sealed class ZnodeJudge(Findings findings)
         lock (_gate) return _written.GetValueOrDefault(path).Version;
     }
 
-    /// <summary>Checks that a client's read after its own write isn't stale. The read must reflect every write that was
-    /// acknowledged before the client began to write.</summary>
+    /// <summary>Checks that a client doesn't read stale data after it has completed a write. The client must see every
+    /// write that was acknowledged before its own write began.</summary>
     /// <param name="path">The path of the znode.</param>
     /// <param name="version">The version that the client has read.</param>
     /// <param name="acknowledged">The znode's latest acknowledged version when the client's write began.</param>

@@ -128,8 +128,8 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
         }
     }
 
-    /// <summary>Runs an operation on the znode that all test clients share. Each client first waits for the next
-    /// multiple of a fixed interval, so that their operations often overlap.</summary>
+    /// <summary>Runs an operation on the znode that all test clients share. All clients start these operations on the
+    /// same fixed schedule, so that the operations often overlap.</summary>
     private async Task Compete(Func<Register, Task> operation)
     {
         await access.Clock.Delay(pace.ZnodeMs - access.Clock.NowMs % pace.ZnodeMs, CancellationToken.None);

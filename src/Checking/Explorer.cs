@@ -309,8 +309,8 @@ public static class Explorer
             return way;
         }
 
-        /// <summary>Returns whether the state search can skip an event. It can if swapping this event with the previous
-        /// one leads to the same state.</summary>
+        /// <summary>Returns whether the explorer can skip an event. The result is true if this event and the previous
+        /// event lead to the same state in either order.</summary>
         protected bool IsFoundElsewhere(Move move, in TState next)
         {
             if (_from == Origin) return false;

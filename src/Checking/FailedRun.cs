@@ -7,8 +7,8 @@ public abstract record FailedRun(ImmutableArray<Move> Moves, Broken Broken)
     /// <summary>The names of the simulation's event types, indexed by <see cref="Move.Kind"/>.</summary>
     public IReadOnlyList<string> Kinds { get; init; } = [];
 
-    /// <summary>If the run ends in a cycle that can repeat forever, the number of events in the cycle. Otherwise
-    /// 0.</summary>
+    /// <summary>The number of events in the endless cycle that the run gets stuck in, or 0 if there is no such
+    /// cycle.</summary>
     public int CycleLength { get; init; }
 
     public IEnumerable<string> MoveNames => Moves.Select(move => move.Name(Kinds));

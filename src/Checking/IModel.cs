@@ -64,8 +64,8 @@ public abstract class Successors<TState>
     /// for situation i.</param>
     public abstract void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0);
 
-    /// <summary>Reports the state after a node has taken a step that no other node can observe. The search lets that
-    /// node take the next step too, which reduces the number of states to store.</summary>
+    /// <summary>Gives the explorer the state that results from a node's private step, which no other node can observe.
+    /// The same node then takes the next step too, so the explorer has fewer states to store.</summary>
     /// <remarks>The explorer checks such a state and continues from it at once, but neither counts nor stores it. Runs
     /// in which another node moves first aren't lost. The explorer finds them where this node takes the same step
     /// later.</remarks>

@@ -70,10 +70,12 @@ public enum ChoiceKind
     OtherFault,
 }
 
-/// <summary>Explains a broken invariant with a short sentence, and two facts that contradict each other.</summary>
+/// <summary>The explanation of an invariant violation. It consists of a short headline and two facts that together
+/// prove the violation.</summary>
 public sealed record Verdict(string Headline, Evidence First, Evidence Second);
 
-/// <summary>One of the two facts that together show a user why an invariant is violated.</summary>
+/// <summary>A fact that helps a user understand why an invariant is violated. Each explanation consists of two such
+/// facts.</summary>
 /// <param name="Text">The fact as a short sentence.</param>
 /// <param name="Detail">Further sentences that support the fact, or an empty text.</param>
 /// <param name="Node">The node that the fact is about, counted from 1. 0 if there is no such node.</param>

@@ -18,8 +18,8 @@ public sealed class Part<T>(T value, int number, ulong hash) where T : IFingerpr
     /// <summary>The fingerprint of the value.</summary>
     public ulong Hash => hash;
 
-    /// <summary>Returns one hash per permutation of the node ids in <c>renamings</c>. Each hash is computed from a copy
-    /// of this value with the ids permuted.</summary>
+    /// <summary>Applies each of the given renamings to a copy of this value, and returns the hashes of the copies. A
+    /// renaming is a permutation of the node ids.</summary>
     /// <remarks>The first result is cached, so all calls must pass the same renamings.</remarks>
     public ulong[] Images<TRenaming>(ImmutableArray<TRenaming> renamings, Func<TRenaming, T, T> rename, ulong seed) =>
         Volatile.Read(ref _images) ?? (_images = [.. renamings.Select(r => Fingerprint.Of(rename(r, value), seed))]);

@@ -94,8 +94,8 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
         return wasThere ? link.Ended(other) : link;
     }
 
-    /// <summary>Drops the packets that are in flight to one end of a connection, except for a pending notification that
-    /// the connection has opened.</summary>
+    /// <summary>Drops the packets that are on their way to the given end of the connection. Keeps only a pending
+    /// <c>Up</c> packet, which announces that the connection has opened.</summary>
     private Sequence<Packet> Lost(int end) => !IsOpen(end) && Queue(end).Count > 0 && Queue(end)[0] is Packet.Up
         ? [Packet.IsUp] : [];
 

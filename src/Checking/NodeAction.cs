@@ -19,7 +19,8 @@ public sealed record NodeAction(int Node, string Verb, string Rest, Importance I
 /// actions of each step.</summary>
 public enum Importance
 {
-    /// <summary>Diagrams hide a node's action, unless an injected bug has caused or prevented the action.</summary>
+    /// <summary>An action with this importance appears in diagrams only if an injected bug has caused or prevented
+    /// it.</summary>
     Hidden,
 
     /// <summary>An action with this importance appears only in detailed text diagrams, not on the web page or in SVG

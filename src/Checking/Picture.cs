@@ -5,7 +5,7 @@ namespace Reference.Checking;
 /// <param name="InFlight">The messages that were sent and haven't arrived. Older messages come first.</param>
 public sealed record Picture(ImmutableArray<NodePicture> Nodes, ImmutableArray<MessageInFlight> InFlight)
 {
-    /// <summary>A sentence about state that belongs to no single node, such as the present time.</summary>
+    /// <summary>A sentence about the simulation as a whole. For example, it may give the current time.</summary>
     public string? Caption { get; init; }
 }
 

@@ -14,8 +14,8 @@ public sealed class RuleLog
     /// spaces.</summary>
     public void Note(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
 
-    /// <summary>Records that a state machine has applied the given protocol rules. Increments their usage count, and
-    /// adds them to <see cref="Steps"/>.</summary>
+    /// <summary>Records that a state machine has applied the given protocol rules. Each rule is counted as used, and is
+    /// added to the list <see cref="Steps"/>.</summary>
     public void NoteStep(string rules)
     {
         Note(rules);

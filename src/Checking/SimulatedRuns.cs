@@ -157,7 +157,7 @@ public static class SimulatedRuns
     }
 
     /// <summary>Returns the state of the simulation after an event. If the protocol's code throws, the method returns
-    /// the unchanged state, and sets <paramref name="thrown"/>.</summary>
+    /// the unchanged state, and stores the exception in the <c>out</c> parameter.</summary>
     private static TWorld? Take<TWorld>(TWorld world, Move move, out Exception? thrown)
         where TWorld : class, IWorld<TWorld>
     {

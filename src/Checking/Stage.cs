@@ -36,7 +36,8 @@ public abstract class Stage
     public abstract Narration Tell(IEnumerable<Move> moves);
 }
 
-/// <summary>Implement this interface to run simulations of any type with a tool of your own.</summary>
+/// <summary>Implement this interface to write your own tool for running simulations. The tool then works with every
+/// type of simulation.</summary>
 public interface IStageVisitor<out T>
 {
     /// <summary>Runs a simulation.</summary>

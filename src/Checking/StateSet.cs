@@ -28,7 +28,7 @@ public sealed class StateSet(int capacityBits)
         }
     }
 
-    /// <summary>Makes the table of this set four times as large. While this method runs, no other thread may use the
+    /// <summary>Makes the internal hash table four times as large. While this method runs, no other thread may use the
     /// set.</summary>
     public void Grow()
     {

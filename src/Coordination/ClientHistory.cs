@@ -111,8 +111,8 @@ public sealed partial record ClientHistory : IFingerprinted
     private ClientHistory Asks(ConnectionId connection, int xid, SessionId session, Request request) =>
         this with { Open = Open.SetItem((connection, xid), new(session, request, Shown)) };
 
-    /// <summary>Checks a transaction when the first server applies it. The server's result must match the result of the
-    /// same client request in a simple model of ZooKeeper.</summary>
+    /// <summary>Checks a transaction the first time that any server applies it. The check runs the client's request on
+    /// a simple model of ZooKeeper. The server and the model must get the same result.</summary>
     private ClientHistory TakesPlace(Delivered d, ServerState after)
     {
         var (last, before) = (Places.Keys.Last(), Places.Values.Last());
@@ -217,7 +217,8 @@ public sealed partial record ClientHistory : IFingerprinted
         Connections.TryGetValue(e.Connection, out var session) && e.Type != WatchEventType.ChildrenChanged
             ? this with { Watched = Watched.Remove((session, e.Path)) } : this;
 
-    /// <summary>Removes a closed connection. The client no longer gets responses on this connection.</summary>
+    /// <summary>Removes a closed connection from this history. The client gets no more responses on that
+    /// connection.</summary>
     public ClientHistory Parts(ConnectionId connection) => this with
     {
         Connections = Connections.Remove(connection),

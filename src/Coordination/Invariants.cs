@@ -150,9 +150,9 @@ public static class Invariants
         [EphemeralsKeepASession, ChangesKeepTheTree, VersionsCountChanges, SequenceNumbersCountCreations,
             AppliedTransactionsStay, ProposalsUpdateTheProposedState];
 
-    /// <summary>Returns whether the leader has predicted the wrong zxids for its pending proposals. A prediction goes
-    /// wrong when ZAB inserts an empty transaction. This is harmless, because the leader doesn't use zxids to validate
-    /// writes.</summary>
+    /// <summary>The leader predicts a zxid for each pending proposal. Returns whether these predictions are wrong,
+    /// which happens when ZAB inserts an empty transaction. Wrong predictions are harmless, because the leader doesn't
+    /// use zxids to validate writes.</summary>
     private static bool HasMispredictedZxids(ServerState s) =>
         s.Leadership is { Outstanding: [var oldest, ..] } && oldest.Applied.State.LastZxid <= s.Committed.LastZxid;
 

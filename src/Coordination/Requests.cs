@@ -20,7 +20,8 @@ public enum CreateMode
     PersistentSequential = 2,
     /// <summary>The znode is deleted when the client's session ends, and its name ends in a sequence number.</summary>
     EphemeralSequential = 3,
-    /// <summary>The leader deletes the znode some time after its last child is gone.</summary>
+    /// <summary>A container znode. Once the znode's last child is gone, the leader eventually deletes the
+    /// znode.</summary>
     Container = 4,
 }
 
@@ -177,9 +178,9 @@ public enum WatcherType
     /// <summary>The watches on a znode itself, and not on its children.</summary>
     Data = 2,
     Any = 3,
-    /// <summary>The permanent watches on a single znode.</summary>
+    /// <summary>Selects the watches that cover a single znode and stay set after they fire.</summary>
     Persistent = 4,
-    /// <summary>The permanent watches on a znode and on all znodes below it.</summary>
+    /// <summary>The permanent watches that cover a whole subtree of znodes.</summary>
     PersistentRecursive = 5,
 }
 

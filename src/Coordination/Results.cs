@@ -61,8 +61,8 @@ public sealed partial record AclResult(AclList Acl, Stat Stat) : Result
     public override string ToString() => Acl.ToString();
 }
 
-/// <summary>The names of a znode's children, in sorted order. The metadata is null if the client didn't ask for
-/// it.</summary>
+/// <summary>The names of a znode's children, in sorted order. <c>Stat</c> contains the znode's metadata, or is null if
+/// the client asked only for the names.</summary>
 public sealed partial record ChildrenResult(IReadOnlyCollection<string> Names, Stat? Stat) : Result
 {
     /// <inheritdoc/>

@@ -10,8 +10,8 @@ public partial class Server
             ImmutableSortedDictionary<SessionId, ServerId>.Empty);
     }
 
-    /// <summary>Returns when a session expires under a new leader. The session's timeout begins again, because the new
-    /// leader doesn't know when the client last sent a request.</summary>
+    /// <summary>Returns a session's expiry time after a change of leader. The session's timeout begins again, because
+    /// the new leader doesn't know when the client last sent a request.</summary>
     [Rule("COORD-SESSION-3")]
     protected virtual long DeadlineOnActivation(Session session, Moment at) => Deadline(session.TimeoutMs, at);
 

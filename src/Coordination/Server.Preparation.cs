@@ -44,8 +44,8 @@ public partial class Server
         return new(new Multi(operations.DrainToImmutable()), l.Proposed);
     }
 
-    /// <summary>Discards the partial changes of a failed multi request. The leader validates later writes against the
-    /// returned state.</summary>
+    /// <summary>Returns the state from before a failed multi request, without the request's partial changes. The leader
+    /// validates later writes against this state.</summary>
     [Rule("COORD-PREP-3")]
     protected virtual ServiceState StateAfterFailedMulti(ServiceState before, ServiceState partly) => before;
 

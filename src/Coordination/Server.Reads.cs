@@ -145,8 +145,8 @@ public partial class Server
         : Kinds(type).Any(kind => s.Watches.Has(kind, path, c.Id)) ? DoneResult.Instance
         : new ErrorResult(ErrorCode.NoWatcher);
 
-    /// <summary>Converts the <c>WatcherType</c> in a client's request to the kinds of watches that it covers.
-    /// <c>Data</c> and <c>Children</c> cover both one-time and persistent watches.</summary>
+    /// <summary>Returns the kinds of watches that match the <c>WatcherType</c> in a client's request. The types
+    /// <c>Data</c> and <c>Children</c> match both one-time and persistent watches.</summary>
     private static ImmutableArray<WatchKind> Kinds(WatcherType type) => type switch
     {
         WatcherType.Data => [WatchKind.Data, WatchKind.Persistent, WatchKind.Recursive],

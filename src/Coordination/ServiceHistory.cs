@@ -46,7 +46,7 @@ public sealed partial record ServiceHistory : IFingerprinted
     /// 0 if there is no such session.</summary>
     public SessionId WentBack { get; init; }
 
-    /// <summary>For each leader and session, the time when the leader last heard from the client, on the leader's own
+    /// <summary>The time when each leader last heard from each client session, measured on that leader's
     /// clock.</summary>
     /// <remarks>Two servers may believe at the same time that they lead.</remarks>
     public ImmutableSortedDictionary<(ServerId Leader, SessionId Session), long> HeardMs { get; init; } =

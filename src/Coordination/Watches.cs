@@ -65,8 +65,8 @@ public sealed partial class Watches : IFingerprinted
     /// <summary>Returns whether a connection has a watch of this kind on a path.</summary>
     public bool Has(WatchKind kind, string path, ConnectionId connection) => Of(kind, path).Contains(connection);
 
-    /// <summary>Adds a watch, and returns all watches. Nothing changes if the connection already has this
-    /// watch.</summary>
+    /// <summary>Returns a copy of this collection with a watch added. Adding an existing watch again has no
+    /// effect.</summary>
     public Watches Add(WatchKind kind, string path, ConnectionId connection)
     {
         var watchers = _byPath.GetValueOrDefault(path, NoWatchers);

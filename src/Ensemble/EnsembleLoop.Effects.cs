@@ -142,8 +142,8 @@ public sealed partial class EnsembleLoop
         _own.Enqueue((payload, transaction, _clock.NowUs));
     }
 
-    /// <summary>Decodes a transaction. The leader needn't decode its own transactions, because it still has them in
-    /// memory.</summary>
+    /// <summary>Returns the transaction in a payload. If this server proposed the transaction and still has it in
+    /// memory, the method skips decoding the payload.</summary>
     private Service.Transaction TransactionOf(Payload payload)
     {
         if (_own.TryPeek(out var own) && ReferenceEquals(own.Payload, payload))
@@ -178,8 +178,8 @@ public sealed partial class EnsembleLoop
         }
     }
 
-    /// <summary>Returns the number of transactions between two snapshots of this server. The number differs from server
-    /// to server, so that the servers don't all write snapshots at once.</summary>
+    /// <summary>Returns how many transactions this server logs before it writes another snapshot. The number differs
+    /// from server to server, so that the servers don't all write snapshots at once.</summary>
     private static int DueAfter(EnsembleSettings settings)
     {
         var rank = settings.Servers.Keys.TakeWhile(id => id != settings.MyId).Count();

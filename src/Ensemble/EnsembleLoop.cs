@@ -12,8 +12,8 @@ using Service = Reference.Coordination;
 namespace Reference.Ensemble;
 
 /// <summary>The event loop of an ensemble server. It runs two state machines, ZAB and the coordination service, and
-/// passes data between them. Outgoing messages and new log records are buffered until the end of each batch of inputs.
-/// This takes only one network write per receiver, and one disk sync.</summary>
+/// passes data between them. The loop buffers outgoing messages and log records while it handles a batch of inputs.
+/// Each batch therefore needs only one disk sync, and one network write per receiver.</summary>
 /// <remarks>The cores, the links and the fields that change belong to the loop. Other threads give the loop an item, or
 /// read <see cref="Status"/>.</remarks>
 public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDisposable

@@ -86,6 +86,6 @@ public interface IFile : IDisposable
     /// <summary>Makes all written data durable. Blocks the thread until the disk has finished.</summary>
     void Flush();
 
-    /// <summary>Makes all data durable that was written so far. Doesn't block the caller's thread.</summary>
+    /// <summary>Flushes all previously written data to disk, without blocking the caller's thread.</summary>
     Task FlushAsync();
 }

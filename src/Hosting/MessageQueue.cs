@@ -26,8 +26,8 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
         }
     }
 
-    /// <summary>Adds an item to the queue without waking the event loop that reads it. If the queue is closed, drops
-    /// the item and returns false.</summary>
+    /// <summary>Adds an item to the queue, but doesn't wake the event loop. If the queue is closed, drops the item and
+    /// returns false.</summary>
     public bool Add(T item)
     {
         lock (_gate)

@@ -15,8 +15,8 @@ public readonly record struct Step<TState, TEffect>(TState State, ImmutableArray
     public Step<TState, TEffect> Then(params ReadOnlySpan<TEffect> effects) =>
         this with { Effects = Effects.AddRange(effects) };
 
-    /// <summary>Continues with a second step, which begins in the new state of this step. The result has the second
-    /// step's state, and the effects of both steps.</summary>
+    /// <summary>Chains two steps by calling <c>next</c> with this step's resulting state. Returns the final state and
+    /// the effects of both steps.</summary>
     public Step<TState, TEffect> Then(Func<TState, Step<TState, TEffect>> next)
     {
         var after = next(State);

@@ -14,16 +14,17 @@ public sealed record HostSetup(string Name, int Servers, int Writes, int Crashes
     /// <summary>How the simulated disks behave.</summary>
     public DiskKind Disk { get; init; }
 
-    /// <summary>The maximum number of servers that lose their disk in one run. No disk is erased while any server lacks
-    /// the right to vote, for example after an earlier disk loss.</summary>
+    /// <summary>The maximum number of servers that lose their disk in one run. The simulation erases a disk only while
+    /// all servers are allowed to vote. A server that has just lost its disk, for example, isn't allowed to
+    /// vote.</summary>
     public int LostDisks { get; init; }
 
     /// <summary>Whether the testing tool Coyote can interrupt the servers' code at every lock. Such runs find more
     /// bugs, but take ten times as many steps.</summary>
     public bool Locks { get; init; }
 
-    /// <summary>The simulation handles about one in every <c>AsideOneIn</c> events in a separate task. With the value
-    /// 1, every event gets its own task.</summary>
+    /// <summary>Controls how often the simulation handles an event in a separate task. With the value N, each event has
+    /// a 1-in-N chance of getting its own task.</summary>
     public int AsideOneIn { get; init; } = 1;
 
     /// <summary>If true, the run checks an invariant that is false on purpose: "no write is ever acknowledged". The run

@@ -27,8 +27,8 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
 
     public ImmutableArray<string> Facts => [];
 
-    /// <summary>The source of random numbers while the simulation carries out an event. Don't use it to list the
-    /// possible events in <see cref="Offer"/>.</summary>
+    /// <summary>The source of random numbers for carrying out an event. The method <see cref="Offer"/>, which only
+    /// lists the possible events, must not use this source.</summary>
     protected Dice Dice { get; private set; } = new(0);
 
     /// <summary>Returns a hash of all events in this run so far, so that states from different runs never count as
@@ -64,8 +64,8 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
     public IEnumerable<RunEvent> Tell(TSelf before, Move move, int number) =>
         _lines.Reverse().SelectMany(line => RunEvent.OfTrail([line.Text()], line.Node ?? move.Owner + 1, number));
 
-    /// <summary>Chooses the settings of a simulated run, and creates the servers. This is the first event of every run,
-    /// so its name comes first in <c>Kinds</c>.</summary>
+    /// <summary>Chooses the settings of a simulated run, and creates the servers. Every run begins with this start
+    /// event, so <c>Kinds</c> must list the start event first.</summary>
     protected abstract void Start();
 
     /// <summary>Fills <c>moves</c> with the events that are currently possible. Leave each event's <c>Detail</c> at 0,
@@ -75,8 +75,8 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
     /// <summary>Applies a simulated event to this object, which is modified in place.</summary>
     protected abstract void Take(Move move);
 
-    /// <summary>Adds a line to the description of this event. Diagrams show a line such as <c>1→2 PING</c> as an
-    /// arrow.</summary>
+    /// <summary>Adds a line of text to the description of this event. A text such as <c>1→2 PING</c> appears in
+    /// diagrams as an arrow.</summary>
     /// <param name="line">Returns the text. It is called only if the run is printed.</param>
     /// <param name="node">The diagram's column for the line, counted from 1. The default is the event's node.</param>
     protected void Say(Func<string> line, int? node = null) => _lines = _lines.Push((node, line));

@@ -8,12 +8,12 @@ public enum Alarm
     /// after <c>tickTime</c> if <c>tickTime</c> is shorter.</summary>
     ElectionResend,
 
-    /// <summary>Ends the short wait for a better candidate after one candidate has won a quorum of votes. The wait
-    /// lasts 200 ms or <c>tickTime</c>, whichever is shorter.</summary>
+    /// <summary>Once a candidate has a quorum of votes, the server waits briefly in case a better candidate appears.
+    /// This timer ends the wait after 200 ms or <c>tickTime</c>, whichever is shorter.</summary>
     ElectionSettles,
 
-    /// <summary>This timer fires after the time <c>initLimit</c>. By then, a leader and its followers must have agreed
-    /// on an epoch.</summary>
+    /// <summary>The timeout for a leader and its followers to agree on an epoch. The setting <c>initLimit</c>
+    /// determines the length of the timeout.</summary>
     Discovery,
 
     /// <summary>This alarm rings after the time <c>initLimit</c>. By then, the followers must have copied the leader's
@@ -24,8 +24,8 @@ public enum Alarm
     /// <c>tickTime</c>.</summary>
     Heartbeat,
 
-    /// <summary>When this alarm rings, a leader checks whether it has heard from a quorum. The alarm rings after the
-    /// time <c>syncLimit</c>.</summary>
+    /// <summary>When this alarm rings, a leader checks whether it has heard from a quorum. The setting <c>syncLimit</c>
+    /// determines the alarm's delay.</summary>
     QuorumCheck,
 
     /// <summary>This alarm rings when a follower has received nothing from its leader for the time <c>syncLimit</c>.

@@ -20,7 +20,7 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
     /// <summary>The empty disk of a server that may have lost its data. Such a server isn't allowed to vote.</summary>
     public static readonly Durable Empty = New with { HasVote = false };
 
-    /// <summary>Returns the data that is on disk after this write.</summary>
+    /// <summary>Returns what the disk contains after the given write has finished.</summary>
     /// <remarks>A snapshot can reach the disk before the server's own log entries for the same transactions. Such
     /// entries aren't added.</remarks>
     [Rule("ZAB-DISK-3")]

@@ -59,8 +59,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<(NodeId Node, int Round), Vote> Stood { get; init; } =
         ImmutableSortedDictionary<(NodeId Node, int Round), Vote>.Empty;
 
-    /// <summary>The latest step that any server took, and this server's state before the step. Null if no server has
-    /// taken a step yet.</summary>
+    /// <summary>The latest step of the run, including which server took it and that server's previous state. Null
+    /// before the first step.</summary>
     [NotInFingerprint("the invariants read this field only directly after the step")]
     public (NodeId Node, NodeState Before, Input Input, Step Step)? Latest { get; init; }
 

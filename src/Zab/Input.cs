@@ -14,7 +14,8 @@ public sealed partial record Started : Input
     public override string ToString() => "Started";
 }
 
-/// <summary>A new link to another server is open. From now on, no message from an older link arrives.</summary>
+/// <summary>A new connection to the server <c>Peer</c> is open. No more messages will arrive over earlier connections
+/// to that server.</summary>
 public sealed partial record Connected(NodeId Peer) : Input
 {
     /// <inheritdoc/>

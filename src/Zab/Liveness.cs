@@ -46,7 +46,7 @@ public static class Liveness
 }
 
 /// <summary>Describes a server that has stopped leading or following. An invariant uses this record to check that the
-/// server didn't give up needlessly.</summary>
+/// server had a good reason to stop.</summary>
 /// <param name="Who">The server's state before its term ended.</param>
 /// <param name="Others">The servers that could have continued the term. They were alive, connected and not paused for
 /// long enough to exchange messages.</param>

@@ -101,8 +101,8 @@ public partial class Peer
             [new Send(s.Vote.Candidate, Report(s, promised && HasVote(s))), new SetAlarm(Alarm.Synchronization)]);
     }
 
-    /// <summary>Describes the follower's history for the leader. The description includes transactions that are still
-    /// being written to disk.</summary>
+    /// <summary>Creates the message in which a follower reports its history to the leader. The reported history
+    /// includes transactions that are still being written to disk.</summary>
     [Rule("ZAB-DISC-6")]
     protected virtual AckEpoch Report(NodeState s, bool promised) =>
         new(promised, s.Durable.CurrentEpoch, s.LastZxid, s.Durable.History.EpochEnds());

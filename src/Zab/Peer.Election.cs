@@ -38,8 +38,8 @@ public partial class Peer
     [Rule("ZAB-ELECT-7")]
     protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
 
-    /// <summary>Returns whether a received vote for this server overstates how recent this server's history is. A vote
-    /// can do so if it was cast before this server lost unsynced writes in a crash.</summary>
+    /// <summary>Returns whether a received vote credits this server with a more recent history than it really has. This
+    /// can happen if a crash has erased unsynced writes since the vote was cast.</summary>
     [Rule("ZAB-ELECT-7")]
     private bool OverratesThisServer(NodeState s, Notification m) =>
         m.Vote.Candidate == Self && m.Round >= s.Round && HasVote(s) && IsBetter(m.Vote, OwnVote(s));
@@ -132,12 +132,13 @@ public partial class Peer
         NodeState s, ImmutableSortedDictionary<NodeId, Notification> ballots) =>
         ballots.RemoveRange(ballots.Keys.Except(Supporters(s with { Ballots = ballots })));
 
-    /// <summary>Processes the vote that has just made this server return to the election.</summary>
+    /// <summary>Called after a received vote has made this leader step down. Handles the same vote again, this time as
+    /// part of the election.</summary>
     private Step Weigh(NodeState s, NodeId from, Notification m) =>
         s.Phase == Phase.Election && s.Connected.Contains(from) ? OnNotification(s, from, m) : new(s, []);
 
-    /// <summary>Makes this server stop leading or following, and look for a leader again. If the server doesn't know
-    /// the elected leader's epoch yet, it stays in its current election round.</summary>
+    /// <summary>Makes this server stop leading or following, and return to the election. If the server hasn't learned
+    /// the new epoch yet, it resumes the same election round.</summary>
     [Rule("ZAB-ELECT-9")]
     private Step LookAgain(NodeState s, string why) => s.Epoch == 0 ? End(s, why, s.Round) : Leave(s, why);
 

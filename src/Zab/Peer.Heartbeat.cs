@@ -51,8 +51,7 @@ public partial class Peer
     protected virtual NodeState Hear(NodeState s, NodeId from) =>
         LearnerOf(s, from) is { Heard: false } learner ? With(s, learner with { Heard = true }) : s;
 
-    /// <summary>Returns whether this server is a follower that serves clients, and the sender of a message is its
-    /// leader.</summary>
+    /// <summary>Returns true if this server follows the leader <c>from</c> and is already serving clients.</summary>
     [Rule("ZAB-BEAT-2")]
     protected virtual bool HearsLeader(NodeState s, NodeId from) =>
         IsLeader(s, from) && s.Following!.Stage == FollowerStage.Serving;

@@ -32,8 +32,8 @@ public partial class Peer
     protected virtual bool IsNewEnsemble(NodeState s) =>
         Members.Remove(Self).All(other => s.Ballots.TryGetValue(other, out var ballot) && !ballot.HasAcceptedEpoch);
 
-    /// <summary>Called on the leader when a follower has finished synchronizing after a loss of data. If the leader is
-    /// established, it allows the follower to serve clients.</summary>
+    /// <summary>Called on the leader when a follower that had lost data has finished synchronizing. An established
+    /// leader then allows the follower to serve clients.</summary>
     [Rule("ZAB-VOTE-3")]
     private Step WelcomeBack(NodeState s) => s.IsEstablished ? Welcome(s).Then(ProveQuorum) : new(s, []);
 
@@ -47,8 +47,8 @@ public partial class Peer
         s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving })
             ? OnProposed(s, Payload.Empty) : new(s, []);
 
-    /// <summary>Allows a follower to vote again after it has lost data. The follower must first receive a new
-    /// transaction after the NEWLEADER message, and learn that this transaction is committed.</summary>
+    /// <summary>Restores the right to vote of a follower that had lost data. The follower must first learn that a new
+    /// transaction is committed. Only transactions received after the NEWLEADER message count as new.</summary>
     /// <remarks>Other servers formed the quorum for this transaction.</remarks>
     [Rule("ZAB-VOTE-4")]
     protected virtual Step Rejoin(NodeState s) => s.Committed > s.Following!.Target

@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
-/// <summary>The rules for snapshots and writes to disk. A server reports data to other servers only after the data is
-/// on disk.</summary>
+/// <summary>This part of the class handles snapshots and writes to disk. A server waits until data is on its disk
+/// before telling other servers that it has the data.</summary>
 public partial class Peer
 {
     /// <summary>Records in the server's state that a write to disk has started but hasn't finished yet.</summary>

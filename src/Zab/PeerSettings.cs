@@ -5,8 +5,8 @@ namespace Reference.Zab;
 /// <param name="Members">All servers of the ensemble, including this one. Every server must have the same list.</param>
 public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Members)
 {
-    /// <summary>The greatest number that a transaction can have in its epoch. After this number, the leader steps down
-    /// and a new epoch begins.</summary>
+    /// <summary>The maximum value of the transaction counter in a zxid. When a leader has used up all counter values,
+    /// it steps down, and a new epoch begins.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
     /// <summary>The number of transactions that a server keeps in memory after saving them in a snapshot. A leader can

@@ -22,7 +22,7 @@ public sealed partial record EnterEpoch(int Epoch) : Write
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"ENTEREPOCH {Epoch}");
 }
 
-/// <summary>Records on disk that the server is allowed to vote. A server that lost data can get this right only after
+/// <summary>Records on disk that the server is allowed to vote. A server that has lost data may vote again only after
 /// it has copied a leader's history.</summary>
 public sealed partial record GainVote : Write
 {

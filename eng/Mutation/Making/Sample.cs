@@ -4,8 +4,8 @@ namespace Reference.Mutation.Making;
 /// all source files.</summary>
 internal static class Sample
 {
-    /// <summary>Picks mutants in a random order that depends on the seed, cycling through the values of
-    /// <see cref="ChangeKind"/>. Prefers mutants from source files that aren't in the sample yet.</summary>
+    /// <summary>Picks a random sample of mutants, based on the seed. The method takes one mutant of each kind in turn.
+    /// It prefers source files from which it hasn't picked a mutant yet.</summary>
     public static IEnumerable<Mutant> Draw(IEnumerable<Mutant> all, ulong seed, Func<Mutant, bool> compiles)
     {
         var kinds = new Queue<List<Mutant>>(all.OrderBy(m => Mutant.Hash($"{seed} {m.Id}"), StringComparer.Ordinal)

@@ -36,8 +36,9 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
     private static string SeedOf(Check check) =>
         check.Method is Method.Compare or Method.Walk ? $" with seed {check.Round}" : "";
 
-    /// <summary>Runs the simulations in short turns until the given time is used up. To share the time fairly, it
-    /// favors the simulations that have used the least time, counting the expected length of their next turn.</summary>
+    /// <summary>Runs the simulations in short turns until the given time is used up. To share the time fairly, the
+    /// simulation with the lowest cost runs next. A simulation's cost is its running time so far plus the expected
+    /// length of its next turn.</summary>
     private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, double seconds)
     {
         var waiting = new PriorityQueue<(Check Check, double Used), double>();

@@ -11,14 +11,14 @@ internal static class Simulations
 {
     private const int RunsPerRound = 8, FirstStates = 200;
 
-    /// <summary>The simulations to run with random events. Simulations meant for exhaustive search are included,
-    /// because a random run can reach deeper states than a brief search can.</summary>
+    /// <summary>The simulations that are tested with random runs. The list includes simulations designed for exhaustive
+    /// search, because a random run can go deeper than a search that is cut short.</summary>
     private static IEnumerable<Stage> Stages => SpecifiedWorlds.All
         .Concat(WorldCatalog.All).Concat(ProgressChecks.Recoveries)
         .Select(world => world.Unguarded(new(Rules.True, [], Tells: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 
-    /// <summary>Returns the simulation checks with which mutation testing of a protocol begins. Each check is either a
+    /// <summary>Returns the initial list of simulations for testing the mutants of a protocol. Each item is either a
     /// series of random runs or an exhaustive search.</summary>
     public static IEnumerable<Check> Of(Core core) =>
     [

@@ -20,7 +20,8 @@ internal sealed class UnitTests(string folder)
         where method.GetCustomAttribute<FactAttribute>() is { Skip: null }
         select new Check(Method.UnitTest, $"{type.FullName}.{method.Name}");
 
-    /// <summary>Runs a test with each row of its data. A failing test throws an exception.</summary>
+    /// <summary>Runs a unit test, and throws an exception if the test fails. A parameterized test runs once for each
+    /// set of arguments.</summary>
     public Outcome Run(Check check)
     {
         var dot = check.Name.LastIndexOf('.');

@@ -15,8 +15,8 @@ internal sealed record BrokenRun(Address Address, Moment Last)
 
     public string DrawingFile => $"runs/{Address.World}-{Address.Off.Replace('/', '-')}.svg";
 
-    /// <summary>Repeats a saved run. Returns null if there is no run, or if the run no longer breaks an
-    /// invariant.</summary>
+    /// <summary>Replays the saved simulation run that <c>address</c> describes. Returns null if <c>address</c> is null,
+    /// or if the run no longer breaks an invariant.</summary>
     /// <remarks>An outdated saved run must not fail the build. Otherwise nobody could build the tool that updates the
     /// saved runs.</remarks>
     public static BrokenRun? Of(Address? address)
@@ -62,8 +62,8 @@ internal sealed class BrokenRuns
 
     public bool CanSwitchOff(SpecRule rule) => _switches.Contains(rule.Id);
 
-    /// <summary>Returns the known bugs that violate the given rule or invariant. Also returns the bugs that the
-    /// specification lists for that rule under "Checked by".</summary>
+    /// <summary>Returns the known bugs that violate the given rule, which may be an invariant. The result also includes
+    /// the bugs listed in the rule's "Checked by" section.</summary>
     public IEnumerable<(ZooBug Bug, BrokenRun? Run)> BugsOf(SpecRule rule)
     {
         var listed = rule.Why.Split("*Checked by*") is [_, var checks] ? checks.Split(' ', ',', ';', '.') : [];

@@ -165,8 +165,8 @@ public sealed class BrokerCluster : ICluster
         }
     }
 
-    /// <summary>Waits until ZooKeeper has applied or dropped each change of an ISR or of settings that this broker has
-    /// begun.</summary>
+    /// <summary>Waits until ZooKeeper has applied or dropped all of this broker's pending changes to ISRs and
+    /// settings.</summary>
     public async Task FinishWrites()
     {
         await Writes.EndedAsync().ConfigureAwait(false);

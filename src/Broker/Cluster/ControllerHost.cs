@@ -48,8 +48,8 @@ public sealed class ControllerHost
     /// throws an exception.</summary>
     public Task RunAsync() => _core.RunAsync();
 
-    /// <summary>Monitors the connection to the current controller, whose broker id is <c>holder</c>. If the controller
-    /// refuses connections, the local broker can try to replace it.</summary>
+    /// <summary>Monitors the connection to the current controller. The parameter <c>holder</c> is the controller's
+    /// broker id. If the controller refuses connections, the local broker can try to become the controller.</summary>
     public void Follow(int holder) => _core.Do(() =>
     {
         if (holder == _holder) return;

@@ -5,7 +5,8 @@ internal sealed class WritesInFlight
 {
     private readonly Queue<Task> _writes = [];
 
-    /// <summary>Registers a write. The caller disposes the result when the write has succeeded or failed.</summary>
+    /// <summary>Records that a ZooKeeper write is in flight. The caller must dispose the returned object when the write
+    /// has succeeded or failed.</summary>
     public IDisposable Begin()
     {
         var write = new Write();

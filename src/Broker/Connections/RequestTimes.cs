@@ -13,8 +13,8 @@ public sealed class RequestTimes(IClock clock)
 
     public long NowUs => clock.NowUs;
 
-    /// <summary>Records a request whose response is ready. As in Kafka, the fetches of followers and of consumers are
-    /// counted separately.</summary>
+    /// <summary>Records how long the broker took to prepare the response to a request. As in Kafka, the fetches of
+    /// followers and of consumers are counted separately.</summary>
     public void Record(ApiKey key, Message? request, long receivedUs)
     {
         var type = request switch

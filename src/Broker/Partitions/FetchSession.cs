@@ -5,8 +5,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Describes one partition that a client fetches, with the client's latest request for this
-/// partition.</summary>
+/// <summary>Stores the parameters of a client's latest fetch request for one partition, such as the offset to read
+/// from.</summary>
 public sealed class FetchedPartition(PartitionId id)
 {
     public PartitionId Id => id;

@@ -3,7 +3,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Manages the broker's fetch sessions. Their number is limited, because each session needs memory.</summary>
+/// <summary>Manages the broker's fetch sessions. The number of sessions is limited, because each one needs
+/// memory.</summary>
 public sealed class FetchSessions(int slots)
 {
     private const int Sessionless = 0, FinalEpoch = -1, InitialEpoch = 0;

@@ -309,8 +309,9 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         OnAppended(records);
     }
 
-    /// <summary>Starts fetching from the leader. First removes any empty epochs that a restart has left at the end of
-    /// the leader-epoch file. Otherwise, fetched records would be assigned to those epochs.</summary>
+    /// <summary>Starts fetching from the leader. After a restart, the leader-epoch file may end with epochs that have
+    /// no records. This method removes those epochs first, so that the fetched records aren't assigned to
+    /// them.</summary>
     [Rule("REPL-EPOCH-1")]
     private void RunFetch(Fetch e)
     {

@@ -214,9 +214,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns how long the leader may delay its response to this follower's next fetch request. The limit is
-    /// short while the follower is flushing records, because the follower needs a new request to acknowledge
-    /// them.</summary>
+    /// <summary>Returns how long the leader may delay its next fetch response. The limit is short while this follower
+    /// is flushing records. The follower acknowledges records by fetching again, so a late response would delay the
+    /// acknowledgement.</summary>
     private int MostWaitMs()
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)
@@ -226,8 +226,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         return Math.Max(ShortWaitMs, flushingMs / FlushToWaitRatio);
     }
 
-    /// <summary>Waits for the leader's response, and returns whether it arrived. As soon as the follower has a new
-    /// request to send, the method waits only a little longer.</summary>
+    /// <summary>Waits for the leader's response, and returns whether it arrived. Once the follower has a new request to
+    /// send, the remaining wait is limited to <c>PatienceMs</c>.</summary>
     private async Task<bool> IsWorthWaitingAsync(Task answer, Task news)
     {
         if (await Task.WhenAny([answer, news]).ConfigureAwait(false) == answer) return true;

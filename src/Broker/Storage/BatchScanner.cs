@@ -47,8 +47,8 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
         return Fault is null;
     }
 
-    /// <summary>Returns whether a complete batch follows after the current position. Ignores batches that start before
-    /// the given offset.</summary>
+    /// <summary>Returns whether the rest of the file contains a complete batch whose base offset is at least
+    /// <c>offset</c>. The search starts one byte after the current position.</summary>
     public bool AnyAfter(long offset)
     {
         for (var at = Position + 1; at + RecordBatch.HeaderSize <= _end; at++)

@@ -31,8 +31,8 @@ internal sealed class CheckpointFile
         _latest = [.. _highest];
     }
 
-    /// <summary>Returns an upper bound on the partition's offset in this checkpoint file, taking unfinished writes into
-    /// account. Returns 0 if the file doesn't list the partition.</summary>
+    /// <summary>Returns the highest offset that this checkpoint file may contain for the given partition. Offsets that
+    /// are still being written count too. Returns 0 if the file doesn't list the partition.</summary>
     public long HighestOf(PartitionId partition) => _highest.GetValueOrDefault(partition);
 
     /// <summary>Waits for the given task, and then rewrites the checkpoint file with the given offsets in the

@@ -40,8 +40,9 @@ public sealed partial class LogFolder
     /// <summary>Waits until all writes of checkpoint files that are in progress have finished.</summary>
     public Task WrittenAsync() => _writing;
 
-    /// <summary>Lowers a partition's offsets in the checkpoint files before a truncation removes committed records. A
-    /// truncation after a clean leader election keeps all committed records, so the files stay untouched.</summary>
+    /// <summary>Prepares the checkpoint files for a truncation of a partition's log. If committed records will be
+    /// removed, this method lowers the checkpointed offsets, such as the high watermark. After a clean leader election,
+    /// no committed records are removed, so the files don't change.</summary>
     [Rule("REPL-TRUNC-3")]
     public void PrepareTruncation(PartitionId partition, long end)
     {

@@ -36,8 +36,8 @@ public sealed partial class LogFolder
     /// incomplete.</summary>
     public bool StoppedInOrder { get; }
 
-    /// <summary>Whether the broker's logs still contain every record that it acknowledged before it last stopped. If
-    /// the broker crashed, the value is true only if its machine kept running.</summary>
+    /// <summary>Whether the logs still contain every record that the broker acknowledged before its restart. After a
+    /// crash of the broker process, the value is true only if the machine kept running.</summary>
     public bool TailKept { get; }
 
     /// <summary>The partitions whose logs have lost records since the broker last ran.</summary>

@@ -19,8 +19,9 @@ internal sealed class ControlledRun<TWorld>(TWorld start, ICoyoteRuntime runtime
 
     public TWorld World { get; private set; } = start;
 
-    /// <summary>Carries out a random event at the node <c>owner</c>, or at a random node if <c>owner</c> is null. Does
-    /// nothing if that node has no possible event. Returns false only if the whole simulation has none.</summary>
+    /// <summary>Carries out a random event at the node <c>owner</c>, or at any node if <c>owner</c> is null. Does
+    /// nothing if no event is possible at <c>owner</c>. Returns false only if no event is possible anywhere in the
+    /// simulation.</summary>
     public bool Step(int? owner)
     {
         _possible.Clear();

@@ -26,8 +26,7 @@ internal sealed class Canvas
     public void Circle(int x, int y, int radius, string look = "") =>
         Shape("circle", look, $"r='{radius}' cx='{x}' cy='{y}'");
 
-    /// <summary>Draws a path that begins at the given point. <paramref name="steps"/> contains SVG path
-    /// commands.</summary>
+    /// <summary>Draws a path that begins at the given point and follows the given SVG path commands.</summary>
     public void Path(int x, int y, FormattableString steps, string look = "") =>
         Shape("path", look, $"d='M{x} {y}{FormattableString.Invariant(steps)}'");
 

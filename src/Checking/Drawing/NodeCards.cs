@@ -112,8 +112,8 @@ internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
     private void DrawCaption(int left, int bottom, string place) =>
         canvas.Text(left + columns.CardWidth - 8, bottom - 12, place, Font.Small, "soft end");
 
-    /// <summary>Returns true if the node is a server, since only servers have disks. The method examines the whole run
-    /// so far, because a stopped node's role doesn't show whether it was a client.</summary>
+    /// <summary>Returns whether the node has a disk. Servers have disks, and clients don't. A stopped client looks like
+    /// a stopped server, so the method also checks the node's role in all earlier steps.</summary>
     private bool HasDisk(int node) => moment.Path().All(step => step.Picture.Nodes[node - 1].Role != NodeRole.Client);
 
     private sealed record Card(NodePicture Node, int Number, Paragraph Name, Paragraph Status,

@@ -5,8 +5,8 @@ namespace Reference.Checking.Fairness;
 /// <remarks>The class uses the algorithm of Kosaraju and Sharir (1981), without recursion.</remarks>
 internal static class Components
 {
-    /// <summary>Returns the strongly connected components of the given states. Edges to states outside
-    /// <paramref name="states"/> are ignored.</summary>
+    /// <summary>Returns the strongly connected components of the graph that the given states form. Edges that lead to
+    /// any other state are ignored.</summary>
     public static IEnumerable<HashSet<Vertex>> Of(List<Vertex> states)
     {
         var sources = states.ToDictionary(state => state, _ => new List<Vertex>());

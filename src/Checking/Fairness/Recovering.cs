@@ -35,8 +35,8 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
 
     private TWorld World => world;
 
-    /// <summary>The result of testing whether the system recovers once all faults stop. The value is set only directly
-    /// after the simulation event that runs this test, and is null otherwise.</summary>
+    /// <summary>The result of the recovery test, which stops all faults and waits for the system to recover. The value
+    /// is null unless the simulation's latest event ran this test.</summary>
     private RecoveryRun<TWorld>? Recovery { get; init; }
 
     private bool HasRecovered { get; init; }

@@ -63,15 +63,15 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
         }
     }
 
-    /// <summary>Advances the simulation by <paramref name="rounds"/> time steps. Calls the action
-    /// <paramref name="round"/> once per step.</summary>
+    /// <summary>Advances the simulation by the given number of time steps, and calls the given action once in each
+    /// step.</summary>
     public void Repeat(int rounds, Action round)
     {
         for (var last = _round + rounds; _round < last; _round++) round();
     }
 
-    /// <summary>Calls <paramref name="round"/> until <paramref name="property"/> is true. The run fails if the property
-    /// is still false after <paramref name="rounds"/> calls.</summary>
+    /// <summary>Runs rounds of the simulation until the given progress property holds. The run fails if the property is
+    /// still false after the allowed number of rounds.</summary>
     /// <param name="property">The result to wait for.</param>
     /// <param name="rounds">The greatest number of rounds that is allowed.</param>
     /// <param name="round">Carries out the events of one round.</param>

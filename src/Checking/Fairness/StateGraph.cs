@@ -10,11 +10,12 @@ internal sealed class Vertex(int number)
 {
     public int Number => number;
 
-    /// <summary>For an initial state, its index in the model's list of initial states.</summary>
+    /// <summary>The index of this state in the model's list of initial states. The value is meaningful only if this is
+    /// an initial state.</summary>
     public int Initial { get; init; }
 
-    /// <summary>The previous state and the event through which the search first reached this state. Null for an initial
-    /// state.</summary>
+    /// <summary>Records how the search first reached this state: from which state, and by which event. Null for an
+    /// initial state.</summary>
     public (Vertex From, Move Move)? Origin { get; init; }
 
     /// <summary>The transitions that leave this state, except for those that inject a fault.</summary>
@@ -43,8 +44,8 @@ internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<
 
     internal sealed record Visit(TState State, ulong Fingerprint);
 
-    /// <summary>The states in which the liveness goal hasn't been reached. A state with unexplored transitions isn't
-    /// listed, because one of them might lead to the goal.</summary>
+    /// <summary>The states in which the liveness goal hasn't been reached. States with unexplored transitions are left
+    /// out, because those transitions might lead to the goal.</summary>
     public List<Vertex> Waiting { get; } = [];
 
     public IReadOnlyList<string> Kinds => model.Kinds;

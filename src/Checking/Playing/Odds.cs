@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Reference.Checking.Playing;
 
-/// <summary>Estimates how likely each step of a simulated run is to lead to an invariant violation. Each estimate comes
-/// from many random runs that start at that step.</summary>
+/// <summary>Estimates the risk of an invariant violation at selected steps of a simulated run. The estimate for a step
+/// comes from many random runs that start at that step.</summary>
 /// <param name="Runs">The number of random continuations from each step.</param>
 /// <param name="Points">For each sampled step, the number of random continuations that broke an invariant.</param>
 public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Points)
@@ -33,8 +33,8 @@ public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Point
         return new(numbers[0], [.. numbers[1..].Chunk(2).Select(pair => (pair[0], pair[1]))]);
     }
 
-    /// <summary>Counts the random runs that branched off at the given step and went on to violate an invariant. Returns
-    /// null if no runs branched off there.</summary>
+    /// <summary>Returns how many random runs violated an invariant after starting from the given step. Returns null if
+    /// no random runs were started from that step.</summary>
     public int? At(int step)
     {
         foreach (var point in Points)

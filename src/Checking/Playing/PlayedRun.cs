@@ -37,7 +37,7 @@ public sealed class PlayedRun(Moment last)
     }
 
     /// <summary>Returns a copy of this run in which the messages from node <c>from</c> to node <c>to</c> are delivered
-    /// last. Returns null if nothing except a fault could happen before their delivery.</summary>
+    /// last. Returns null if the messages can't be delayed, because all other possible events are faults.</summary>
     public PlayedRun? Delay(int step, int from, int to)
     {
         var (start, end) = (Path[step], Path[step]);

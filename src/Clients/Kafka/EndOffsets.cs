@@ -32,7 +32,8 @@ public static class EndOffsets
             (t, p) => (new TopicPartition(t.Name, p.Index), p.Offset)).ToDictionary();
     }
 
-    /// <summary>Returns the offsets that one broker reports, or no offsets if the broker doesn't respond.</summary>
+    /// <summary>Asks one broker for the end offsets of the given partitions. The result is empty if the broker doesn't
+    /// respond.</summary>
     public static async Task<Dictionary<TopicPartition, long>> AskAsync(ClusterClient cluster, int broker,
         IEnumerable<TopicPartition> partitions, int replicaId, int timeoutMs)
     {

@@ -368,8 +368,8 @@ public sealed class GroupReader : IAsyncDisposable
         lock (_gate) return _core.State.Owned.Overlaps(partitions);
     }
 
-    /// <summary>Asks the group coordinator for the committed offsets of the given partitions. Retries after errors
-    /// while this consumer owns any of the partitions. Once it owns none, returns null, so that the next poll can look
+    /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
+    /// Gives up and returns null if this consumer no longer owns any of these partitions. The next poll can then look
     /// for a new coordinator.</summary>
     private async Task<Dictionary<TopicPartition, long>?> CommittedAsync(ImmutableSortedSet<TopicPartition> partitions)
     {

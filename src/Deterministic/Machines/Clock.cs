@@ -19,9 +19,9 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     public long WallMs => _wallAtStartMs + NowMs;
 
-    /// <summary>A coarse timer resolution, which saves simulation steps in retry loops. A timer with a delay between 6
-    /// ms and <c>CoarseMs</c> fires only at a multiple of <c>CoarseMs</c>. The value 0 keeps all timers
-    /// exact.</summary>
+    /// <summary>The resolution of short timers in milliseconds, or 0 to keep all timers exact. If a timer's delay is
+    /// between 6 ms and this value, its deadline is rounded up to a multiple of this value. The rounding saves
+    /// simulation steps in retry loops.</summary>
     public int CoarseMs { get; set; }
 
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't

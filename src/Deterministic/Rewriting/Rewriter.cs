@@ -13,7 +13,8 @@ internal static class Rewriter
         .GetNestedTypes().SelectMany(type => type.GetMethods().Where(method => method.IsStatic))
         .ToLookup(method => $"{method.DeclaringType!.Name["For".Length..].Replace("OfResult", "`1")}.{method.Name}");
 
-    /// <summary>Returns a copy of an assembly whose tasks run on the simulation's scheduler.</summary>
+    /// <summary>Returns a rewritten copy of an assembly. In the copy, tasks run on the simulation's
+    /// scheduler.</summary>
     /// <param name="path">The file of the assembly.</param>
     /// <param name="bugs">The bugs to put into the code.</param>
     public static MemoryStream Rewrite(string path, PlantedBug[] bugs)

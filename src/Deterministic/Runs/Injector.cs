@@ -15,8 +15,8 @@ internal sealed class Injector(ClusterRun run)
     private readonly List<long> _beginningsMs = [];
     private readonly List<(int Machine, FaultKind Kind)> _active = [];
 
-    /// <summary>Test clients send a burst of requests from one second before each fault begins until one second after.
-    /// This is the number of milliseconds until the next burst, and is negative during a burst.</summary>
+    /// <summary>The number of milliseconds until the test clients send their next burst of requests. The value is
+    /// negative during a burst. Each burst starts one second before a fault begins, and lasts two seconds.</summary>
     public long CalmMs => _beginningsMs.Select(at => at - run.Scheduler.NowUs / 1000).Where(left => left > -NearMs)
         .DefaultIfEmpty(Plan.MinuteMs).Min() - NearMs;
 
@@ -74,9 +74,10 @@ internal sealed class Injector(ClusterRun run)
         server.Start();
     }
 
-    /// <summary>Kills a server and flips a bit on its disk. A broker notices such damage only when it reads the
-    /// affected batch. If a broker's disk is still damaged near the end of the simulated minute, this method erases the
-    /// disk to force a repair. Otherwise, later faults could destroy the last intact copies of the data.</summary>
+    /// <summary>Kills a server and flips a bit on its disk. A broker may not notice the damage, because it may never
+    /// read the damaged batch. So if a broker's disk is still damaged near the end of the simulated minute, this method
+    /// erases the disk. That forces the broker to fetch the data again, before later faults can destroy the last intact
+    /// copies.</summary>
     private async Task Rot(Server server, Fault fault)
     {
         var replacement = Sleep(Math.Max(0, RottenUntilMs - fault.AtMs % Plan.MinuteMs));

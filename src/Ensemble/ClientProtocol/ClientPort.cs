@@ -212,8 +212,8 @@ public sealed class ClientPort : IDisposable
         if (!connection.IsClosing) connection.Dispose();
     }
 
-    /// <summary>Removes a connection and keeps its statistics. Both changes happen under one lock, so that the server's
-    /// counters never seem to go back.</summary>
+    /// <summary>Removes a connection, and adds its statistics to the totals of closed connections. A lock makes this
+    /// atomic, so that other threads never see the server's counters decrease.</summary>
     private bool Remove(ClientConnection connection)
     {
         lock (_past)

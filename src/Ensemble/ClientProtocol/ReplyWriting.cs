@@ -33,8 +33,8 @@ public static class ReplyWriting
         frames.End();
     }
 
-    /// <summary>Encodes the reply to a client's request. The argument <paramref name="request"/> is used only for multi
-    /// requests.</summary>
+    /// <summary>Encodes the reply to a client's request. The original request is needed only if it is a multi
+    /// request.</summary>
     public static void Write(FrameBuffer frames, Reply reply, Request? request)
     {
         var error = reply.Result is ErrorResult failed ? (int)failed.Error : 0;

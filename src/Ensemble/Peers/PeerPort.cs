@@ -173,8 +173,8 @@ public sealed class PeerPort : IDisposable
     private FrameReader NewReader(IConnection connection) =>
         new(connection, Math.Max(4 * 1024 * 1024, int.CreateSaturating(2L * _settings.JuteMaxBuffer)), ReadAhead);
 
-    /// <summary>Closes a connection when the server's listening port is closed. <c>Dispose</c> unregisters the callback
-    /// that does this, without waiting for a running callback to finish.</summary>
+    /// <summary>Holds a callback that closes a connection when the server stops listening. <c>Dispose</c> unregisters
+    /// the callback, and returns immediately even if the callback is running.</summary>
     private readonly struct EndingWithPort(CancellationTokenRegistration registration) : IDisposable
     {
         public void Dispose() => registration.Unregister();

@@ -10,8 +10,8 @@ public enum LogRecordKind
     /// <summary>The record contains a transaction, which is appended to the server's history.</summary>
     Append = 1,
 
-    /// <summary>The record shortens the server's history. It removes all transactions whose zxid is higher than the
-    /// record's own zxid.</summary>
+    /// <summary>A log record that truncates the server's history. All transactions after the zxid in this record are
+    /// removed.</summary>
     Truncate = 2,
 
     /// <summary>A log record that replaces all earlier transactions with a snapshot. The record's zxid identifies the

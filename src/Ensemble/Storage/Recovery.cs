@@ -145,9 +145,8 @@ public static class Recovery
         }
     }
 
-    /// <summary>Returns the state that ZAB needs after a restart. An empty disk can mean lost data, so a server with an
-    /// empty disk starts as a non-voter. It may vote at once if a file named <c>initialize</c> marks the ensemble as
-    /// new.</summary>
+    /// <summary>Returns the state that ZAB needs after a restart. A server with an empty disk may have lost data, so it
+    /// starts as a non-voter unless the ensemble is new. A file named <c>initialize</c> marks a new ensemble.</summary>
     private static Durable DurableOf(IDisk disk, (int Epoch, bool HasVote)? accepted, int? current, History history)
     {
         var isToBegin = disk.Exists(StorageNames.Initialize);

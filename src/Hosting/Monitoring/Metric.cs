@@ -11,7 +11,7 @@ public sealed record Metric(string Name, string Help, IEnumerable<Sample> Sample
     {
     }
 
-    /// <summary>Returns two metrics: how many operations have ended, and how long they took together.</summary>
+    /// <summary>Returns two metrics: the number of finished operations, and their total duration.</summary>
     public static Metric[] CountAndSum(string name, string what, long count, double sumMs, (string, object)[] labels) =>
     [
         new(name + "_count", $"The number of {what}.", [new(count, labels)]),

@@ -27,8 +27,8 @@ public static partial class Browser
     [JSImport(Script + "onAddress")]
     public static partial void OnAddress([JSMarshalAs<JSType.Function>] Action changed);
 
-    /// <summary>Sets the handler for key presses. The handler receives the key and the id of the server or message that
-    /// has the keyboard focus. It returns whether it has handled the key.</summary>
+    /// <summary>Sets the handler for key presses. The handler's first argument is the key. The second is the id of the
+    /// focused element, which is a server or a message. The handler returns whether it has handled the key.</summary>
     [JSImport(Script + "onKey")]
     public static partial void OnKey(
         [JSMarshalAs<JSType.Function<JSType.String, JSType.String, JSType.Boolean>>] Func<string, string, bool> handle);
@@ -45,8 +45,8 @@ public static partial class Browser
     [JSImport(Script + "fetch")]
     public static partial Task<string> Fetch(string url, string method);
 
-    /// <summary>Cancels the web worker's current job, and starts a new job. The callback <paramref name="report"/>
-    /// receives each status update as a kind (<c>progress</c>, <c>done</c> or <c>failed</c>) and a text.</summary>
+    /// <summary>Cancels the web worker's current job, and starts a new job. For each status update, the callback
+    /// receives two arguments: the status (<c>progress</c>, <c>done</c> or <c>failed</c>) and a text.</summary>
     [JSImport(Script + "work")]
     public static partial void Work(string job, string address,
         [JSMarshalAs<JSType.Function<JSType.String, JSType.String>>] Action<string, string> report);

@@ -13,8 +13,8 @@ public sealed class Player
     /// dictionary also preserves the user's earlier runs.</summary>
     private readonly OrderedDictionary<Scenario, Moment> _starts = [];
 
-    /// <summary>The events that the run had before the user switched a protocol rule on or off. Switching a rule can
-    /// drop events from the run, so they are kept here in case the user switches back.</summary>
+    /// <summary>A backup of the run's events. When the user switches a protocol rule on or off, some events may
+    /// disappear from the run. If the user switches back, they are restored from this backup.</summary>
     private ImmutableArray<Move> _intended = [];
 
     public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.Start.Bug);
@@ -27,8 +27,8 @@ public sealed class Player
     /// <summary>The number of the step that the user has selected.</summary>
     public int At { get; set => field = Math.Clamp(value, 0, Run.Last.Number); }
 
-    /// <summary>The protocol rules that are or have been switched off. The web page shows them at the top of its list
-    /// of rules.</summary>
+    /// <summary>The protocol rules that the web page lists first. A rule is included if it is switched off now, or was
+    /// switched off earlier.</summary>
     public IReadOnlyList<string> ShownRules { get; private set; } = [];
 
     /// <summary>The tutorial that is open, or null.</summary>
@@ -77,9 +77,9 @@ public sealed class Player
         (Story, At) = (story, step);
     }
 
-    /// <summary>Makes the given event the next step of the run. If a tutorial is waiting for an answer, the event
-    /// counts as the answer. At other times, choosing an event that departs from the tutorial closes the
-    /// tutorial.</summary>
+    /// <summary>Carries out the event that the user has chosen as the run's next step. If a tutorial has asked the user
+    /// to choose an event, the tutorial stays open. If it hasn't asked, the tutorial closes when the user deviates from
+    /// its script.</summary>
     public void Choose(Move move)
     {
         if (IsAsked) Show(new(Now.After(move)!), Story);
@@ -99,8 +99,9 @@ public sealed class Player
         Note = $"{message.Text} now waits, and the other steps of the run come first.";
     }
 
-    /// <summary>Toggles a protocol rule, and replays the current run. If disabling the rule doesn't make this run fail,
-    /// returns a URL where the user can look for a run that does fail. Otherwise, returns null.</summary>
+    /// <summary>Switches a protocol rule on or off, and replays the current run. If the rule is now off and the run
+    /// still passes, returns a URL where the user can look for a failing run. In all other cases, returns
+    /// null.</summary>
     public string? Switch(string rule)
     {
         var (intended, shown) = (_intended, ShownRules);

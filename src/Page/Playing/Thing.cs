@@ -22,7 +22,7 @@ public sealed record Thing(int Node, int From = 0)
         (ChoiceKind.Restart, "R", "Restart"),
     ];
 
-    /// <summary>Reads the attribute <c>data-thing</c> of an element. Returns null for an empty text.</summary>
+    /// <summary>Parses the value of the HTML attribute <c>data-thing</c>. Returns null if the value is empty.</summary>
     public static Thing? Parse(string text) => text.Split('-') switch
     {
         [var node, var from] => new(int.Parse(node), int.Parse(from)),

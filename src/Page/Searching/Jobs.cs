@@ -26,8 +26,8 @@ public static partial class Jobs
         return $"{run}&note={Uri.EscapeDataString(result.Says)}";
     }
 
-    /// <summary>Starts to estimate how the risk of an invariant violation changes over the steps of a simulated run.
-    /// The parameter <c>address</c> identifies the run.</summary>
+    /// <summary>Starts estimating how likely each step of a simulated run is to lead to an invariant violation. The
+    /// parameter <c>address</c> identifies the run.</summary>
     [JSExport]
     public static void BeginOdds(string address) => _odds = Reports(Address.Parse(address)).GetEnumerator();
 

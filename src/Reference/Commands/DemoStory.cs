@@ -88,7 +88,8 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
             Interlocked.Increment(ref _settled);
         });
 
-    /// <summary>Waits until the brokers have responded to the given number of records.</summary>
+    /// <summary>Waits until the producer knows the result, success or failure, for the given number of
+    /// records.</summary>
     private async Task Settled(int count, Action<double> progress)
     {
         while (Volatile.Read(ref _settled) < count)

@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Reference.Commands;
 
-/// <summary>Notifies this process that it must stop when a signal such as SIGTERM arrives, or when standard input is
-/// closed.</summary>
+/// <summary>Detects requests to stop this process. A request is either a signal such as SIGTERM, or the end of standard
+/// input.</summary>
 /// <remarks>The end of standard input counts only if the command <c>cluster</c> started this process.</remarks>
 public sealed class Ending : IDisposable
 {

@@ -7,8 +7,8 @@ namespace Reference.Commands;
 /// <summary>Parses the numbers that users give in command-line options.</summary>
 public static class NumberRange
 {
-    /// <summary>Parses the value of a command-line option as a number. Reports an error if the number isn't between
-    /// <paramref name="least"/> and <paramref name="most"/>.</summary>
+    /// <summary>Parses the value of a command-line option as a number. Reports an error if the number is outside the
+    /// given range.</summary>
     public static T Read<T>(ArgumentResult argument, string option, T least, T most) where T : struct, INumber<T>
     {
         var text = argument.Tokens.Count > 0 ? argument.Tokens[0].Value : "";

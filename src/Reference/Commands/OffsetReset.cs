@@ -134,7 +134,7 @@ internal sealed class OffsetReset
             : throw new UserError($"--topic {text}: partitions must be numbers, as in {topic}:0,1"));
     }
 
-    /// <summary>Reads the offsets of a group from a CSV file. A line without the name of a group applies to every
+    /// <summary>Reads a consumer group's offsets from a CSV file. Lines that omit the group name apply to every
     /// group.</summary>
     private static Offsets Read(string path, string group)
     {

@@ -9,7 +9,8 @@ public static class Screen
     /// <summary>Whether the output goes to a terminal that understands colours.</summary>
     public static bool IsTerminal { get; } = !Console.IsOutputRedirected && AnsiConsole.Profile.Capabilities.Ansi;
 
-    /// <summary>Writes a line. On a terminal, the line gets the given style of the library Spectre.Console.</summary>
+    /// <summary>Writes a line to standard output. If the output is a terminal, the line is formatted with the given
+    /// Spectre.Console style.</summary>
     public static void Line(string text, string style = "default")
     {
         if (IsTerminal) AnsiConsole.MarkupLineInterpolated($"[{style}]{text}[/]");

@@ -5,7 +5,8 @@ using Reference.Deterministic.Runs;
 
 namespace Reference.Commands;
 
-/// <summary>Repeats and draws a failed run that the command <c>simulate</c> has saved.</summary>
+/// <summary>Replays a failed simulation run from a file written by the command <c>simulate</c>, and prints the run as
+/// text or as a diagram.</summary>
 internal static class SimulationReplay
 {
     /// <summary>Replays a failed simulation run from a file. Returns the exit code: 1 if the run still fails, and

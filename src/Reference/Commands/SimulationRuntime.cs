@@ -29,8 +29,8 @@ internal static class SimulationRuntime
     /// process.</summary>
     public static bool IsConfigured => Settings.All(s => Environment.GetEnvironmentVariable(s.Variable) is not null);
 
-    /// <summary>Runs this program in a child process, and returns the exit code. Environment variables that the user
-    /// has set keep their values.</summary>
+    /// <summary>Runs this program in a child process, and returns the exit code. The child gets environment variables
+    /// that tune .NET for simulations, unless the user has already set them.</summary>
     public static int Run(IEnumerable<string> arguments)
     {
         var start = new ProcessStartInfo(ClusterProcess.OwnProgram, arguments);

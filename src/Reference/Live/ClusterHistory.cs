@@ -31,8 +31,8 @@ internal sealed class ClusterHistory
         _entries.Add(new(moment, load, events, reading.All.ToDictionary(p => p.View.Name, p => p.Trace)));
     }
 
-    /// <summary>Returns the last cluster state that was recorded at or before the given time. A past state that the
-    /// user is viewing stays available even when other old states are discarded.</summary>
+    /// <summary>Returns the last cluster state that was recorded at or before the given time. If the result is a past
+    /// state, it is protected from being discarded while the user views it.</summary>
     public Entry At(long ms)
     {
         if (ms >= NewestMs) return _entries[^1];

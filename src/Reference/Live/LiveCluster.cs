@@ -24,8 +24,8 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
     private readonly long _startMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
-    /// <summary>The URL fragment that opens the view of the cluster. If users may kill processes, the fragment contains
-    /// the secret token that authorizes them.</summary>
+    /// <summary>The URL fragment that opens the view of the cluster. If the view lets users kill processes, the
+    /// fragment contains the secret token required to do so.</summary>
     public string Fragment => _token is null ? "#live" : $"#live?token={_token}";
 
     /// <summary>Whether a browser has ever asked for the state of the cluster.</summary>
@@ -73,8 +73,8 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
     private bool IsToken(string given) => _token is not null
         && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(given), Encoding.UTF8.GetBytes(_token));
 
-    /// <summary>Records the cluster's current state, unless a state was recorded very recently. Then calls
-    /// <paramref name="read"/> while holding the lock on the recorded states.</summary>
+    /// <summary>Adds the cluster's current state to the history, unless a state was added very recently. Then calls the
+    /// given function while the history is locked.</summary>
     private async Task<T> FromHistory<T>(Func<T> read)
     {
         WasWatched = true;

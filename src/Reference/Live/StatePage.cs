@@ -12,8 +12,8 @@ internal static class StatePage
 
     public static string PartitionName(JsonNode item) => $"{item["topic"]}-{item["partition"]}";
 
-    /// <summary>Reads the state of an ensemble server's transaction log from the JSON object
-    /// <c>broadcast</c>.</summary>
+    /// <summary>Parses the state of an ensemble server's transaction log. The input is the <c>broadcast</c> section of
+    /// the JSON that the server's admin port serves at <c>/state</c>.</summary>
     public static LogCopy History(int id, JsonNode broadcast)
     {
         var role = (string?)broadcast["phase"] != nameof(Phase.Broadcast) ? CopyRole.Waits

@@ -9,8 +9,8 @@ namespace Reference.Planning;
 public sealed record PartitionCosts(int Partitions, int OpenFiles, TimeSpan Unavailable, TimeSpan Latency,
     long ProducerBytes)
 {
-    /// <summary>The costs that grow with the number of partitions: open files, downtime after a crash, latency and
-    /// producer memory. Each entry has a label and a number format for printing.</summary>
+    /// <summary>Lists four costs that grow with the number of partitions: open files, downtime after a crash, latency
+    /// and producer memory. For each cost, the list gives the label and number format to print.</summary>
     public static readonly ImmutableArray<Cost> Kinds =
     [
         new("open files of a broker", "#,0", c => c.OpenFiles),

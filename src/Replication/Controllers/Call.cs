@@ -3,10 +3,10 @@ namespace Reference.Replication.Controllers;
 /// <summary>A client's request that waits for the controller's response.</summary>
 public abstract partial record Call : IFingerprinted;
 
-/// <summary>The goal of a client's request: either to create topics or partitions, or to delete topics.</summary>
+/// <summary>Says whether a client's request creates something (topics or partitions) or deletes topics.</summary>
 public enum TopicWish
 {
-    /// <summary>The client's request creates topics or adds partitions.</summary>
+    /// <summary>The client wants new topics or new partitions to exist.</summary>
     Present,
 
     /// <summary>The client's request deletes topics.</summary>

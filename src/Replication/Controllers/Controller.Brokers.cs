@@ -102,8 +102,9 @@ public partial class Controller
     protected virtual SetEntry ClearReport(RegisteredBroker broker) =>
         new(MetadataKey.Broker(broker.Id), Cleared(broker), broker.Version);
 
-    /// <summary>Returns a copy of a broker's registration without the warning that records may be lost. The copy names
-    /// its broker epoch, so that an accidental overwrite of a newer registration can be detected.</summary>
+    /// <summary>Returns a copy of a broker's registration with the "may have lost records" flag cleared. The copy
+    /// includes the broker epoch. If the copy accidentally overwrites a newer registration, the outdated epoch reveals
+    /// the mistake.</summary>
     protected static BrokerRegistration Cleared(RegisteredBroker broker) =>
         broker.Registration with { TailKept = true, Lost = LostLogs.None, ClearedFor = broker.Epoch };
 
@@ -113,8 +114,9 @@ public partial class Controller
         !s.Writes.Any(w => w is SettleTail m && m.Broker == id)
             && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.Known && !v.Busy));
 
-    /// <summary>Called after the controller has updated a broker's registration in ZooKeeper. If the update
-    /// accidentally overwrote a newer registration, the controller treats the broker as unregistered.</summary>
+    /// <summary>Called after the controller has updated a broker's registration in ZooKeeper. If the broker registered
+    /// again while the update was in flight, the update has overwritten the new registration. In that case, the
+    /// controller treats the broker as unregistered.</summary>
     [Rule("CTRL-REBOOT-4")]
     private Step OnTailSettled(ControllerState s, SettleTail m)
     {

@@ -97,9 +97,9 @@ public partial class Controller
     private static Step OnRemoved(ControllerState s, string name) =>
         DropTopic(s with { Deletions = s.Deletions.Remove(name) }, name);
 
-    /// <summary>Removes a topic from the controller's state after the topic's znode has disappeared. If there is a
-    /// request to delete the topic, the controller keeps the request in order to remove it from ZooKeeper
-    /// later.</summary>
+    /// <summary>Removes a topic from the controller's state after the topic's znode has disappeared. The controller
+    /// still remembers any request to delete this topic, because it must later remove that request from
+    /// ZooKeeper.</summary>
     private static Step DropTopic(ControllerState s, string name)
     {
         if (!s.Topics.TryGetValue(name, out var topic)) return Done(s);

@@ -58,9 +58,9 @@ public partial class Controller
     private PartitionState? Decide(ControllerState s, PartitionId id, PartitionView view) =>
         view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
 
-    /// <summary>Returns the first state of a new partition, or null if it has no live replica. The log is still empty,
-    /// so the live replicas form the ISR. A broker that reports possible data loss is left out, unless no other broker
-    /// can lead.</summary>
+    /// <summary>Chooses the first leader and ISR of a new partition. Returns null if no replica is live. The live
+    /// replicas normally form the ISR, because there are no records to copy yet. A broker that reports possible data
+    /// loss joins the ISR only if no other broker can lead.</summary>
     [Rule("CTRL-LEAD-2")]
     protected virtual PartitionState? FirstState(ControllerState s, PartitionView view)
     {
@@ -149,8 +149,8 @@ public partial class Controller
         return BrokerSet.Of(isr.Where(r => r == leader || (IsLive(s, r) && !s.Leaving.Contains(r))));
     }
 
-    /// <summary>Returns the replicas that are outside a partition's new ISR, but may still become leader. A replica
-    /// keeps this right on leaving the ISR if fewer than <c>min.insync.replicas</c> members remain.</summary>
+    /// <summary>Returns the replicas that are outside a partition's new ISR, but are still eligible to become leader.
+    /// If the ISR shrinks below <c>min.insync.replicas</c>, the removed replicas stay eligible.</summary>
     [Rule("CTRL-ELR-1")]
     protected virtual BrokerSet ElrUnder(ControllerState s, PartitionId id, BrokerId leader, BrokerSet isr,
         BrokerSet elr, BrokerSet nextIsr)
@@ -211,8 +211,9 @@ public partial class Controller
         return Read(again, m.Changes.Skip(culprit).Take(1).Select(c => MetadataKey.Partition(c.Partition)));
     }
 
-    /// <summary>Returns whether a change replaces a partition's leader. If so, the controller must start a new leader
-    /// epoch even if the change fails, because the old leader may have missed commands in the meantime.</summary>
+    /// <summary>Returns whether a change replaces a partition's leader. The old leader may miss commands while such a
+    /// change is being written to ZooKeeper. So the controller must start a new leader epoch even if the write
+    /// fails.</summary>
     [Rule("CTRL-BROKER-4")]
     private static bool ReplacesLeader(Change change, PartitionView view) =>
         view.State is { } old && old.Leader != change.State.Leader;

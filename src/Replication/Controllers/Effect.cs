@@ -1,7 +1,8 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>An action, such as a write to ZooKeeper, that a broker performs for its controller or registration state
-/// machine. The broker performs the actions in the order in which they were requested.</summary>
+/// <summary>An action that the broker must perform, such as a write to ZooKeeper. The controller and the broker's
+/// registration state machine both request such actions. The broker performs the actions in the order
+/// requested.</summary>
 public abstract partial record Effect : IFingerprinted;
 
 /// <summary>The broker sets a watch on each of the given znodes, even if the znode doesn't exist yet. When the znode
@@ -29,8 +30,8 @@ public sealed partial record List(MetadataKey Folder) : Effect
     public override string ToString() => $"list {Folder}";
 }
 
-/// <summary>The broker sends all operations to the ensemble in one transaction. The result arrives as the input
-/// <see cref="Wrote"/>. If one operation fails, nothing is written.</summary>
+/// <summary>The broker sends all operations to the ensemble in one transaction. If one operation fails, nothing is
+/// written. The broker reports the result to the state machine (see <see cref="Wrote"/>).</summary>
 /// <remarks>Several writes may be in flight. They take effect in order.</remarks>
 public sealed partial record Write(ImmutableArray<MetadataOperation> Operations) : Effect
 {

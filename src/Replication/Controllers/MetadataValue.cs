@@ -58,8 +58,8 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores the list in the extra key <c>lost</c>.</remarks>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
-    /// <summary>The broker epoch of the registration from which the controller meant to remove a report of lost data.
-    /// In a registration written by the broker itself, the value is <see cref="BrokerEpoch.Unknown"/>.</summary>
+    /// <summary>When the controller clears a registration's data-loss warning, it stores the expected broker epoch
+    /// here. The value is <see cref="BrokerEpoch.Unknown"/> if the broker itself wrote the registration.</summary>
     /// <remarks>The znode stores this epoch in the extra key <c>cleared_for</c>.</remarks>
     public BrokerEpoch ClearedFor { get; init; } = BrokerEpoch.Unknown;
 
@@ -95,8 +95,8 @@ public sealed partial record TopicOverrides(ImmutableSortedDictionary<string, st
     public override string ToString() => $"settings {{{string.Join(", ", Values.Select(v => $"{v.Key}={v.Value}"))}}}";
 }
 
-/// <summary>The content of a partition's <c>state</c> znode. The version number in <paramref name="State"/> is the
-/// znode's own version, so it isn't stored in the znode's data.</summary>
+/// <summary>The content of a partition's <c>state</c> znode. The state's version number isn't stored in the znode's
+/// data. It comes from the version that ZooKeeper maintains for every znode.</summary>
 public sealed partial record PartitionEntry(PartitionState State) : MetadataValue
 {
     /// <inheritdoc/>

@@ -21,7 +21,7 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public ImmutableSortedDictionary<PartitionId, PartitionOrder> Metadata { get; init; } =
         ImmutableSortedDictionary<PartitionId, PartitionOrder>.Empty;
 
-    /// <summary>Whether the broker hasn't acknowledged any metadata from this controller yet.</summary>
+    /// <summary>True until the broker acknowledges its first metadata update from this controller.</summary>
     public bool IsUntold { get; init; }
 
     /// <summary>Whether the controller must send a new list of all registered brokers to the broker.</summary>
@@ -42,7 +42,7 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     /// <summary>Queues a command that tells the broker to become a partition's leader or follower.</summary>
     public Outbox Order(PartitionOrder order) => this with { Orders = Orders.SetItem(order.Partition, Newer(order)) };
 
-    /// <summary>Adds the metadata of a partition to the requests for the broker.</summary>
+    /// <summary>Adds a partition's metadata to this outbox, so that the controller sends it later.</summary>
     public Outbox Tell(PartitionOrder order) => this with { Metadata = Metadata.SetItem(order.Partition, order) };
 
     /// <summary>Removes the request to which the broker has responded.</summary>
@@ -86,8 +86,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
             _ => false,
         };
 
-    /// <summary>Returns the command to queue for a partition. If an unsent command marks the partition as newly created
-    /// (<c>IsNew</c>), the replacement keeps that mark.</summary>
+    /// <summary>Prepares a command that will replace any unsent command for the same partition. If the unsent command
+    /// has the flag <c>IsNew</c>, the returned command has this flag too.</summary>
     private PartitionOrder Newer(PartitionOrder order) =>
         Orders.TryGetValue(order.Partition, out var older) && older.IsNew ? order with { IsNew = true } : order;
 }

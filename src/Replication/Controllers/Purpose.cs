@@ -24,7 +24,7 @@ public sealed partial record ChangeLeaders(ImmutableArray<Change> Changes) : Pur
 public sealed partial record CreateTopic(CallId Call, string Topic, TopicAssignment Assignment, TopicOverrides Settings)
     : Purpose;
 
-/// <summary>Marks a write to ZooKeeper that adds partitions to a topic.</summary>
+/// <summary>A write to ZooKeeper that adds partitions to a topic.</summary>
 public sealed partial record GrowTopic(CallId Call, string Topic) : Purpose;
 
 /// <summary>A write to ZooKeeper that creates a znode to request the deletion of a topic. The controller starts the
@@ -41,8 +41,8 @@ public sealed partial record RemoveTopic(string Topic, ImmutableArray<MetadataKe
 /// the write fails, the controller reads the notifications again.</summary>
 public sealed partial record TakeDown(MetadataKey From) : Purpose;
 
-/// <summary>Identifies a ZooKeeper write that clears a broker's "may have lost records" flag, so that the broker can
-/// lead and follow partitions again. The controller sends this write once the broker has left every ISR.</summary>
+/// <summary>A write to ZooKeeper that clears a broker's "may have lost records" flag. The controller sends this write
+/// once the broker has left every ISR. Afterwards, the broker can be a leader or a follower again.</summary>
 public sealed partial record SettleTail(BrokerId Broker, BrokerEpoch Epoch) : Purpose;
 
 /// <summary>Marks a pending ZooKeeper write from the time when this broker was still the controller. The broker ignores

@@ -8,7 +8,8 @@ public enum RegistrarPhase
     /// <summary>The broker isn't connected to the ensemble, but its earlier session may still be alive.</summary>
     Unconnected,
 
-    /// <summary>The broker reads the cluster id and its own registration.</summary>
+    /// <summary>The broker reads the cluster id from ZooKeeper, and checks whether a registration with its broker id
+    /// exists.</summary>
     Looking,
 
     /// <summary>The broker creates the cluster id.</summary>
@@ -27,7 +28,7 @@ public enum RegistrarPhase
     /// <summary>The broker is registered, and its current session owns the registration.</summary>
     Registered,
 
-    /// <summary>The broker can't register, and an operator must remove the cause.</summary>
+    /// <summary>The broker can't register because of a problem that an operator must fix.</summary>
     Refused,
 }
 
@@ -57,7 +58,7 @@ public enum RegistrarTrigger
     /// <summary>The broker has found its own registration from the current session.</summary>
     OwnFound,
 
-    /// <summary>The broker's registration may have changed, so the broker must read it again.</summary>
+    /// <summary>This broker must read its registration znode again, because the znode may have changed.</summary>
     Uncertain,
 
     /// <summary>Another broker still uses the same broker id, or the data folder belongs to another cluster.</summary>

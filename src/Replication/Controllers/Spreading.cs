@@ -12,8 +12,8 @@ public static class Spreading
         int replicas, Spread spread) =>
         From(brokers, 0, partitions, replicas, spread.Start % brokers.Length, spread.Shift % brokers.Length);
 
-    /// <summary>Chooses the brokers for partitions that are added to a topic. Returns the brokers of the added
-    /// partitions only.</summary>
+    /// <summary>Chooses the brokers that will store a topic's new partitions. The result doesn't include the topic's
+    /// existing partitions.</summary>
     [Rule("CTRL-SPREAD-1")]
     public static ImmutableArray<ImmutableArray<BrokerId>> More(ImmutableArray<BrokerId> brokers,
         ImmutableArray<ImmutableArray<BrokerId>> now, int count)

@@ -27,8 +27,8 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// <summary>Whether the partition needs a new leader epoch, because its leader may have restarted.</summary>
     public bool Refresh { get; init; }
 
-    /// <summary>The zxid of the transaction that last wrote the partition's state. A new controller resets this value
-    /// to 0 once it has loaded the cluster's metadata.</summary>
+    /// <summary>The zxid of the last write to the partition's state. This value is set only while a new controller
+    /// loads the cluster's metadata, and is 0 afterwards.</summary>
     public long WrittenIn { get; init; }
 
     /// <summary>Whether the controller should make the preferred replica the leader as soon as this replica can
@@ -85,8 +85,8 @@ public sealed partial record ControllerState : IFingerprinted
     /// <summary>The brokers that are about to stop.</summary>
     public BrokerSet Leaving { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The registered brokers that refuse connections from this broker. Unless this broker is the controller,
-    /// the set can contain only the controller.</summary>
+    /// <summary>The registered brokers that refuse connections from this broker. The controller tracks refusals from
+    /// all brokers. An ordinary broker tracks only refusals from the controller.</summary>
     public BrokerSet Doubted { get; init; } = BrokerSet.Empty;
 
     public ImmutableSortedDictionary<string, TopicView> Topics { get; init; } =

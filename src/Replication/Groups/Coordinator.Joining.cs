@@ -81,9 +81,9 @@ public partial class Coordinator
             : PutInPlace(s, group, former, i, i.NowMs)
                 .Then(after => PrepareRebalance(after, after.Groups[group.Name], i.NowMs));
 
-    /// <summary>Builds the log record that stores a group after a static member has restarted with a new member id. The
-    /// record supersedes the group's earlier records, so it also repeats any id changes that are still being
-    /// written.</summary>
+    /// <summary>Builds the log record that stores a group after a static member has restarted with a new member id.
+    /// Earlier restarts may still be waiting for their log writes. The new record supersedes those writes, so it
+    /// includes their member ids too.</summary>
     private static GenerationRecord WithNewIds(CoordinatorState s, Group group, JoinRequested i)
     {
         var earlier = s.Appends.Values.OfType<StoreReplacement>().Where(p => p.Group == i.Group).Select(p => p.Join);

@@ -5,8 +5,8 @@ namespace Reference.Replication.Groups;
 
 public partial class Coordinator
 {
-    /// <summary>Starts a rebalance, in which the coordinator waits for all members of the group to join again. If the
-    /// group was empty, the coordinator instead waits briefly for more members to arrive.</summary>
+    /// <summary>Starts a rebalance. Normally, the coordinator then waits for all members to join again. If the group
+    /// was empty, the coordinator waits briefly for more members to arrive.</summary>
     /// <remarks>Members that wait for a SyncGroup response get an error, and a full session timeout in which to join
     /// again (GROUP-BEAT-2).</remarks>
     [Rule("GROUP-REBALANCE-1")]
@@ -105,8 +105,8 @@ public partial class Coordinator
         Append(s.With(empty with { Unsaved = false }), new StoreEmpty(empty.Name),
             [Stored(empty, ImmutableSortedDictionary<string, Opaque>.Empty)]);
 
-    /// <summary>A new generation of the group starts, with one protocol and one group leader. Each member that has
-    /// joined gets a response.</summary>
+    /// <summary>Starts a new generation of the group. The coordinator chooses the group's leader and assignment
+    /// strategy, and responds to each member that has joined.</summary>
     [Rule("GROUP-REBALANCE-4")]
     protected virtual Step BeginGeneration(CoordinatorState s, Group group, long nowMs)
     {

@@ -77,8 +77,8 @@ public partial class Coordinator(GroupSettings settings)
             [new Append(number, records)]);
     }
 
-    /// <summary>Handles the commit of a change in the coordinator's log. The coordinator applies the change, and
-    /// responds to the client that requested it.</summary>
+    /// <summary>Called when a write to the coordinator's log has been committed. The coordinator updates its state, and
+    /// responds to the waiting client.</summary>
     [Rule("GROUP-APPEND-1")]
     protected virtual Step OnAppended(CoordinatorState s, Appended i)
     {

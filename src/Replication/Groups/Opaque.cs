@@ -23,8 +23,8 @@ public readonly struct Opaque(ImmutableArray<byte> bytes) : IEquatable<Opaque>, 
     public static bool operator !=(Opaque a, Opaque b) => !a.Equals(b);
 }
 
-/// <summary>One of a member's strategies for dividing partitions, with the topics that the member wants to
-/// read.</summary>
+/// <summary>A partition assignment strategy that a group member supports. <c>Metadata</c> encodes the topics that the
+/// member wants to read.</summary>
 public readonly partial record struct GroupProtocol(string Name, Opaque Metadata) : IFingerprinted;
 
 /// <summary>A partition of a topic. Partitions are sorted by topic name, and then by number.</summary>

@@ -60,8 +60,8 @@ public sealed partial record MoveLogStart(long Start) : ReplicaEffect
     public override string ToString() => $"log starts at {Start}";
 }
 
-/// <summary>The replica flushes its log to disk. The input <see cref="Replicas.Flushed"/> then reports which records
-/// are on disk. One such input can cover several flushes.</summary>
+/// <summary>Tells the broker to flush the replica's log to disk. The broker then reports which records are on disk
+/// (<see cref="Replicas.Flushed"/>). It may send a single report after several flushes.</summary>
 public sealed partial record Flush(long End) : ReplicaEffect
 {
     /// <inheritdoc/>

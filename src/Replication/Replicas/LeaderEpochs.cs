@@ -14,8 +14,8 @@ public readonly partial record struct EpochStart(LeaderEpoch Epoch, long StartOf
 /// <param name="EndOffset">The offset after the last record of this epoch, or −1 if the end is undefined.</param>
 public readonly partial record struct EpochEnd(LeaderEpoch Epoch, long EndOffset) : IFingerprinted
 {
-    /// <summary>The result of looking up a leader epoch that is later than every epoch in the log. The end of such an
-    /// epoch is unknown.</summary>
+    /// <summary>Means that the end of a leader epoch is unknown. A lookup returns this value if the requested epoch is
+    /// later than every epoch in the log.</summary>
     public static readonly EpochEnd Undefined = new(LeaderEpoch.None, -1);
 
     /// <inheritdoc/>

@@ -56,8 +56,8 @@ public sealed partial record Producers(ImmutableSortedDictionary<long, ProducerS
     /// producers.</summary>
     public static readonly Producers None = new(ImmutableSortedDictionary<long, ProducerState>.Empty);
 
-    /// <summary>Records a batch in the state of the producer that sent it. If the producer's epoch has changed, its
-    /// earlier batches are forgotten.</summary>
+    /// <summary>Adds a batch to the list of its producer's recent batches. If the producer's epoch has changed, the
+    /// list is cleared first.</summary>
     [Rule("REPL-IDEM-6")]
     public Producers With(ProducerBatch batch)
     {

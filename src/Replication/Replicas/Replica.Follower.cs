@@ -15,8 +15,8 @@ public partial class Replica
     protected virtual Step DropIncomplete(ReplicaState s) =>
         s.IsIncomplete ? BeginAnew(s with { IsIncomplete = false }, 0) : new(s, []);
 
-    /// <summary>Starts to find where a follower's log diverges from the leader's, by asking the leader where the
-    /// follower's last epoch ends. The follower deletes no records before it has the response.</summary>
+    /// <summary>A follower starts to compare its log with the leader's log. It asks the leader for the end offset of
+    /// the follower's last epoch. The follower deletes no records until the response arrives.</summary>
     [Rule("REPL-TRUNC-1")]
     protected virtual Step BeginTruncation(ReplicaState s) => s.Log.Epochs.Last == LeaderEpoch.None ? Agree(s) : Ask(s);
 
@@ -118,9 +118,9 @@ public partial class Replica
         return Receive(s, i.Batches).Then(next => Learn(next, i.HighWatermark, i.LogStart)).Then(FetchNext);
     }
 
-    /// <summary>Replaces the follower's log with a new log that starts at the first offset of a fetched batch. After a
-    /// DeleteRecords request, the leader's log may start inside a batch, but followers can append only whole
-    /// batches.</summary>
+    /// <summary>Discards the follower's log, and starts a new log where the fetched batch begins. This is needed
+    /// because followers can append only whole batches. After a DeleteRecords request, the leader's start offset may be
+    /// in the middle of a batch.</summary>
     [Rule("REPL-TRUNC-4")]
     private Step BeginAtBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
         BeginAnew(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
@@ -154,9 +154,8 @@ public partial class Replica
         return true;
     }
 
-    /// <summary>Appends fetched batches to the follower's log. If a batch has a new leader epoch, the follower records
-    /// the previous batch's end offset as the start of that epoch. The new batch itself may start later, because
-    /// compaction leaves gaps.</summary>
+    /// <summary>Appends fetched batches to the follower's log. If a batch has a new leader epoch, that epoch starts
+    /// where the previous batch ends. This holds even if compaction has left a gap between the two batches.</summary>
     private static Step Receive(ReplicaState s, ImmutableArray<Batch> batches)
     {
         if (batches.IsEmpty) return new(s, []);

@@ -29,7 +29,8 @@ public partial class Replica
         return verdict.Duplicate is { } first ? Repeat(s, i, first) : AppendBatch(Remember(s, batch), i);
     }
 
-    /// <summary>The leader remembers the batch that it is about to append.</summary>
+    /// <summary>Before the leader appends a batch, it adds the batch to the producer's state. The leader uses this
+    /// state to recognise duplicates.</summary>
     [Rule("REPL-IDEM-6")]
     protected virtual ReplicaState Remember(ReplicaState s, ProducerBatch batch) =>
         s with { Lead = s.Lead! with { Producers = s.Lead.Producers!.With(batch with { BaseOffset = s.Log.End }) } };

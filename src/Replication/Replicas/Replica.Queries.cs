@@ -59,7 +59,8 @@ public partial class Replica
     [Rule("REPL-READ-1")]
     public virtual long ReadableUpTo(ReplicaState s) => s.HighWatermark;
 
-    /// <summary>Returns the offset up to which retention and DeleteRecords requests can delete records.</summary>
+    /// <summary>Returns the offset below which records may be deleted, either by the retention policy or by a
+    /// DeleteRecords request.</summary>
     [Rule("REPL-READ-3")]
     public virtual long DeletableUpTo(ReplicaState s) => s.HighWatermark;
 

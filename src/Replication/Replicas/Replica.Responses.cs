@@ -78,8 +78,8 @@ public partial class Replica
     private static Step RefuseProduce(ReplicaState s, ProduceReceived i, ReplicaError error) =>
         new(s, i.Acks == Acks.None ? [] : [new AnswerProduce(i.Token, error, -1)], Ignored: $"refused: {error}");
 
-    /// <summary>Responds to the first <paramref name="count"/> produce requests in <paramref name="waiting"/>. The
-    /// parameter <paramref name="rest"/> must be the leader's state without those requests.</summary>
+    /// <summary>Responds to the given number of waiting produce requests, oldest first. The parameter <c>rest</c> must
+    /// be the leader's state after those requests have been removed.</summary>
     private static Step Respond(Step step, Sequence<Waiter> waiting, int count, ReplicaError error, Leadership rest)
     {
         var before = step.Effects.Length;

@@ -85,8 +85,9 @@ public partial class Replica
         return new Step(next, effects.ToImmutable()).Then(ForgetEligible).Then(Advance);
     }
 
-    /// <summary>A leader has restarted in the same leader epoch, so it reads the partition state from the metadata
-    /// store. Until the store responds, the leader assumes that every replica may be in the ISR.</summary>
+    /// <summary>Called when a leader has restarted and its leader epoch hasn't changed. The leader reads the partition
+    /// state from the metadata store. Until the store responds, the leader assumes that every replica may be in the
+    /// ISR.</summary>
     /// <remarks>Before the restart, the leader may have written a larger ISR than the controller knows.</remarks>
     [Rule("REPL-LEAD-3")]
     protected virtual Step Resume(ReplicaState s, long nowMs) =>

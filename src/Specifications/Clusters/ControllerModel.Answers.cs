@@ -43,8 +43,8 @@ internal sealed partial class ControllerModel
             && _brokers.All(broker => broker.AwaitsRetry || !broker.LacksNewsOf(wish.Topic));
     }
 
-    /// <summary>Records <c>result</c> for each topic in a client's request that matches the given predicate. Skips
-    /// topics that already have a result.</summary>
+    /// <summary>Records <c>result</c> for some of the topics in a client's request. The predicate <c>isMeant</c>
+    /// selects the topics. Topics that already have a result are skipped.</summary>
     private void Decide(CallId call, Func<Wish, bool> isMeant, ErrorCode result)
     {
         foreach (var wish in _calls.GetValueOrDefault(call, []).Where(wish => wish.Result is null && isMeant(wish)))

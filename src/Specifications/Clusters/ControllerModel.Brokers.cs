@@ -14,8 +14,8 @@ internal sealed partial class ControllerModel
     private ImmutableArray<KnownBroker> _brokers = [];
     private BrokerSet _unreachable = [];
 
-    /// <summary>A broker reports lost data in its registration znode, and the controller later clears the report. This
-    /// map holds each broker's epoch at the time when the controller last tried to do so.</summary>
+    /// <summary>The controller clears the data-loss reports that brokers write into their registration znodes. For each
+    /// broker, this map holds the broker epoch in which the controller last tried to clear a report.</summary>
     private ImmutableDictionary<BrokerId, BrokerEpoch> _clearedIn = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
 
     private KnownBroker? Find(BrokerId id)

@@ -11,8 +11,8 @@ internal sealed partial class ControllerModel
 
     private ImmutableArray<Request> _unanswered = [];
 
-    /// <summary>The ZooKeeper writes that create, extend or delete topics. The controller must send them in reaction to
-    /// the current input.</summary>
+    /// <summary>The ZooKeeper writes that the controller must send in its current step to create, extend or delete
+    /// topics.</summary>
     private ImmutableArray<Request> _topicWrites = [];
 
     /// <summary>A request from the controller to ZooKeeper. <c>Effect</c> holds the read or write, or null if the

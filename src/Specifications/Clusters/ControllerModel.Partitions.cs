@@ -52,8 +52,9 @@ internal sealed partial class ControllerModel
             : election.Next(p.State, p.Reasons, p.Preferred);
     }
 
-    /// <summary>Returns whether the controller leaves brokers in a new partition's ISR for now, although they are
-    /// shutting down. This delay is allowed only if all brokers in the ISR are shutting down (CTRL-LEAD-2).</summary>
+    /// <summary>Returns whether the controller has postponed removing brokers from a new partition's ISR during their
+    /// shutdown. The controller may postpone the removal only if all brokers in the ISR are shutting down
+    /// (CTRL-LEAD-2).</summary>
     private bool IsPostponed(KnownPartition p) =>
         p.State is { Version: 0, Isr.Count: > 1 } first && first.Isr.IsSubsetOf(_stopping)
         && !_actual.OfType<Write>().Any(write => write.Operations.Any(o => o.Key == Znodes.State(p.Id)));

@@ -25,9 +25,9 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Expects the controller to answer a broker's shutdown request once the new states of the broker's
-    /// partitions are stored. The answer may be delayed while the controller reads the state of a partition that is
-    /// being created or deleted.</summary>
+    /// <summary>Checks that the controller answers each broker's shutdown request. The answer is due once the new
+    /// states of the broker's partitions are stored. If one of these partitions is being created or deleted, the
+    /// controller may finish reading that partition's state first.</summary>
     private void RequireShutdownAnswers()
     {
         foreach (var request in _shutdowns)

@@ -20,8 +20,8 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
 
     public bool IsActive => Phase == ControllerPhase.Active;
 
-    /// <summary>Returns a copy of this model that has processed the input. The result <c>Broken</c> is set if the
-    /// controller's actual <c>step</c> violates the specification.</summary>
+    /// <summary>Applies an input to a copy of this model, and compares the result with the controller's actual step.
+    /// Returns the copy and the violated requirement, if any.</summary>
     public (ControllerModel Model, Broken? Broken) After(Input input, Step<ControllerState, Effect> step)
     {
         var next = (ControllerModel)MemberwiseClone();

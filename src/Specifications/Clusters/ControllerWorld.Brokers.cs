@@ -9,8 +9,8 @@ public sealed partial class ControllerWorld
     private static readonly Requirement ReportsArrive = new("CTRL-REBOOT-4",
         "when the controller first accepts a registration, the broker's report of lost records is unchanged");
 
-    /// <summary>The broker registrations that the controller hasn't added to its state yet. Each is kept as the broker
-    /// originally wrote it to ZooKeeper.</summary>
+    /// <summary>The registrations that brokers have written to ZooKeeper, but that the controller hasn't added to its
+    /// state yet. Later changes in ZooKeeper don't affect these copies.</summary>
     private ImmutableDictionary<BrokerEpoch, BrokerRegistration> _unseen =
         ImmutableDictionary<BrokerEpoch, BrokerRegistration>.Empty;
 

@@ -53,8 +53,8 @@ public sealed partial class ControllerWorld
         });
     }
 
-    /// <summary>Gives the controller several inputs before ZooKeeper has responded to its pending request. This tests
-    /// that the controller forgets none of them when it next updates a partition.</summary>
+    /// <summary>Gives the controller several inputs while it waits for a response from ZooKeeper. The controller's next
+    /// update of a partition must take all of these inputs into account.</summary>
     private void OvertakeEnsemble()
     {
         for (var rounds = Dice.AnyOf(0, 0, 3); rounds > 0; rounds--)
@@ -63,8 +63,8 @@ public sealed partial class ControllerWorld
         foreach (var id in Random.Replicas(Dice.Below(3))) Give(new ConnectionRefused(id, EpochOf(id)));
     }
 
-    /// <summary>Tests how a broker handles unexpected input. First sends the broker requests that only the controller
-    /// can serve, whatever the broker's role. Then sends it a response that matches no pending request.</summary>
+    /// <summary>Tests how a broker handles unexpected input. First, the broker receives requests for the controller,
+    /// even if it isn't the controller. Then it receives a response that matches no pending request.</summary>
     private void SendUnexpectedInput()
     {
         AskAboutTopics();

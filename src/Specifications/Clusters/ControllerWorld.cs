@@ -48,7 +48,8 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
     /// through more elections.</summary>
     private bool _deletesTopics;
 
-    /// <summary>On average, one in this many broker restarts loses records in the current run.</summary>
+    /// <summary>Controls how often a restarting broker loses records in the current run. The higher the number, the
+    /// rarer the losses.</summary>
     private int _lossRarity;
 
     /// <inheritdoc/>

@@ -4,8 +4,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies how a broker registers in ZooKeeper (CTRL-REG). After each read from ZooKeeper, the broker must
-/// take the next step towards a registration that belongs to its current session.</summary>
+/// <summary>Specifies how a broker registers in ZooKeeper (CTRL-REG). The broker's goal is to be registered with its
+/// current session. After each read from ZooKeeper, the broker must take the next step towards this goal.</summary>
 /// <param name="cluster">The cluster id in the broker's data folder, or null for a new folder.</param>
 /// <param name="report">The registration that the broker must create.</param>
 internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster, BrokerRegistration report)

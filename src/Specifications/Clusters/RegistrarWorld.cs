@@ -125,9 +125,9 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
         Give(new AlarmRang(new RegistrationDue()));
     }
 
-    /// <summary>Simulates a random change to the broker's registration znode. The znode is deleted, or a second broker
-    /// registers with the same id, or the controller clears the broker's report of lost records. The controller's write
-    /// sometimes carries an outdated broker epoch.</summary>
+    /// <summary>Simulates a random change to the broker's registration znode. The znode may be deleted, or a second
+    /// broker may register with the same id. The controller may also remove the znode's warning about lost records,
+    /// sometimes using an outdated broker epoch.</summary>
     private void ChangeRegistration()
     {
         if (_ensemble[Own] is { Value: BrokerRegistration old, Czxid: var epoch })

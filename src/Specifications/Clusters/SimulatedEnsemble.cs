@@ -23,7 +23,8 @@ internal sealed record SimulatedEnsemble
 
     private ImmutableArray<MetadataKey> Watches { get; init; } = [];
 
-    /// <summary>The znodes that have been read so far for the client's oldest pending request.</summary>
+    /// <summary>The partial result of the client's oldest pending request: the znodes that the ensemble has read so
+    /// far.</summary>
     private ImmutableArray<MetadataEntry> PartlyRead { get; init; } = [];
 
     public MetadataNode? this[MetadataKey key] => Store.Read(key).Node;

@@ -3,8 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies which new topics and partitions of one request are allowed, and which brokers store them
-/// (CTRL-TOPIC, CTRL-SPREAD-1).</summary>
+/// <summary>Specifies how the controller validates a request for new topics or partitions. Also specifies which brokers
+/// store the new partitions (CTRL-TOPIC, CTRL-SPREAD-1).</summary>
 internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray<BrokerId> brokers)
 {
     /// <summary>The value that a client sends to ask for the default number of partitions or replicas.</summary>
@@ -17,8 +17,8 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
     /// <summary>The names of the existing topics.</summary>
     public List<string> Names { get; init; } = [];
 
-    /// <summary>The replica lists of all partitions. New partitions are included as soon as they pass
-    /// validation.</summary>
+    /// <summary>For each partition, the brokers that store its replicas. A new partition is added to this list as soon
+    /// as its creation is approved.</summary>
     public List<ImmutableArray<BrokerId>> Partitions { get; init; } = [];
 
     /// <summary>The number of new partitions approved so far for the current client request, across all its
@@ -91,9 +91,9 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
         return ErrorCode.None;
     }
 
-    /// <summary>Assigns replicas to brokers in round-robin order. Each partition's first replica goes to the next
-    /// broker in <c>brokers</c>. Whenever that list wraps around, the remaining replicas shift by one more
-    /// broker.</summary>
+    /// <summary>Assigns replicas to brokers in round-robin order. The first replicas of consecutive partitions go to
+    /// consecutive brokers. After each pass through the broker list, the gap between a partition's first replica and
+    /// its other replicas grows by one broker.</summary>
     private IEnumerable<ImmutableArray<BrokerId>> RoundRobin(int from, int to, int size, Spread spread)
     {
         for (var number = from; number < to; number++)

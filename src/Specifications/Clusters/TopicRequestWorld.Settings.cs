@@ -2,8 +2,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Checks that settings have the specified defaults, and that random requests to change a topic's settings
-/// have the specified results.</summary>
+/// <summary>Checks two things against the specification: the default settings, and the results of random requests to
+/// change a topic's settings.</summary>
 public sealed partial class TopicRequestWorld
 {
     private static readonly Requirement Defaults = new("CTRL", "the controller's settings have the specified defaults");

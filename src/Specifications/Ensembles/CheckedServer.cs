@@ -15,8 +15,8 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
 
     public Taken LastStep { get; private init; }
 
-    /// <summary>The snapshot event that the simulation can give the server next. It is <c>SnapshotTaken</c> while a
-    /// snapshot is being written, and otherwise <c>SnapshotWanted</c>.</summary>
+    /// <summary>Returns the input <c>SnapshotTaken</c> if the server is writing a snapshot, and otherwise the input
+    /// <c>SnapshotWanted</c>. The simulation uses these inputs to finish or start a snapshot.</summary>
     public Input NextSnapshotInput => Snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
     /// <summary>Creates a server from the data on a disk. The server's first input must be <see

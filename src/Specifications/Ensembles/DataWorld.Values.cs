@@ -47,8 +47,8 @@ internal sealed partial class DataWorld
         byte Bit() => (byte)Dice.Below(2);
     }
 
-    /// <summary>Builds a test value for each type that has a handwritten <c>Equals</c> method. Each value depends on
-    /// all the given bytes.</summary>
+    /// <summary>Builds one test object for each type that has a handwritten <c>Equals</c> method. Changing any byte of
+    /// <c>parts</c> changes all the objects.</summary>
     private static object[] ValuesOf(ImmutableArray<byte> parts) =>
     [
         new Payload(parts.ToArray()),

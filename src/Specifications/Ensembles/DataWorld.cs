@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Compares ZAB's data types with plain lists and numbers. The simulation makes random writes to a disk, and
-/// looks up zxids in the history on that disk.</summary>
+/// <summary>Checks that ZAB's data types behave like a simple model made of lists and numbers. The simulation makes
+/// random writes to a disk, and then searches the stored history for zxids.</summary>
 internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorld>
 {
     private const string SnapshotIsAhead = "a snapshot is ahead of the log", ManyEpochs = "a log has several epochs";

@@ -42,8 +42,8 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
     private Notification Agreement() => Ballot(receiver.Vote, receiver.Round,
         receiver.Vote.Candidate.Value == sender ? Standing.Leading : Standing.Looking);
 
-    /// <summary>Returns an election message that tells the receiver that one of its peers is already the
-    /// leader.</summary>
+    /// <summary>Returns an election message that names an existing leader. The named leader is never the receiver of
+    /// the message.</summary>
     private Notification ReportOfLeader()
     {
         var leader = receiver.Others.Last();

@@ -30,8 +30,8 @@ internal sealed partial class ServerModel
         Require(new Persist(write));
     }
 
-    /// <summary>Records that the disk has completed <c>count</c> writes. The server doesn't acknowledge a write if it
-    /// has changed its role, such as leader or follower, since starting that write (ZAB-DISK-2).</summary>
+    /// <summary>Records that the disk has completed <c>count</c> writes. If the server's role (such as leader or
+    /// follower) changed during a write, the server doesn't acknowledge that write (ZAB-DISK-2).</summary>
     private void FinishWrites(int count)
     {
         var finished = Unfinished[..count];

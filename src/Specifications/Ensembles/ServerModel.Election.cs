@@ -75,8 +75,8 @@ internal sealed partial class ServerModel
         else if (Standing == Standing.Looking && ballot.Standing == Standing.Looking) CompareVotes(from, ballot);
     }
 
-    /// <summary>Compares a received vote with this server's vote, and keeps the better one (ZAB-ELECT-4). Votes from
-    /// earlier election rounds are discarded, including the server's own.</summary>
+    /// <summary>Compares a received vote with this server's vote, and keeps the better one (ZAB-ELECT-4). If the two
+    /// votes are from different election rounds, the older vote is discarded.</summary>
     private void CompareVotes(int from, Notification ballot)
     {
         (int Round, Vote Vote) heard = (ballot.Round, ballot.Vote);
@@ -124,8 +124,8 @@ internal sealed partial class ServerModel
         if (HasEnoughVotes) BeginTerm(self);
     }
 
-    /// <summary>Discards the votes that this server received in an election. If the server has won, it keeps its
-    /// supporters' votes until it has chosen the new epoch (ZAB-ELECT-9).</summary>
+    /// <summary>Discards the votes that this server received in an election. As an exception, the winner keeps its
+    /// supporters' votes until the new epoch is chosen (ZAB-ELECT-9).</summary>
     private void ForgetVotes() => Ballots = Leads && Term.Epoch == 0
         ? Ballots.RemoveRange(SendersOf(ballot => !ElectsThisServer(ballot)))
         : Ballots.Clear();

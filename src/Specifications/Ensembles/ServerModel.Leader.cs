@@ -53,8 +53,9 @@ internal sealed partial class ServerModel
         if (message is AckEpoch && IsEpochRefused()) EndTerm();
     }
 
-    /// <summary>Returns whether the leader must give up its proposed epoch (ZAB-DISC-9). It must if a quorum has
-    /// responded to NEWEPOCH, but the epoch can't win a quorum even with the outstanding responses.</summary>
+    /// <summary>Returns whether the leader must give up its proposed epoch (ZAB-DISC-9). The result is true if a quorum
+    /// has responded to NEWEPOCH, and the epoch would lack a majority even if all remaining followers accepted
+    /// it.</summary>
     private bool IsEpochRefused()
     {
         var voters = Followers(MayVote).ToLookup(follower => DialogWith(follower).Has<AckEpoch>());

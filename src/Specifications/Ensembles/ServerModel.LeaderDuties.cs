@@ -21,8 +21,9 @@ internal sealed partial class ServerModel
         if (IsQuorum(synchronized)) DoBroadcastDuties();
     }
 
-    /// <summary>Commits transactions and lets the followers serve clients, once a quorum has the leader's history on
-    /// disk (ZAB-SYNC-11, ZAB-SYNC-12, ZAB-BCAST-5).</summary>
+    /// <summary>The leader commits transactions and tells its followers to serve clients (ZAB-SYNC-11, ZAB-SYNC-12,
+    /// ZAB-BCAST-5). This method runs only after a quorum has stored the leader's transaction history on
+    /// disk.</summary>
     private void DoBroadcastDuties()
     {
         if (!Term.ServesClients) ApplyUpTo(Log.Last);

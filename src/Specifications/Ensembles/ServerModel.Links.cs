@@ -53,8 +53,8 @@ internal sealed partial class ServerModel
         Require(new Send(new(to), message));
     }
 
-    /// <summary>Records a message between a leader and its follower. Messages before the follower's CEPOCH aren't
-    /// recorded.</summary>
+    /// <summary>Records a message between a leader and its follower. The recording starts with the follower's CEPOCH
+    /// message, and earlier messages are left out.</summary>
     private void Record(int peer, Message message)
     {
         if (message is CEpoch || Term.Dialogs.ContainsKey(peer))

@@ -2,7 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Records what has happened since a server began to lead, or to follow its present leader.</summary>
+/// <summary>Records what has happened during a server's current term. A term begins when the server becomes the leader
+/// or starts to follow a leader.</summary>
 internal sealed record Term
 {
     /// <summary>The empty <c>Term</c>, used while a server is neither a leader nor a follower.</summary>
@@ -27,8 +28,8 @@ internal sealed record Term
     /// <summary>The accepted epochs that followers have reported to the leader.</summary>
     public ImmutableArray<int> ReportedEpochs { get; init; } = [];
 
-    /// <summary>The voting followers that have accepted the leader's epoch with an ACKEPOCH message. Followers that had
-    /// accepted the same epoch before don't count. A follower stays in this list even if it disconnects.</summary>
+    /// <summary>The voting followers that have accepted the leader's epoch with an ACKEPOCH message. A follower is
+    /// added only if the epoch was new to it. A follower stays in this list even if it disconnects.</summary>
     public ImmutableArray<int> Promised { get; init; } = [];
 
     /// <summary>The voting followers that have acknowledged NEWLEADER, even if their links broke later.</summary>

@@ -1,7 +1,7 @@
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Computes with zxids as plain numbers, so that the specification doesn't depend on the code under
-/// test.</summary>
+/// <summary>Helper functions for zxids that are stored as plain numbers. The executable specification uses these
+/// functions, so that it doesn't depend on the code under test.</summary>
 internal static class Zxids
 {
     private const long PerEpoch = 1L << 32;

@@ -21,8 +21,8 @@ internal sealed record FollowerModel(BrokerId Broker, long? TrustedAtMs,
     public bool WasCaughtUpSince(long timeMs) => TrustedAtMs >= timeMs
         || Enumerable.Range(0, Fetches.Length).Any(at => Fetches[at].Request.NowMs >= timeMs && WasCaughtUpAt(at));
 
-    /// <summary>Returns whether the follower was caught up at <c>Fetches[at]</c>. This is true if that fetch or the
-    /// next one starts at or beyond <c>Fetches[at].LeaderEnd</c>, the leader's end offset at the time.</summary>
+    /// <summary>Returns whether the follower was caught up at the time of the given fetch. The follower counts as
+    /// caught up if this fetch or the next one starts at or after the offset <c>Fetches[at].LeaderEnd</c>.</summary>
     private bool WasCaughtUpAt(int at) =>
         Fetches.Skip(at).Take(2).Any(fetch => fetch.Request.Offset >= Fetches[at].LeaderEnd);
 }

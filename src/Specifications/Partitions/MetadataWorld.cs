@@ -4,8 +4,9 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Tests the types for broker sets, ids and leader epoch lists against plain collections and numbers. They
-/// need their own test, because a bug in them could affect the replica and its specification alike.</summary>
+/// <summary>Tests the types that represent ids, sets of brokers and lists of leader epochs. Each type must behave like
+/// a plain number or collection. The replica and its specification share these types, so comparing the two could miss a
+/// bug.</summary>
 internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<MetadataWorld>
 {
     private const int Brokers = 5;

@@ -43,8 +43,9 @@ internal sealed partial class OneReplicaWorld
         Give(new AlarmRang(timer, _nowMs));
     }
 
-    /// <summary>Finishes the simulated log flush in progress, or starts one if there is none. A flush can start without
-    /// a request from the replica, as when a real broker flushes a full segment.</summary>
+    /// <summary>Finishes the current flush of the simulated log. If no flush is in progress, starts one, even if the
+    /// replica hasn't asked for it. Real brokers also start flushes on their own, for example when a segment is
+    /// full.</summary>
     private void ContinueFlush()
     {
         if (_host.FlushingTo is not { } offset)

@@ -88,8 +88,8 @@ internal sealed partial class OneReplicaWorld
         Report(EpochsAreSpecified.SameItems(history, _model.Log.EmptyEpoch is null ? stored : disk.Epochs));
     }
 
-    /// <summary>Checks that the replica isn't stuck. If its log needs flushing, it must have requested a flush.
-    /// Otherwise, if it is a follower, it must have sent its next request to the leader.</summary>
+    /// <summary>Checks that the replica isn't stuck. A replica whose log needs flushing must have requested a flush. A
+    /// follower whose log needs no flushing must have sent its next request to the leader.</summary>
     private void CheckProgress()
     {
         var willFlush = _host.WantsFlush || _host.FlushingTo == _host.Disk.End;

@@ -6,7 +6,8 @@ namespace Reference.Specifications.Partitions;
 /// (REPL-IDEM).</summary>
 internal sealed class ProducerModel(ImmutableArray<ProducerBatch> log, long producerId)
 {
-    /// <summary>The number of batches that a producer can have in flight, and can therefore send again.</summary>
+    /// <summary>The maximum number of batches that a producer can have in flight. The producer may resend any of these
+    /// batches.</summary>
     public const int MaxInFlight = 5;
 
     private const long SequenceNumbers = 1L << 31;

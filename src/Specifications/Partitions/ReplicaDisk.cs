@@ -15,7 +15,7 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
 {
     public static ReplicaDisk EmptyAt(long offset) => new(offset, offset, offset, 0, [], []);
 
-    /// <summary>Returns what a starting broker reads from the files.</summary>
+    /// <summary>Returns the log state that a starting broker would read from this simulated disk.</summary>
     public ReplicaLog Read() => new(LeaderEpochs.Of([.. Epochs]), Start, End, Flushed, Checkpoint);
 
     public LogModel ToModel() =>

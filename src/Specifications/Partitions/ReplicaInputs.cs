@@ -36,7 +36,7 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
 
     public StopTold Stop() => new(AnyEpoch(), Delete: dice.OneIn(4));
 
-    /// <summary>Returns a response of the metadata store to the given request.</summary>
+    /// <summary>Generates a random response that the metadata store might send for the given request.</summary>
     public ReplicaInput StoreResponse(ReplicaEffect? request)
     {
         if (request is ReadState || (request is null && dice.OneIn(3))) return new StateRead(Epoch(), StoredState());
@@ -44,15 +44,16 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
         return dice.OneIn(3) ? new IsrWriteFailed(Epoch()) : new IsrWritten(Epoch(), version + 1);
     }
 
-    /// <summary>Returns a leader epoch for a request. This is usually the replica's current epoch.</summary>
+    /// <summary>Picks a random leader epoch to put into a test request. Most calls return the replica's current
+    /// epoch.</summary>
     public LeaderEpoch Epoch() => Usually(model.Epoch, AnyEpoch());
 
     /// <summary>Picks a random leader epoch from the replica's log, and may add or subtract 1.</summary>
     public LeaderEpoch EpochInLog() =>
         Near(Log.Records.IsEmpty || dice.OneIn(4) ? Log.LastEpoch : dice.AnyIn(Log.Records));
 
-    /// <summary>Returns an offset near the log's start, the log's end, the high watermark, or the start of the leader's
-    /// epoch.</summary>
+    /// <summary>Returns a random offset near one of four boundaries: the log's start, the log's end, the high
+    /// watermark, or the start of the leader's epoch.</summary>
     public long Offset() => dice.Near(dice.AnyOf(Log.Start, model.Committed, model.EndAtElection, Log.End));
 
     private PartitionState? StoredState()

@@ -12,7 +12,7 @@ internal sealed partial record ReplicaModel
     /// <summary>The value of replica.lag.time.max.ms.</summary>
     public const long MaxLagMs = 4;
 
-    /// <summary>The broker that stores the replica.</summary>
+    /// <summary>The id of the broker on which the modeled replica runs.</summary>
     public static readonly BrokerId Me = new(1);
 
     private long _checkpoint;

@@ -16,9 +16,9 @@ internal static class EffectComparison
 
     private enum Receiver { Client, Server, Timer, Zab }
 
-    /// <summary>Creates a simplified proposal that shows only whether a write succeeds, or why it fails. Every
-    /// successful write is represented by the no-op <c>Barrier</c>. The write's changes to znodes are checked
-    /// separately.</summary>
+    /// <summary>Creates a simplified proposal for a client's write. The proposal contains the error if the write was
+    /// refused, and otherwise the no-op <c>Barrier</c>. The write's changes to znodes are left out, because they are
+    /// checked separately.</summary>
     public static Propose Proposal(Header header, Fail? refusal) =>
         new(new(header, (Operation?)refusal ?? new Barrier()));
 

@@ -109,7 +109,7 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         : new GetChildrenRequest(Path(), !dice.OneIn(3), dice.OneIn(2));
 
     /// <summary>Creates a random SetWatches request, which a client sends after reconnecting. To test boundary cases,
-    /// the method picks a znode and uses the zxid of its last change, plus or minus at most 1.</summary>
+    /// the zxid in the request is within 1 of the zxid at which a random znode last changed.</summary>
     private SetWatchesRequest SetWatches()
     {
         var (path, znode) = dice.AnyIn(data.Znodes);

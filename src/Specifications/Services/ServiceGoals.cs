@@ -3,7 +3,8 @@ using static Reference.Coordination.ErrorCode;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>The situations that the runs of <see cref="SpecifiedService"/> must reach.</summary>
+/// <summary>The coverage goals of the simulation <see cref="SpecifiedService"/>. Each goal is something that must
+/// happen in at least one run, such as the expiry of a session.</summary>
 internal static class ServiceGoals
 {
     private const string

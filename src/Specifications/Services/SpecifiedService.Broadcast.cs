@@ -14,8 +14,8 @@ internal sealed partial class SpecifiedService
 
     private ImmutableArray<LogEntry> _log = [];
 
-    /// <summary>The transaction log for the servers under test. Each transaction corresponds to one entry in the
-    /// specification's log.</summary>
+    /// <summary>The transaction log that the servers under test apply. The specification keeps a separate log, with one
+    /// entry for each of these transactions.</summary>
     private ImmutableArray<Transaction> _transactions = [Empty];
 
     /// <summary>The index of the last committed entry of the log.</summary>

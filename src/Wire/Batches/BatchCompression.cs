@@ -50,8 +50,8 @@ public static class BatchCompression
     public static byte[] Change(RecordBatch batch, Compression codec, int maxBytes) =>
         Build(batch, batch.Count, codec, Decompression.All(batch, maxBytes));
 
-    /// <summary>Creates a batch from new records and the header of another batch. Offsets, timestamps, leader epoch and
-    /// producer stay the same.</summary>
+    /// <summary>Creates a batch with new records. The header's offsets, timestamps, leader epoch and producer are
+    /// copied from an existing batch.</summary>
     /// <param name="batch">The batch whose header is copied.</param>
     /// <param name="count">The number of new records.</param>
     /// <param name="codec">The codec that compresses the new records.</param>

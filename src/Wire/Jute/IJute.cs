@@ -40,8 +40,8 @@ public interface IJute
 /// <summary>A record of ZooKeeper's protocol.</summary>
 public interface IRecord
 {
-    /// <summary>Passes each field of the record to <c>jute</c>, in the order in which the fields are sent. Depending on
-    /// its type, <c>jute</c> reads the field, writes it or measures its size.</summary>
+    /// <summary>Passes each field of the record to <c>jute</c>, in the order in which the fields are sent. The type
+    /// <c>TJute</c> determines whether the fields are read, written or measured.</summary>
     void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct;
 }
 

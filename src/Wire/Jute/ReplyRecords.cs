@@ -113,8 +113,8 @@ public struct NamesAndStat : IRecord
     }
 }
 
-/// <summary>The response to <c>getAllChildrenNumber</c>, or the error code of one operation in a <c>multi</c>
-/// request.</summary>
+/// <summary>A record that contains a single integer. In the response to <c>getAllChildrenNumber</c>, the integer is a
+/// count of znodes. In the response to <c>multi</c>, it is an operation's error code.</summary>
 public struct NumberRecord : IRecord
 {
     public int Number;

@@ -17,7 +17,7 @@ public sealed class AlterConfigsRequest : Message, IMessage<AlterConfigsRequest>
     };
 }
 
-/// <summary>A topic or broker, and all its new settings. The old settings are removed.</summary>
+/// <summary>The part of an AlterConfigs request that replaces all settings of one topic or broker.</summary>
 public sealed class AlteredResource
 {
     /// <summary>The kind of resource: 2 for a topic, 4 for a broker.</summary>

@@ -3,7 +3,7 @@ using static Reference.Wire.Protocol.Kinds;
 
 namespace Reference.Wire.Messages;
 
-/// <summary>Changes single settings of topics or brokers (KIP-339). All other settings keep their values.</summary>
+/// <summary>Changes individual settings of topics or brokers (KIP-339). All other settings keep their values.</summary>
 public sealed class IncrementalAlterConfigsRequest : Message, IMessage<IncrementalAlterConfigsRequest>
 {
     public ChangedResource[] Resources = [];

@@ -75,7 +75,8 @@ public sealed class LeaderAndIsrPartition
     };
 }
 
-/// <summary>The address of a broker that leads or follows a partition in the request.</summary>
+/// <summary>A broker's address in a LeaderAndIsr request. The broker leads or follows one of the request's
+/// partitions.</summary>
 public sealed class LiveLeader
 {
     public int BrokerId;

@@ -80,7 +80,8 @@ public sealed class ProducePartitionResult
     /// <summary>The offset of the batch's first record.</summary>
     public long BaseOffset = -1;
 
-    /// <summary>When the leader appended the batch, or −1 if the topic keeps the producers' timestamps.</summary>
+    /// <summary>The time at which the leader appended the batch. The value is −1 if the topic uses the timestamps that
+    /// producers set.</summary>
     public long LogAppendTimeMs = -1;
 
     public long LogStartOffset = -1;

@@ -37,8 +37,8 @@ public sealed class StopReplicaPartition
 {
     public int Index;
 
-    /// <summary>The partition's leader epoch. If the value is negative, the broker stops the replica without comparing
-    /// epochs.</summary>
+    /// <summary>The partition's leader epoch. If the value is negative, the broker obeys the StopReplica request
+    /// without checking the leader epoch.</summary>
     public int LeaderEpoch = -1;
 
     public bool Delete;

@@ -68,8 +68,8 @@ public sealed class UpdateMetadataBroker
     public UpdateMetadataEndpoint[] Endpoints = [];
     public string? Rack;
 
-    /// <summary>The broker's epoch, which is the czxid of its registration znode. Kafka's protocol doesn't have this
-    /// field, and other implementations ignore it.</summary>
+    /// <summary>The broker's epoch, which is the id of the ZooKeeper transaction that created the broker's registration
+    /// znode. Kafka's protocol doesn't have this field, and other implementations ignore it.</summary>
     public long BrokerEpoch = -1;
 
     public static Layout<UpdateMetadataBroker> Layout { get; } = new()

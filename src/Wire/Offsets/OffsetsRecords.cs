@@ -166,7 +166,7 @@ public static class OffsetsRecords
     /// <summary>Converts a group member's data to the type <see cref="Opaque"/>, without copying the bytes.</summary>
     public static Opaque Wrap(byte[] bytes) => new(ImmutableCollectionsMarshal.AsImmutableArray(bytes));
 
-    /// <summary>Returns the bytes of a group member's data without copying them.</summary>
+    /// <summary>Returns the byte array inside an <c>Opaque</c> value, without copying the array.</summary>
     public static byte[] Unwrap(Opaque bytes) => ImmutableCollectionsMarshal.AsArray(bytes.Bytes) ?? [];
 }
 

@@ -41,7 +41,8 @@ public static class Kinds
             ?? throw new MalformedRequestException("a string is null where a value is required"),
         form => (w, v) => w.String(v, form.Flexible));
 
-    /// <summary>A string, or null if the field allows null.</summary>
+    /// <summary>The encoding of a string field that can be null. A null value causes an exception in protocol versions
+    /// that require a string.</summary>
     public static readonly Kind<string?> NullableText = new(Length(2),
         form => (ref r) => r.String(form.Flexible)
             ?? (form.Nullable ? null
@@ -52,8 +53,8 @@ public static class Kinds
                 form.Flexible),
         MayBeNull: true);
 
-    /// <summary>Bytes that the broker passes on without reading them, such as the assignment of a group's
-    /// member.</summary>
+    /// <summary>A byte array that the broker passes on without interpreting it, such as a consumer's partition
+    /// assignment.</summary>
     public static readonly Kind<byte[]> Bytes = new(Length(4),
         form => (ref r) => r.Records(form.Flexible) is { IsNull: false } bytes ? bytes.Memory.ToArray()
             : throw new MalformedRequestException("a byte array is null where a value is required"),

@@ -92,7 +92,8 @@ public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
     }
 }
 
-/// <summary>Reads and writes a structure in one version of an API.</summary>
+/// <summary>Encodes and decodes values of type <c>T</c> in Kafka's protocol. Each codec handles a single API
+/// version.</summary>
 public sealed class Codec<T> where T : class, new()
 {
     private readonly FieldCodec[] _fields;

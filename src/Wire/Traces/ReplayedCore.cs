@@ -9,7 +9,8 @@ internal interface IReplayedCore
 
     long Steps { get; }
 
-    /// <summary>Repeats a recorded step, and compares the result with the recorded hashes.</summary>
+    /// <summary>Repeats a step from a trace. The resulting state and effects must match the hashes that the trace
+    /// stores for this step.</summary>
     /// <exception cref="InvalidDataException">The step's result differs from the trace, or violates an
     /// invariant.</exception>
     void Repeat(object input, StepHashes recorded, IReadOnlyList<string> effectNames);

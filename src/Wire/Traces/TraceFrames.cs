@@ -11,7 +11,7 @@ internal sealed class TraceFrames
     private long _position;
     private uint _checksum;
 
-    /// <summary>Prepares to read the first <paramref name="length"/> bytes of a trace.</summary>
+    /// <summary>Prepares to read a trace from its start, up to the given number of bytes.</summary>
     /// <exception cref="InvalidDataException">The stream doesn't contain a trace.</exception>
     public TraceFrames(Stream trace, long length)
     {

@@ -20,8 +20,8 @@ public sealed record TracedCore<TState, TInput, TEffect>(
     /// limit.</summary>
     public Func<TState, ulong> Sketch { get; init; } = state => Fingerprint.Of(state);
 
-    /// <summary>Estimates how expensive it is to hash a whole state. The function counts the items, such as
-    /// transactions or znodes, that the partial hash <see cref="Sketch"/> leaves out.</summary>
+    /// <summary>A function that estimates the cost of hashing a whole state. It counts the items, such as transactions
+    /// or znodes, that the cheaper hash function <c>Sketch</c> skips.</summary>
     public Func<TState, int> CountItems { get; init; } = _ => 0;
 
     /// <inheritdoc/>

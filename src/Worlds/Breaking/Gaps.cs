@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>Lists the protocol rules that can be violated on purpose without causing a failure in the simulations of
-/// the <c>break</c> command. The page <c>spec/gaps.md</c> explains each case.</summary>
+/// <summary>Lists the protocol rules for which the <c>break</c> command finds no failure, even when the rule is
+/// violated on purpose. The page <c>spec/gaps.md</c> explains each case.</summary>
 public static partial class Gaps
 {
     /// <summary>Parses the table in <c>spec/gaps.md</c>, whose rows have the form <c>| RULE | reason |</c>. Each row

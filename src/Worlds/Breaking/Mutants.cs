@@ -15,8 +15,9 @@ public static class Mutants
         ?? throw new InvalidDataException(
             $"there is no world {of.World}{(of.Mutant is null ? "" : $" with the mutant {of.Mutant}")}");
 
-    /// <summary>Returns the simulation named <c>world</c>, and injects the bug named <c>mutant</c> unless that is null.
-    /// If the bug has two simulation setups, returns the one that checks <c>invariant</c>.</summary>
+    /// <summary>Returns the simulation named <c>world</c>. If <c>mutant</c> isn't null, the bug with that name is
+    /// injected. Some bugs can be detected by different invariants, and the parameter <c>invariant</c> selects which to
+    /// check.</summary>
     /// <remarks>Returns null if a name is unknown.</remarks>
     public static Stage? Stage(string world, string? mutant, string? invariant = null)
     {

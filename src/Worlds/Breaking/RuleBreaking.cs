@@ -38,7 +38,7 @@ public static partial class RuleBreaking
             .Select(a => a.ZooBug)];
     }
 
-    /// <summary>Finds the numbers of known bugs in a text, for example in <c>bugs A1, A2</c> or <c>B3 to
+    /// <summary>Returns the bug ids that a text mentions, for example in <c>bugs A1, A2</c> or <c>B3 to
     /// B6</c>.</summary>
     private static ImmutableHashSet<string> NamedBugs(string why)
     {

@@ -62,8 +62,8 @@ public static class WorldCatalog
     /// <summary>Returns the simulation that has the given name, or null if there is none.</summary>
     public static WorldEntry? Find(string name) => All.FirstOrDefault(w => w.Name == name);
 
-    /// <summary>Returns a factory for replicas. The parameter <c>rules</c> selects the implementations of both
-    /// <c>Replica</c> and <c>ProducerRules</c>, which handles idempotent producers.</summary>
+    /// <summary>Returns a function that creates replicas. The argument selects which implementations of <c>Replica</c>
+    /// and <c>ProducerRules</c> are used.</summary>
     private static Func<BrokerId, Replica> Numbering(Rules rules)
     {
         var producers = rules.New<ProducerRules>();

@@ -60,8 +60,8 @@ public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type>
         Func<Variant, TWorld> start, params ImmutableArray<Type> cores) where TWorld : class, IWorld<TWorld> =>
         new Typed<TWorld>(name, area, cores, about, nodes, start);
 
-    /// <summary>Creates the simulation. The parameter <c>mutant</c> names the injected bug, if any. With an injected
-    /// bug, the simulation reports an exception from a state machine as an invariant violation.</summary>
+    /// <summary>Creates the simulation. The parameter <c>mutant</c> is the name of an injected bug, or null. If a bug
+    /// is injected and a state machine throws an exception, the simulation reports an invariant violation.</summary>
     public abstract Stage Make(Rules rules, ImmutableArray<string> judged, string? mutant);
 
     /// <summary>Creates the simulation without an exception handler, so that exceptions from its state machines reach

@@ -69,8 +69,8 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
     public bool Judges(string invariant) => Partition.Judges(invariant);
 
-    /// <summary>Returns a copy of these settings with no injected bugs in the code for the controller, broker
-    /// registration and controller fencing.</summary>
+    /// <summary>Returns a copy of these settings that removes the injected bugs from three components: the controller,
+    /// broker registration and controller fencing.</summary>
     internal ClusterSetup Corrected()
     {
         var correct = new ClusterSetup(Rules.True, Partition, Controllers);

@@ -54,8 +54,8 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
         };
     }
 
-    /// <summary>Returns a copy of the simulation with raised fault limits. The copy allows at least one more fault of
-    /// each kind that the protocol can currently tolerate.</summary>
+    /// <summary>Returns a copy of the simulation whose limits allow at least one more fault of each kind. A limit isn't
+    /// raised if the protocol can't tolerate another such fault right now.</summary>
     private ClusterWorld Unlimited() => this with
     {
         // A session expiry raises the leader epoch. If the topic were then deleted and created again, the epoch would

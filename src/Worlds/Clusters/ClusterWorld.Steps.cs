@@ -190,8 +190,8 @@ public sealed partial record ClusterWorld
             + $"records"), _reached = _reached | Goal(8) };
     }
 
-    /// <summary>Passes an input to the controller of a broker. Nothing happens if this broker can't become
-    /// controller.</summary>
+    /// <summary>Passes an input to the controller state machine on broker <c>i</c>. Does nothing if the simulation's
+    /// settings don't allow this broker to become the controller.</summary>
     private ClusterWorld Commands(int i, Input input)
     {
         if (i >= _setup.Controllers) return this;

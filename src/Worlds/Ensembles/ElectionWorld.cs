@@ -36,8 +36,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
     public static ProgressProperty<ElectionWorld> Ends { get; } =
         Liveness.ElectionsEnd.Of<ElectionWorld>(w => w.Servers.Select(s => s.State).OfType<NodeState>());
 
-    /// <summary>Whether server 3 fails without closing its connections, like a machine that loses power. If so, only
-    /// one of its supporters in the election notices the failure.</summary>
+    /// <summary>Whether the simulated server 3 fails without closing its connections, like a machine that loses power.
+    /// In that case, only one of the servers that vote for server 3 notices the failure.</summary>
     [NotInFingerprint("the same in every state of a run")]
     public bool FailsSilently { get; init; }
 
@@ -85,7 +85,7 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
     }
 
     /// <summary>Simulates an event, and then delivers the messages that must not be delayed (see <see cref="Urgent"/>).
-    /// Returns each of these moves together with the state after it.</summary>
+    /// Returns the event and every delivery, each paired with the resulting state.</summary>
     /// <remarks>The event and the deliveries form one simulation step. As separate steps, the deliveries would briefly
     /// disable all other events, so a run that postpones those events forever would count as fair.</remarks>
     private IEnumerable<(Move Move, ElectionWorld After)> WithUrgentDeliveries(Move first)
@@ -110,8 +110,8 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         _ => Crashed(move.Owner, LocalMove.Lose).Do(move.Owner, LocalMove.Start),
     };
 
-    /// <summary>Returns a message delivery that the simulation must perform at once, or null. A delivery is urgent if
-    /// more messages are queued behind it, or if the receiver isn't allowed to vote.</summary>
+    /// <summary>Returns an event that delivers an urgent message, or null if there is none. A message is urgent if
+    /// other messages are queued behind it. Messages to non-voting servers are also urgent.</summary>
     private Move? Urgent()
     {
         for (var to = 0; to < Size; to++)

@@ -34,8 +34,8 @@ public sealed partial record HealWorld(
     [NotInFingerprint("it is for people")]
     public int Rounds { get; private init; }
 
-    /// <summary>If the simulated ensemble has just failed to recover from its faults, holds the result and the random
-    /// seed of that attempt. Otherwise null.</summary>
+    /// <summary>The result and the random seed of a failed attempt to recover from faults. Null unless the simulated
+    /// ensemble has just failed to recover.</summary>
     [NotInFingerprint("a search ends when a recovery fails")]
     private (Healed Recovery, ulong? Seed)? Failure { get; init; }
 

@@ -48,8 +48,8 @@ public static class Healing
 
     private static readonly int Alarms = Enum.GetValues<Alarm>().Length;
 
-    /// <summary>The time until each alarm rings, as a multiple of the election timeout. These times follow from
-    /// ZooKeeper's sample configuration.</summary>
+    /// <summary>The duration of each kind of timer, as a multiple of the election timeout. The durations are calculated
+    /// from the settings in ZooKeeper's sample configuration.</summary>
     private static readonly int[] Lengths = [.. Enum.GetValues<Alarm>().Select(LengthOf)];
 
     private static int LengthOf(Alarm alarm)
@@ -108,8 +108,8 @@ public static class Healing
         /// speed of the given server's clock.</summary>
         private int RoundsOf(int server, int alarm) => Lengths[alarm] * _pace[server];
 
-        /// <summary>Randomly chooses how soon a server's alarm rings. This method handles alarms that were set before
-        /// the simulated ensemble began to recover from its faults.</summary>
+        /// <summary>Returns a random delay for an alarm that is already set when the simulation's recovery phase
+        /// begins.</summary>
         /// <remarks>Half of the long alarms ring during the recovery, where they do most harm.</remarks>
         private int LeftOver(int server, int alarm)
         {
@@ -139,7 +139,7 @@ public static class Healing
             return new(promise.Rule, promise.Claim, $"no recovery within {Timeouts} election timeouts: {servers}");
         }
 
-        /// <summary>Returns the number of the next simulation round in which a server's timer fires.</summary>
+        /// <summary>Returns the number of the next simulation round in which any timer fires.</summary>
         private int NextRing(int limit)
         {
             var next = limit;

@@ -37,8 +37,8 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
             e.Event with { Move = number, Brief = shown.Contains(at) ? e.Event.Brief : null });
     }
 
-    /// <summary>Returns the given events without repeated reports of rule violations. Of the events of kind
-    /// <c>Difference</c>, only the first is kept.</summary>
+    /// <summary>Returns a copy of the list in which every <c>Difference</c> event except the first is removed. A
+    /// <c>Difference</c> event marks a step in which a deliberate bug took effect.</summary>
     public static List<RankedEvent> WithOneDifference(List<RankedEvent> events)
     {
         var first = events.FindIndex(e => e.Event.Kind == RunEventKind.Difference);

@@ -7,8 +7,9 @@ namespace Reference.Worlds.Ensembles;
 /// servers.</summary>
 public sealed partial record TimedZab
 {
-    /// <summary>Returns whether a running follower serves clients under an established leader, and is connected to this
-    /// leader.</summary>
+    /// <summary>Returns whether the given leader and follower work together normally. Both servers must be running and
+    /// connected to each other. The leader must be established, and the follower must follow it and be serving
+    /// clients.</summary>
     private bool IsGood(int leader, int follower) =>
         IsUp(leader) && IsUp(follower) && Ensemble.Servers[leader].State is { IsEstablished: true } l
             && Liveness.ServesUnder(Ensemble.Servers[follower].State!, l) && IsWhole(leader, follower);

@@ -12,8 +12,8 @@ public struct ZabVector
     private int _first;
 }
 
-/// <summary>Lets the explorer visit every state of a simulated ensemble. For speed, a state refers to its parts, such
-/// as servers and connections, by number.</summary>
+/// <summary>Lets the explorer visit every state of a simulated ensemble. For speed, servers and connections are stored
+/// in lookup tables, and a state contains only their indexes.</summary>
 /// <remarks>The model stores each distinct server, connection, message and history once, and gives it a number. It also
 /// remembers the result of each step, so most events cost only a few look-ups. The hash of a state is the sum of its
 /// parts' hashes. So after an event, the model updates the hash only for the parts that changed.</remarks>

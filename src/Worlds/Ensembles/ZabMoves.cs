@@ -38,7 +38,7 @@ public interface IZabFrame
     /// <remarks>See <see cref="ZabMoves.Take"/>.</remarks>
     int Turn { get; set; }
 
-    /// <summary>Becomes true when a step of one server affects another server.</summary>
+    /// <summary>Whether the current event, which happens at one server, has affected any other server.</summary>
     bool IsNoticed { get; set; }
 
     ZabServer Server(int i);
@@ -90,7 +90,7 @@ public static class ZabMoves
     public const int Deliver = 0, Persist = 1, Connect = 2, Propose = 3, Ring = 4, TimeOut = 5, Crash = 6, Restart = 7,
         Break = 8, Snap = 9, SnapDone = 10, Name = 11, Follow = 12;
 
-    /// <summary>The code for a simulated crash that also erases the server's disk.</summary>
+    /// <summary>The value of <c>Move.Other</c> for a simulated crash that also erases the server's disk.</summary>
     internal const int EmptyDisk = 2;
 
     /// <summary>The names of the kinds of event. The names of faults begin with '!'.</summary>
@@ -171,8 +171,8 @@ public static class ZabMoves
         }
     }
 
-    /// <summary>Returns whether the simulation runs without elections and omits redundant events. For example, it omits
-    /// broken connections, because timeouts have the same effect.</summary>
+    /// <summary>Returns whether the simulation skips both elections and redundant events. For example, a broken
+    /// connection is redundant, because a timeout has the same effect.</summary>
     internal static bool IsOracle(ZabSetup setup) => setup is { Grain: Grain.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)

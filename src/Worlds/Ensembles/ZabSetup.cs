@@ -42,7 +42,7 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// <summary>The parts of the ZAB protocol that the simulation runs.</summary>
     public Grain Grain { get; init; } = Grain.Whole;
 
-    /// <summary>The maximum number of crashes in one run that delete all data on a server's disk.</summary>
+    /// <summary>How many times per run, at most, a server crashes and loses all data on its disk.</summary>
     public int LostDisks { get; init; }
 
     /// <summary>Whether a restarted server flushes the data that it finds in its files. Without this flush, the next

@@ -6,8 +6,9 @@ namespace Reference.Worlds.Ensembles;
 /// <summary>Lists the events that a user can choose, and describes each of them in a sentence.</summary>
 public sealed partial record ZabWorld
 {
-    /// <summary>Values of <c>Move.Detail</c> that say who still receives the messages in flight when a connection
-    /// breaks: the server with the lower id, the server with the higher id, or both.</summary>
+    /// <summary>The values of <c>Move.Detail</c> for an event that breaks a connection between two servers. They say
+    /// which server still receives the messages in flight: the one with the lower id, the one with the higher id, or
+    /// both.</summary>
     private const int KeepsLower = 1, KeepsHigher = 2, KeepsBoth = 3;
 
     /// <inheritdoc/>

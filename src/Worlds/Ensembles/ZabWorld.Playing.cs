@@ -11,9 +11,9 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// field <c>Other</c>. The server stays down until the user restarts it.</summary>
     internal const int Killed = 3, PowerCut = 4, Wiped = 5;
 
-    /// <summary>Options that combine several messages and disk writes of two servers into one simulation step. With
-    /// <c>UntilIdle</c>, the step ends when both servers are idle. With <c>UntilPromised</c>, it ends when the follower
-    /// accepts the leader's epoch.</summary>
+    /// <summary>One simulation step can cover several messages and disk writes of a leader and a follower. These
+    /// constants say when such a step ends. <c>UntilIdle</c> ends it when both servers are idle. <c>UntilPromised</c>
+    /// ends it when the follower accepts the leader's epoch.</summary>
     private const int UntilIdle = 1, UntilPromised = 2;
 
     /// <summary>The maximum number of message deliveries and disk writes that are combined into one step. Without a
@@ -95,8 +95,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         return events == 0 ? null : frame.World();
     }
 
-    /// <summary>Returns the next part of <c>shortcut</c>, an event that consists of several message deliveries and disk
-    /// writes. Returns null when no part is left.</summary>
+    /// <summary>A shortcut is an event that combines several message deliveries and disk writes. This method returns
+    /// the shortcut's next delivery or write, or null if none is left.</summary>
     private static Move? NextOf(Move shortcut, in Frame frame)
     {
         var (a, b) = (shortcut.Owner, shortcut.Other);
@@ -128,8 +128,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// every server that lost its disk earlier must have recovered.</summary>
     private bool SurvivesEmptyDisk => Servers.Length > 2 && Servers.All(server => server.Disk.HasVote);
 
-    /// <summary>Returns how many of a server's pending disk writes survive a crash. The special result <c>Pending.Count
-    /// + 1</c> means that none survive, and that the page cache is lost as well.</summary>
+    /// <summary>Returns how many of a server's pending disk writes survive a crash. If the crash destroys the page
+    /// cache as well as all pending writes, returns the special code <c>Pending.Count + 1</c> instead.</summary>
     private int KeptWrites(Move crash) => crash.Other switch
     {
         Killed => Servers[crash.Owner].Pending.Count,

@@ -119,8 +119,8 @@ public sealed partial record ZabWorld
     private static string Lacking(EnsembleHistory seen, NodeState leader) =>
         ZabVerdicts.LostBy(leader, seen).Select(entry => $" without {entry.Zxid}").FirstOrDefault("");
 
-    /// <summary>Describes the input that a server handles in a simulation step. Returns null if the description of the
-    /// step already mentions this input.</summary>
+    /// <summary>Creates a diagram event for an input that a server has handled, such as a message. Returns null if the
+    /// diagram already shows the input as part of <c>move</c>.</summary>
     private RankedEvent? OfInput(int at, Move move)
     {
         var (id, state, input, step) = Seen[at].Latest!.Value;
@@ -145,8 +145,8 @@ public sealed partial record ZabWorld
         RankedEvent Noted(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
     }
 
-    /// <summary>Creates the diagram entry that shows a server breaking a protocol rule. If the server sent an
-    /// acknowledgement too early and it arrived within the same step, the entry is an arrow.</summary>
+    /// <summary>Creates the diagram entry that shows a server breaking a protocol rule. A premature acknowledgement is
+    /// drawn as an arrow if it was sent and received in the same simulation step.</summary>
     private RankedEvent OfDeviation(Deviation deviation, int at)
     {
         var (node, text) = (Seen[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.InFull()}");

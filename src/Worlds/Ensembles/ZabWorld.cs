@@ -30,8 +30,8 @@ public sealed partial record ZabWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>The recorded history of the run, as it was at each step that a server took during the latest event.
-    /// These copies are used only to describe the event to the user.</summary>
+    /// <summary>Snapshots of the run's history, used only to explain the latest event to the user. An event can consist
+    /// of several server steps, and there is one snapshot for each step.</summary>
     [NotInFingerprint("it is for people")]
     public ImmutableArray<EnsembleHistory> Seen { get; private init; } = [];
 

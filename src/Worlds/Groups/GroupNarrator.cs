@@ -20,8 +20,8 @@ internal sealed class GroupNarrator(StepReport report, int coordinator, Func<lon
         report.AddReaction(m + 1, step, () => correct.Take(before, input),
             taken => taken.Effects.Select(effect => Describe(m + 1, effect)).OfType<NodeAction>());
 
-    /// <summary>Adds the coordinator's reaction to an input to the description of the current simulation
-    /// step.</summary>
+    /// <summary>Describes how the coordinator reacted to an input. The description is added to the report of the
+    /// current simulation step.</summary>
     public void Add(CoordinatorState before, GroupInput input, Step<CoordinatorState, GroupEffect> step,
         Func<Step<CoordinatorState, GroupEffect>> takeCorrectly) =>
         report.AddReaction(coordinator, step, takeCorrectly, taken => input is RecordsRead ? []

@@ -422,7 +422,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         }
     }
 
-    /// <summary>A member has processed a record, and commits the next offset of the record's partition.</summary>
+    /// <summary>Simulates a group member that processes one record and then commits the offset after that
+    /// record.</summary>
     private GroupWorld Commits(int m, TopicPartition partition)
     {
         var member = _members[m];

@@ -96,8 +96,9 @@ public sealed class LiveEnsemble(ShortLog log)
         _ => world,
     };
 
-    /// <summary>Returns whether each simulated server has at most as many transactions as its real counterpart, both in
-    /// memory and on disk. A simulated log is exempt if it ends before the current epoch.</summary>
+    /// <summary>Returns true if no simulated server has more transactions than the real server that it represents,
+    /// either in memory or on disk. The check skips simulated logs whose last transaction is older than the current
+    /// epoch.</summary>
     private bool IsWithinRealLogs(ZabWorld world)
     {
         return _members.All(i => world.Servers[i] is not { State: { } state } server

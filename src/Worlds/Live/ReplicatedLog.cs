@@ -10,8 +10,8 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
 {
     public const string EnsembleName = "ensemble";
 
-    /// <summary>For a partition's log, the newest partition state that any replica knows. For a ZAB ensemble's log,
-    /// null.</summary>
+    /// <summary>The newest partition state that any replica knows. Null if this log belongs to a ZAB ensemble rather
+    /// than a partition.</summary>
     [JsonIgnore]
     public PartitionTerm? Term => Copies.Select(copy => copy.Term).Aggregate(PartitionTerm.Newer);
 
@@ -57,8 +57,9 @@ public sealed record LogCopy(int Id, CopyRole Role, int Epoch, LogPosition[] End
     /// <summary>Returns an empty placeholder for a server that hasn't reported the state of its log.</summary>
     public static LogCopy Unknown(int id) => new(id, CopyRole.Waits, -1, [], LogPosition.None, LogPosition.None);
 
-    /// <summary>Returns whether this copy of the log contains the given entry. A committed entry from before the copy's
-    /// first epoch counts as present, because it must have been removed by a snapshot or by log retention.</summary>
+    /// <summary>Returns whether this copy of the log contains the given entry. Also returns true if the entry is
+    /// committed and is older than every epoch in this copy. In that case, a snapshot or log retention must have
+    /// removed the entry.</summary>
     public bool Has(LogPosition entry, bool isCommitted) =>
         Ends.Any(end => end.Epoch == entry.Epoch && end.Number >= entry.Number)
         || (isCommitted && Ends is [var first, ..] && entry.Epoch < first.Epoch);

@@ -19,8 +19,8 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
 
     public int Epoch => Copies.Max(copy => copy.Epoch);
 
-    /// <summary>A simulation name that encodes this entire log. A URL needs only this name to start a simulation from
-    /// the log.</summary>
+    /// <summary>The name of the simulation that starts from this log. The whole log is encoded in the name, so a link
+    /// to the simulation needs no other data.</summary>
     public string Name => $"{Prefix}{Leader + 1}.{MinInSync}" + string.Concat(Copies.Select(c =>
         $"-{(int)c.Role}.{(int)c.Trust}.{c.Epoch}.{c.Synced}.{c.Committed}"
         + string.Concat(c.Entries.Select(epoch => $".{epoch}"))));

@@ -27,8 +27,8 @@ internal sealed record Happening(int Node, string Text, int From = 0, bool IsMin
     }
 }
 
-/// <summary>Describes the event that starts a simulation step, both as a sentence for the user and as rows in a
-/// diagram.</summary>
+/// <summary>Describes the event that caused a simulation step. <c>Choice</c> contains a sentence to show to the user,
+/// and <c>Rows</c> contains the rows to draw in a diagram.</summary>
 internal sealed record Cause(Choice Choice, params ImmutableArray<Happening> Rows)
 {
     /// <summary>Describes an event at one node, both as a sentence and as a diagram label. The text in <c>more</c> is

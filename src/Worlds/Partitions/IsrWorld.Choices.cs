@@ -41,8 +41,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
 
     internal IComparableWorld<IsrWorld> Compared => this;
 
-    /// <summary>Whether the protocol would tolerate it if the user made a broker lose records now. The answer allows
-    /// for the faults that the simulation may still inject on its own.</summary>
+    /// <summary>Whether the user can make a broker lose records now without exceeding the protocol's fault tolerance.
+    /// Faults that the simulation may inject later count towards this limit too.</summary>
     internal bool ToleratesLoss =>
         (Crashes == 0 || Setup.OnlyKills) && _brokers.All(b => b.Value.KeptTail) && History.IsComplete();
 
@@ -87,8 +87,9 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         };
     }
 
-    /// <summary>Restores the simulation's limits, which were raised to allow an event that the user chose. If an
-    /// invariant was already violated before that event, all invariants are checked again.</summary>
+    /// <summary>Returns a copy of the simulation with its normal limits on faults and elections.
+    /// <see cref="Unlimited"/> had raised these limits to allow the user's <c>move</c>. If the state <c>before</c>
+    /// violated an invariant, this method also rechecks all invariants.</summary>
     internal IsrWorld Continuing(IsrWorld before, Move move) => WithEarlierLoss(before, move) with
     {
         Setup = before.Setup with { Records = Setup.Records },
@@ -98,7 +99,7 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         Breach = Breach ?? (before.Breach is null ? null : JudgeAll()),
     };
 
-    /// <summary>When a user kills a simulated broker, preserves the list of records that the broker lost in an earlier
+    /// <summary>Makes sure that killing a simulated broker doesn't clear the list of records that it lost in an earlier
     /// power failure. The partition's leader may still believe that the broker has these records.</summary>
     private IsrWorld WithEarlierLoss(IsrWorld before, Move move)
     {

@@ -38,8 +38,8 @@ public sealed class IsrMemory(int brokers, ulong seed)
     /// <summary>Caches the results of invariant checks that look at one replica or at a pair of replicas.</summary>
     public Remembered<Breach?> Pairs { get; } = new();
 
-    /// <summary>A cache that saves checking the same consumer read twice. Each entry holds the updated history of the
-    /// run, and the violated invariant, if any.</summary>
+    /// <summary>Caches the results of <c>IsrWorld.View</c>, which checks what consumers can read. Each result holds the
+    /// updated history of the run, and the violated invariant, if any.</summary>
     public Remembered<(Part<IsrHistory> Observed, Breach? Breach)> Views { get; } = new();
 }
 
@@ -162,8 +162,8 @@ public sealed partial record IsrWorld
                 && f.BrokerEpoch == late.Fetch.Life);
     }
 
-    /// <summary>Checks that the records that consumers can now read from a leader agree with what consumers have read
-    /// earlier.</summary>
+    /// <summary>Checks a leader's readable records. They must match the records that consumers have already read at the
+    /// same offsets.</summary>
     private (Part<IsrHistory> Observed, Breach? Breach) View(int i, IsrHistory observed, long end)
     {
         var state = Broker(i).State;

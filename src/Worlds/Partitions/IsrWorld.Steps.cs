@@ -17,9 +17,9 @@ public sealed partial record IsrWorld
                 new FetchReceived(Id(at.i), fetch.Life, fetch.Epoch, fetch.From, 0), null));
         }, (World: this, i, leader));
 
-    /// <summary>Computes how the leader would handle a follower's fetch request, without changing the simulation.
-    /// Returns null if an injected bug throws an exception. The exception is reported only when the request is actually
-    /// delivered.</summary>
+    /// <summary>Previews how the leader would handle a follower's fetch request, without changing the simulation. If an
+    /// injected bug throws an exception, the preview ignores the exception and returns null. The simulation reports the
+    /// exception later, if it really delivers the request.</summary>
     private IsrStep? PreviewFetch(int i, int leader)
     {
         try
@@ -40,7 +40,7 @@ public sealed partial record IsrWorld
         this with { _brokers = _brokers.SetItem(i, _memory.Brokers.Of(broker)), Trail = Setup.Tells ? [line] : [] };
 
     /// <summary>Passes an input to a broker's replica. The result is cached, because it depends only on the broker's
-    /// state and on the event.</summary>
+    /// state and on <c>key</c>, which identifies the simulated event.</summary>
     private IsrWorld Takes(int i, Move key, Func<IsrBroker, IsrBroker> drop, Func<IsrBroker, ReplicaInput> input,
         string from) =>
         Applied(i,

@@ -124,8 +124,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         }
     }
 
-    /// <summary>Adds to <c>moves</c> the possible deliveries of a follower's request to the leader. In each delivery,
-    /// the leader's response either arrives immediately or is lost.</summary>
+    /// <summary>Finds the possible events in which the leader receives a follower's request, and adds them to
+    /// <c>moves</c>. The leader's response either arrives immediately or is lost.</summary>
     private void RequestMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader) || !Broker(leader).IsUp) return;

@@ -26,8 +26,8 @@ internal readonly partial record struct PartitionCast
         };
     }
 
-    /// <summary>Returns the messages that are in flight to or from a broker. Their other end is the ZooKeeper ensemble
-    /// or the controller.</summary>
+    /// <summary>Returns the in-flight messages that a broker is exchanging with ZooKeeper or with the
+    /// controller.</summary>
     public IEnumerable<MessageInFlight> Traffic(int broker, IEnumerable<object> sent, IEnumerable<object> awaited)
     {
         foreach (var message in awaited) yield return Message(Ensemble, broker, message);

@@ -3,8 +3,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Lets a user choose the simulation's next event, even an event that exceeds a configured limit such as the
-/// number of faults.</summary>
+/// <summary>Lets a user choose the simulation's next event. The user may exceed the configured limits, such as the
+/// maximum number of faults.</summary>
 public sealed partial record ProducerWorld : IPlayable<ProducerWorld>, IComparableWorld<ProducerWorld>
 {
     /// <inheritdoc/>

@@ -160,7 +160,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 
     private bool CanSend => _next < _setup.Records && _flight.Length + _taken.Length < _setup.InFlight;
 
-    /// <summary>The batches that were acknowledged to the present producer or to a former producer.</summary>
+    /// <summary>All acknowledged batches, from the current producer epoch and from earlier epochs.</summary>
     private ImmutableArray<(short Epoch, int First)> AllAcknowledged => _told.AddRange(
         ImmutableArray.CreateRange(_acknowledged, (number, epoch) => (epoch, FirstOf(number)), _epoch));
 

@@ -34,8 +34,8 @@ public sealed partial record ReplicaWorld
         return false;
     }
 
-    /// <summary>Notes for the coverage statistics when a leader acknowledges a batch that the producer has resent. Such
-    /// a batch was either acknowledged before, or appended by a different leader.</summary>
+    /// <summary>Marks a coverage goal as reached if a leader acknowledges a resent batch. A batch counts as resent if
+    /// it was acknowledged before, or if a different leader appended it.</summary>
     private ReplicaWorld NoteRepetition(int leader, HistoryRecord record)
     {
         if (!Leaders.GetValueOrDefault(record.Epoch, BrokerSet.Empty).Contains(Id(leader)))

@@ -171,8 +171,8 @@ public sealed partial record ReplicaWorld
         return world with { LastEndTold = end, FarthestEndTold = Math.Max(FarthestEndTold, end) };
     }
 
-    /// <summary>Returns whether a broker can report a changed end offset to a consumer. ZooKeeper must list the broker
-    /// as the partition's current leader.</summary>
+    /// <summary>Returns whether a broker can give a consumer an end offset that differs from the last one reported.
+    /// Returns false unless ZooKeeper lists the broker as the partition's current leader.</summary>
     private bool CanTellEnd(int i) =>
         Brokers[i].State is { Lead: not null, Partition: { } partition } state
             && partition.LeaderEpoch == Stored.LeaderEpoch

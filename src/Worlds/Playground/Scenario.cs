@@ -24,8 +24,8 @@ public sealed record Scenario(string World, string Off = "")
     /// <summary>A one-line description of the simulation and its limits, with no period at the end.</summary>
     public string About => Entry.About;
 
-    /// <summary>For each injected bug in <see cref="Off"/>, the id of the protocol rule that the bug switches
-    /// off.</summary>
+    /// <summary>The ids of the protocol rules that are switched off in this scenario. There is one id for each injected
+    /// bug (see <see cref="Off"/>).</summary>
     public IReadOnlyList<string> RulesOff => [.. Versions.Select(WrongVersions.RuleOf)];
 
     /// <summary>The ids of all protocol rules that a user can replace with a deliberately wrong version in this
@@ -92,8 +92,9 @@ public sealed record Scenario(string World, string Off = "")
     private Scenario? Without(string rule) => WrongVersions.Of(rule, Entry)
         .Select(version => With([.. Versions, version])).FirstOrDefault(scenario => scenario.CanStart());
 
-    /// <summary>Looks up this scenario's simulation by name, if the scenario doesn't reproduce a known bug. The method
-    /// isn't inlined, so that the browser builds the catalog of simulations only on demand.</summary>
+    /// <summary>Looks up this scenario's simulation by name. Only simulations that don't belong to a known bug need
+    /// this lookup. Inlining is disabled so that the browser doesn't build the simulation catalog until it is
+    /// needed.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WorldEntry OtherEntry() => LiveWorlds.Find(World) ?? WorldCatalog.Find(World)
         ?? throw new InvalidDataException($"there is no simulation with the name {World}");

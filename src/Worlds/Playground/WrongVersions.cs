@@ -13,8 +13,8 @@ internal static class WrongVersions
     public static ZooBug Bug(string id) =>
         ZooBugs.Find(id) ?? throw new InvalidDataException($"there is no bug with the number {id}");
 
-    /// <summary>Looks up a known bug by its id, given in <c>version</c>. Returns null if the id belongs to an
-    /// automatically generated bug.</summary>
+    /// <summary>Returns the hand-written bug with the given id. Returns null if the id belongs to an automatically
+    /// generated bug.</summary>
     public static ZooBug? BugOf(string version) => IsGenerated(version) ? null : Bug(version);
 
     public static string RuleOf(string version) => BugOf(version)?.Rule ?? version.Split('/')[0];
@@ -36,8 +36,8 @@ internal static class WrongVersions
         foreach (var version in Generated(rule, world)) yield return version;
     }
 
-    /// <summary>Returns the name of a generated bug that breaks the same protocol rule as the bug named <c>version</c>.
-    /// Returns <c>version</c> unchanged if no generated bug breaks that rule.</summary>
+    /// <summary>Returns the name of an automatically generated bug that breaks the same protocol rule as the given bug.
+    /// If there is none, returns the name of the given bug.</summary>
     public static string AsGenerated(string version, WorldEntry world) =>
         IsGenerated(version) ? version : Generated(RuleOf(version), world).FirstOrDefault(version);
 

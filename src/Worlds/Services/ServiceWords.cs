@@ -39,7 +39,7 @@ internal static class ServiceWords
         _ => $"{request}",
     };
 
-    /// <summary>Describes a request, as a phrase to display after the words "The client asks the server to".</summary>
+    /// <summary>Describes what a request asks the server to do, for example "keep the session alive".</summary>
     public static string Purpose(Request request) => request switch
     {
         CreateRequest { Mode: CreateMode.EphemeralSequential } => "create an ephemeral znode",

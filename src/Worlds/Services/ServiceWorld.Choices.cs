@@ -7,8 +7,8 @@ namespace Reference.Worlds.Services;
 
 public sealed partial record ServiceWorld
 {
-    /// <summary>Simulation events that occur only when a user picks them by hand. Both <c>Stop</c> and <c>CutPower</c>
-    /// erase only a server's in-memory state.</summary>
+    /// <summary>Simulation events that occur only when a user picks them by hand. In this simulation, <c>Stop</c> and
+    /// <c>CutPower</c> have the same effect: the server loses only its in-memory state.</summary>
     private const int Drop = Tick + 1, Stop = Tick + 2, CutPower = Tick + 3, StartAgain = Tick + 4;
 
     /// <summary>A bit mask of the servers that the user has stopped.</summary>
@@ -131,8 +131,8 @@ public sealed partial record ServiceWorld
         },
     };
 
-    /// <summary>Returns whether a server that violates an invariant now is unchanged in the state <c>next</c>, and so
-    /// still violates it.</summary>
+    /// <summary>Returns true if a server currently violates an invariant, and the same server is unchanged in the state
+    /// <c>next</c>.</summary>
     private bool IsStillBrokenIn(ServiceWorld next) =>
         Verdicts?.Server - 1 is { } i && ReferenceEquals(Servers[i], next.Servers[i])
         && Invariants.OfServers.Any(invariant => invariant.Rule == Broken!.Invariant && !invariant.Holds(Servers[i]));

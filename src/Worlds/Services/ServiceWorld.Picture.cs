@@ -48,8 +48,8 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         return report.Record(() => (before with { Narrator = new(report, View, correct) }).Play(move));
     }
 
-    /// <summary>Returns the first actions to draw for a simulation event, such as a server's restart. The diagram shows
-    /// them before the servers' reactions to the event.</summary>
+    /// <summary>Returns the actions that represent a simulated event in a diagram, for example "restart" at a server.
+    /// The diagram shows these actions first, followed by the servers' reactions.</summary>
     private NodeAction[] FirstActions(Move move)
     {
         var node = move.Owner + 1;

@@ -7,8 +7,8 @@ namespace Reference.Worlds.Services;
 /// <summary>Checks that the coordination service works again after its faults have stopped.</summary>
 public sealed partial record ServiceWorld
 {
-    /// <summary>The maximum number of rounds that the simulation waits in each stage of its check that the servers
-    /// recover from faults. In one round, each connection delivers one message.</summary>
+    /// <summary>The time limit for each stage of the servers' recovery from faults, in rounds. In one round, each
+    /// simulated connection delivers one message.</summary>
     private const int RecoveryRounds = 100;
 
     /// <summary>Extends this simulation with a check that the coordination service recovers after faults. Pending

@@ -11,9 +11,8 @@ public sealed partial record ServiceWorld
 
     private static ulong Goal(int own) => 1ul << (WitnessGoals.Length + own);
 
-    /// <summary>Builds a connection id from the client's index <c>c</c> and the client's connection counter
-    /// <c>number</c>. In hexadecimal, the id's second-to-last digit identifies the client, and the other digits hold
-    /// the counter.</summary>
+    /// <summary>Builds a connection id from a client's index and the client's connection counter. The methods
+    /// <c>ClientOf</c> and <c>NumberOf</c> extract these two values again.</summary>
     private static ConnectionId ConnectionOf(int c, int number) => new(number / 16 * 256 + (c + 1) * 16 + number % 16);
 
     private static int ClientOf(ConnectionId connection) => (int)(connection.Value / 16 % 16) - 1;

@@ -38,8 +38,8 @@ public static class ServiceWorlds
     public static ServiceSetup Three { get; } =
         new(3, 2, [Wish.SetFirst, Wish.Sync, Wish.Get]) { Asks = 2, Pipelined = 1, Connects = 0, Epochs = 1 };
 
-    /// <summary>A simulation with three servers and one client that reconnects to different servers. One server may
-    /// miss a change of leader.</summary>
+    /// <summary>The settings for simulating three servers and a client that moves between them. One server may fail to
+    /// notice that the leader has changed.</summary>
     public static ServiceSetup ThreeMoved { get; } =
         new(3, 1, [Wish.Set, Wish.Get]) { Asks = 2, Pipelined = 1, Connects = 2, Epochs = 1 };
 

@@ -53,8 +53,8 @@ public sealed partial record TimedSessions : IPlayable<TimedSessions>
         return report.Record(() => (before with { Narrator = new(report, view, correct) }).Play(move));
     }
 
-    /// <summary>Returns the action with which an event begins in a diagram, such as a client losing power. Returns null
-    /// if the diagram shows only how the servers handle the event.</summary>
+    /// <summary>Returns the action that a diagram shows as the cause of a simulated event, for example "lose power" at
+    /// a client. Returns null if the diagram shows only the servers' reactions.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
         Deliver when move.Other != move.Owner && Oldest(move) is Delivered commit =>

@@ -3,8 +3,8 @@ using Reference.Checking.Playing;
 
 namespace Reference.Worlds.Stories;
 
-/// <summary>A tutorial that explains a simulated run step by step, and then asks the user to choose the last
-/// step.</summary>
+/// <summary>A tutorial that explains a simulated run step by step. At the end, the user is asked which event would
+/// cause a failure.</summary>
 /// <param name="Name">The name of the tutorial in URLs.</param>
 /// <param name="Title">The heading of the tutorial.</param>
 /// <param name="Summary">One or two sentences about the failure that the tutorial demonstrates.</param>

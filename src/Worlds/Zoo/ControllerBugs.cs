@@ -11,7 +11,8 @@ public class TwoControllers(ControllerSettings settings) : Controller(settings)
     /// <inheritdoc/>
     protected override ImmutableArray<MetadataOperation> Fence(ControllerState s) => [];
 
-    /// <summary>The broker-side variant of bug E1: a broker obeys requests from a former controller.</summary>
+    /// <summary>A deliberate bug: a broker obeys requests from a former controller. This is a variant of bug E1, in
+    /// which a former controller can still write to ZooKeeper.</summary>
     public class Obeyed : ControllerFence
     {
         /// <inheritdoc/>

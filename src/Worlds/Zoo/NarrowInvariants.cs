@@ -26,9 +26,8 @@ public static class NarrowInvariants
     /// single known bug.</summary>
     public static bool UsesNarrowInvariant(this ZooBug bug) => bug.Invariants.Any(All.Contains);
 
-    /// <summary>Changes the test for a known bug so that it uses only general invariants, and none written for one
-    /// specific bug. The test must then detect the bug by its consequences, such as lost data or a cluster that never
-    /// recovers.</summary>
+    /// <summary>Returns a variant of a known bug's test that uses no bug-specific invariants. This variant must detect
+    /// the bug by its consequences, such as lost data or a cluster that never recovers.</summary>
     public static ZooBug ByHarm(this ZooBug bug) => bug.Id switch
     {
         "A6" => bug.In(FiveServers, BySimulation, "ZAB-LIVE-1"),

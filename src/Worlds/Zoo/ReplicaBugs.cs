@@ -69,8 +69,8 @@ public class IsrJoinBeforeEpochStart(BrokerId me, long lagTimeMaxMs) : Replica(m
     protected override bool HasAllCommitted(ReplicaState s, Follower follower) => follower.EndOffset >= s.HighWatermark;
 }
 
-/// <summary>Bug D6: a leader that shrinks the ISR commits records without the removed replica before ZooKeeper has
-/// stored the change. If the removed replica becomes leader, an acknowledged record is lost.</summary>
+/// <summary>Bug D6: a leader removes a replica from the ISR, and stops waiting for this replica before ZooKeeper has
+/// stored the new ISR. If the removed replica becomes leader, an acknowledged record is lost.</summary>
 /// <remarks>Source: KIP-497.</remarks>
 public class HwOverShrunkIsrFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
@@ -106,8 +106,8 @@ public class AckBelowMinIsr(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTim
     protected override bool HasMinInSync(ReplicaState s) => true;
 }
 
-/// <summary>Bug D11: a new leader reports its own high watermark as the end of the log, although this value may be too
-/// low. So a consumer can get a lower end offset than before.</summary>
+/// <summary>Bug D11: a new leader returns its high watermark when a consumer asks for the latest offset. A new leader's
+/// high watermark may be out of date, so the consumer can get a lower offset than before.</summary>
 /// <remarks>Source: KIP-207, KAFKA-2334.</remarks>
 public class HwGoesBack(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {

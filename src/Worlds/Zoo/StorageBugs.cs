@@ -12,8 +12,9 @@ public class SnapshotOfUncommitted(PeerSettings settings) : Peer(settings)
     protected override Zxid SnapshotPoint(NodeState s) => s.LastZxid;
 }
 
-/// <summary>Bug B9: when a server stops following, it forgets the proposals that it hasn't written yet, but doesn't
-/// cancel the writes. So its disk ends up with transactions unknown to the next leader.</summary>
+/// <summary>Bug B9: when a server stops following, it removes unwritten proposals from its memory. However, the pending
+/// disk writes of these proposals still complete. So the disk ends up with transactions that the next leader doesn't
+/// know.</summary>
 /// <remarks>Source: ZOOKEEPER-4712.</remarks>
 public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
 {

@@ -66,7 +66,7 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// simulation.</summary>
     public int StateCost { get; init; } = 1;
 
-    /// <summary>The search for this bug starts after replaying this many steps of a saved run. For some bugs, starting
+    /// <summary>The number of steps to replay from a saved run before searching for this bug. For some bugs, a search
     /// from the initial state would take too long in a browser.</summary>
     public int HeadStart { get; init; }
 
@@ -96,8 +96,8 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// invariant violation.</summary>
     public HuntResult HuntUnchanged(ulong seed, Effort effort) => Search(new(Rules.True, Invariants), seed, effort);
 
-    /// <summary>Runs this bug's simulation without the bug, and searches for a violation of any invariant. The search
-    /// is expected to find nothing.</summary>
+    /// <summary>Runs the simulation with the bug switched off, and searches for a violation of any invariant. The
+    /// search is expected to find nothing.</summary>
     public HuntResult HuntAny(ulong seed, Effort effort) =>
         Search(Correct, seed, effort with { States = effort.States / StateCost });
 

@@ -40,7 +40,7 @@ public static partial class ZooBugs
         new("longer-tail", "server 3 begins with an outdated proposal",
             Disk(2, 2, (1, 1)), Disk(2, 2, (1, 1)), Disk(1, 1, (1, 1), (1, 2)));
 
-    /// <summary>Data on the disks when a run begins: all servers have the same single transaction, from epoch
+    /// <summary>An initial state in which every server's disk holds the same single transaction, from epoch
     /// 1.</summary>
     private static Beginning Equal { get; } =
         new("equal", "all servers begin with the same transaction",

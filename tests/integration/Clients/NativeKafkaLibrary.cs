@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 
 namespace Reference.Integration.Clients;
 
-/// <summary>Makes Confluent.Kafka load librdkafka from its own NuGet package, and not an older version from the
-/// system.</summary>
+/// <summary>Makes Confluent.Kafka load the librdkafka library that comes from NuGet, instead of an older version
+/// installed on the system.</summary>
 /// <remarks>The package contains two builds of librdkafka. The first one needs <c>libsasl2.so.3</c>, but Debian has
 /// <c>libsasl2.so.2</c>. Without this class, .NET would then silently load an older librdkafka of the system. The
 /// second build needs no SASL library.</remarks>

@@ -27,7 +27,7 @@ internal sealed class ServerOnDisk : IAsyncDisposable
 
     public IEnumerable<string> History => Recovered.Durable.History.Entries.Select(e => $"{e.Zxid}");
 
-    /// <summary>The size of each batch of writes that has reached the disk, as a number of writes.</summary>
+    /// <summary>The number of writes in each batch that has reached the disk.</summary>
     public List<int> Reports { get; } = [];
 
     /// <summary>Passes all writes to the storage at once, and waits until they are on disk.</summary>

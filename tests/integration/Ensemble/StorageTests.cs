@@ -239,8 +239,8 @@ public sealed class StorageTests
         using var again = DataFolder.Claim(disk, 1, [1, 2, 3]);
     }
 
-    /// <summary>Writes three groups of transactions to the log. Returns the length of the log before and after the last
-    /// group.</summary>
+    /// <summary>Writes three batches of transactions to the log. Returns the log's length after the second batch and
+    /// after the third.</summary>
     private static async Task<(int Durable, int Whole)> WriteThreeGroupsAsync(TemporaryFolder folder)
     {
         await using var server = new ServerOnDisk(folder);

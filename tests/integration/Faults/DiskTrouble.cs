@@ -127,7 +127,8 @@ public sealed class DiskTrouble
         await RefusedAsync(command, disk.Path, "read-only");
     }
 
-    /// <summary>The test uses a path below <c>/sys</c>, because not even root can create a folder there.</summary>
+    /// <summary>Tests that a server refuses to start if it isn't allowed to create its data folder. The folder's path
+    /// is below <c>/sys</c>, where not even the root user can create folders.</summary>
     [Theory, Trait("Rule", "LIMIT-DISK-1")]
     [InlineData("broker")]
     [InlineData("ensemble")]

@@ -50,8 +50,8 @@ public sealed class Restarts(LocalClusterFixture fixture) : IClassFixture<LocalC
         foreach (var process in fixture.Cluster.Processes) process.Start();
     }
 
-    /// <summary>Reads a topic's metadata from a restarted broker until each partition has a leader. Every response must
-    /// list all partitions.</summary>
+    /// <summary>Polls a restarted broker for a topic's metadata until every partition has a leader. The test fails if
+    /// any response omits a partition.</summary>
     private static async Task Asked(string broker, string topic)
     {
         using var patience = new CancellationTokenSource(Limit);

@@ -30,8 +30,8 @@ public sealed class DelayedWrites
             while (await Alter(client, OfTopic, "t") == ErrorCode.UnknownTopicOrPartition) await Task.Yield();
         }));
 
-    /// <summary>Delays the write that contains the given text. Returns the content of a znode after this write has
-    /// arrived and the topic has been created again.</summary>
+    /// <summary>Delays a ZooKeeper write that contains the given text, and meanwhile starts to delete and recreate the
+    /// test topic. Returns the content of the given znode after all these operations have finished.</summary>
     private static async Task<string> ReadAfterDelay(string text, string znode, Func<ClusterClient, Task> causeWrite)
     {
         // The fetch requests of broker 1 never arrive, so broker 2 soon removes broker 1 from each ISR.
@@ -78,7 +78,8 @@ public sealed class DelayedWrites
             Configs = [new() { Name = "cleanup.policy", Value = cleanupPolicy }],
         });
 
-    /// <summary>Sends an empty list of changes to broker 2, which reads the settings and writes them back.</summary>
+    /// <summary>Sends broker 2 an IncrementalAlterConfigs request that contains no changes. The request makes the
+    /// broker read the settings from ZooKeeper and write them back.</summary>
     private static async Task<ErrorCode> Alter(ClusterClient client, sbyte type, string name)
     {
         var request = new IncrementalAlterConfigsRequest { Resources = [new() { Type = type, Name = name }] };

@@ -17,7 +17,8 @@ public sealed class Published : IDisposable
     private static TemporaryFolder? _folder;
     private static Task<BufferedCommandResult>? _publishing;
 
-    /// <summary>Starts the native compiler with a low priority, unless it has already been started.</summary>
+    /// <summary>Starts to compile the program to a native executable, in a low-priority process. Later calls return the
+    /// same task.</summary>
     public static Task<BufferedCommandResult> Start() => _publishing ??= Cli.Wrap("nice")
         .WithArguments(["-n", "10", "dotnet", "publish", Installed.InRepository("src/Reference"),
             "--disable-build-servers", "-o", (_folder = new()).Path])

@@ -31,7 +31,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     /// <summary>Whether to simulate a full disk whenever a broker writes a compacted segment.</summary>
     public bool HasNoRoomToCompact { get; set; }
 
-    /// <summary>A task that blocks the brokers' background flushes until it completes. Setting this property doesn't
+    /// <summary>The brokers' background flushes wait until this task has completed. Setting this property doesn't
     /// affect brokers that are already running.</summary>
     public Task BackgroundFlushesWaitFor { get; set; } = Task.CompletedTask;
 

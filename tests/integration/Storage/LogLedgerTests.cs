@@ -10,7 +10,7 @@ public class LogLedgerTests : LogOnDisk
     private LogFolder OpenFolder(string bootId = "one", IReadOnlyCollection<PartitionId>? assigned = null) =>
         LogFolder.Open(Disk, Clock, _ => Small, bootId, Said, assigned);
 
-    /// <summary>Creates a log with five segments and a second log without records.</summary>
+    /// <summary>Creates two logs. One has five segments, and the other is empty.</summary>
     private async Task WriteAsync(bool stopInOrder)
     {
         var folder = OpenFolder();

@@ -18,8 +18,8 @@ public sealed class ReplayTests : IDisposable
     private static readonly ConsumerGroupSettings Membership = new(["t"], [Assignor.Range], MaxPollMs: 1000);
     private static readonly TopicPartition Partition = new("t", 0);
 
-    /// <summary>Test inputs for a group coordinator, in which a member joins, commits an offset, sends a heartbeat with
-    /// an outdated generation number, and leaves.</summary>
+    /// <summary>A sequence of inputs for testing a group coordinator. A member joins, commits an offset, sends a
+    /// heartbeat with an outdated generation number, and leaves.</summary>
     private static readonly GroupInput[] CoordinatorInputs =
     [
         new Elected(1),

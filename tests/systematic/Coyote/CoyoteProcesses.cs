@@ -11,8 +11,8 @@ public static class CoyoteProcesses
 {
     private const string Folder = "rewritten";
 
-    /// <summary>The distance between the random seeds of parallel processes of the testing tool Coyote. With seeds that
-    /// are close together, the processes would repeat each other's runs.</summary>
+    /// <summary>Parallel Coyote test processes get random seeds that differ by this amount. If the seeds were close
+    /// together, the processes would repeat each other's runs.</summary>
     private const uint Apart = 10_000_000;
 
     /// <summary>With these settings of the .NET runtime, a search for bugs takes a third less time.</summary>
@@ -20,7 +20,7 @@ public static class CoyoteProcesses
         [("DOTNET_TieredPGO", "0"), ("DOTNET_TC_CallCountingDelayMs", "0"), ("DOTNET_gcConcurrent", "0"),
             ("DOTNET_GCgen0size", "0x4000000")];
 
-    /// <summary>By default, the tests start one Coyote process for each CPU.</summary>
+    /// <summary>The default number of Coyote processes, which is one for each CPU.</summary>
     public static int Usual => Environment.ProcessorCount;
 
     /// <summary>Starts several processes in which Microsoft Coyote looks for bugs in a simulation. Each process has its

@@ -2,8 +2,8 @@ using Reference.Simulation;
 
 namespace Reference.Systematic.Coyote;
 
-/// <summary>Lets Microsoft Coyote look for bugs in real ensemble servers. Their network, disks and clocks are
-/// simulated.</summary>
+/// <summary>Uses Microsoft Coyote to look for bugs in the production code of the ensemble server. The network, disks
+/// and clocks are simulated.</summary>
 public class HostTests
 {
     private static HostSetup World(string name) => HostSetup.All.Single(h => h.Name == name);

@@ -6,8 +6,8 @@ namespace Reference.Systematic.Mutation;
 
 public class SourcesTests
 {
-    /// <summary>The protocols' unit tests must not import the server projects, because the command <c>mutate</c>
-    /// compiles the tests without them.</summary>
+    /// <summary>The protocols' unit tests must not import the server projects. Those projects aren't available when the
+    /// command <c>mutate</c> compiles the tests.</summary>
     [Fact]
     public void The_unit_tests_of_the_protocols_import_only_projects_that_mutate_has()
     {

@@ -58,7 +58,8 @@ public class TrialTests
         ControlRun.Make(new FakeWorker(answer), [new(Method.Walk, "world")], [new(Method.UnitTest, "test")], 10);
 
     /// <summary>Runs a mutation test with fake checks. Returns the names of the checks that ran, followed by the
-    /// verdict. Only the given kinds of check appear to execute the mutated code.</summary>
+    /// verdict. The parameter <c>reaching</c> lists the kinds of check that pretend to execute the mutated
+    /// code.</summary>
     private static string Try(Func<Check, Outcome> withMutant, params Method[] reaching)
     {
         var control = Control(check => Passes() with { Visits = [reaching.Contains(check.Method) ? 1 : 0] });

@@ -8,8 +8,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>For each known bug, searches for a simulated run that violates an invariant. For each protocol rule without
-/// a known bug, does the same search with the rule disabled.</summary>
+/// <summary>Searches for simulated runs that violate an invariant. Each search either injects a known bug or disables a
+/// protocol rule. A rule gets its own search only if no known bug breaks that rule.</summary>
 public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
 {
     public const string File = "src/Worlds/Playground/SavedRuns.txt";
@@ -19,8 +19,9 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
     private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
         .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
 
-    /// <summary>Updates <c>SavedRuns.txt</c>, which stores simulated runs that show what happens when a protocol rule
-    /// is violated. Searches for a rule's missing run only if the rule's id starts with one of the prefixes.</summary>
+    /// <summary>Updates <c>SavedRuns.txt</c>. The simulated runs in this file show what happens when a protocol rule is
+    /// violated. If a rule has no saved run and its id starts with one of <c>prefixes</c>, this method searches for a
+    /// new run.</summary>
     public void Write(string[] prefixes)
     {
         foreach (var bug in ZooBugs.All) Add(bug.Id, IfBreaks(SavedRuns.OfBug(bug.Id)) ?? Traced(bug.Id) ?? Hunt(bug));
@@ -53,8 +54,8 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
         .Where(run => run.Found is { Broken.Invariant: not Thrown.Claim })
         .Select(run => Shortened(run.Stage, run.Found!)).FirstOrDefault();
 
-    /// <summary>Switches off the given protocol rule, and replays the counterexamples already found for other rules.
-    /// Such replays reach rare situations faster than random runs do.</summary>
+    /// <summary>Replays known failing runs with the given protocol rule switched off. These runs were found by
+    /// switching off other rules, and they reach rare situations faster than random runs do.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> KnownRuns(string rule) =>
         from run in _runs.DistinctBy(run => (run.World, run.Moves)).OrderBy(run => run.Moves.Length)
         from stage in Stages(rule, WorldCatalog.Find(run.World) ?? ZooBugs.All.First(b => b.World == run.World).Home)

@@ -35,7 +35,8 @@ internal abstract class Scene
     /// number, and TEXT stands for any text.</summary>
     protected Dictionary<string, Action<string[]>> Commands { get; } = [];
 
-    /// <summary>Returns the cluster that the first command of a script starts.</summary>
+    /// <summary>Runs the first command of a test script. This command creates the simulated cluster, which the method
+    /// returns.</summary>
     public static Scene Start(string command) => Find(Starts, command, out var words)(words);
 
     /// <summary>Carries out a command.</summary>
@@ -62,8 +63,8 @@ internal abstract class Scene
 
     protected static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
 
-    /// <summary>Runs the simulation until only timeouts remain possible. The simulation stops earlier if the trace
-    /// shows the text passed as <paramref name="until"/>.</summary>
+    /// <summary>Runs the simulation until only timeouts remain possible. If a text is given, the simulation stops as
+    /// soon as this text appears in the trace.</summary>
     private void Deliver(string? until = null)
     {
         var start = _trace.Count;

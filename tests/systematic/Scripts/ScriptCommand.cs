@@ -3,8 +3,8 @@ using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Scripts;
 
-/// <summary>The command <c>scripts</c> runs all scripts, and checks that the traces in them are up to date. With
-/// <c>--write</c>, the command updates the traces.</summary>
+/// <summary>The command <c>scripts</c> runs all test scripts. Each script contains its expected trace, which the
+/// command compares with the actual trace. The option <c>--write</c> updates the expected traces.</summary>
 public static class ScriptCommand
 {
     public static Command Make()

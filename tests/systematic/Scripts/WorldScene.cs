@@ -8,8 +8,8 @@ internal abstract class WorldScene<TWorld>(TWorld world) : Scene where TWorld : 
 {
     protected TWorld World { get; private set; } = world;
 
-    /// <summary>Returns the priority of a simulated event; the event with the lowest number happens first. Returns null
-    /// if the event must wait for a script command or a timeout.</summary>
+    /// <summary>Returns the priority of a simulated event. The event with the lowest number happens first. Returns null
+    /// if the event must wait for a timeout, or until the test script requests it.</summary>
     protected abstract int? Rank(string kind, Move move);
 
     /// <summary>Adds a simulated event to the trace.</summary>

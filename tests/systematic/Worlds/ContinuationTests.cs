@@ -7,8 +7,9 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Tests simulations that start from the state of a real cluster. Each test case describes the real servers
-/// (role, epoch, last log entry of each epoch), and then the expected simulated servers (role, whole log).</summary>
+/// <summary>Tests simulations that start from the state of a real cluster. A test case gives each real server's role,
+/// its current epoch, and its last log entry in each epoch. The expected result is the role and the whole log of each
+/// simulated server.</summary>
 public sealed class ContinuationTests
 {
     [Theory]

@@ -5,8 +5,8 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Explores wrong rules that damage no log and expel no follower. Only the comparison with a model can find
-/// such a rule.</summary>
+/// <summary>Tests bugs that neither damage a log nor remove a follower from the ISR. The explorer can find these bugs
+/// only by comparing the code with a model of the correct behavior.</summary>
 public class ExploredModelTests
 {
     [Fact]

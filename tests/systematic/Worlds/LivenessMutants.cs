@@ -27,7 +27,8 @@ public class WaitsForEver(PeerSettings settings) : Peer(settings)
     protected override Step OnDiscoveryLimit(NodeState s) => new(s, []);
 }
 
-/// <summary>A bug: a follower keeps its leader even if the leader no longer sends anything.</summary>
+/// <summary>A bug: a server continues to follow its leader even after the leader has stopped sending
+/// messages.</summary>
 public class WaitsForTheDead(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>

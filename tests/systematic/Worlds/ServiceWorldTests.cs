@@ -68,8 +68,8 @@ public class ServiceWorldTests
         foreach (var goal in goals) Assert.True(found.Reached[goal] > 0, $"no run reached '{goal}'");
     }
 
-    /// <summary>Injects a bug, and tests that the given invariant detects it. These bugs were invented for invariants
-    /// that no known real-world bug violates.</summary>
+    /// <summary>Injects a made-up bug, and tests that the given invariant detects it. This test covers invariants that
+    /// no known real-world bug violates.</summary>
     [Theory]
     [InlineData(typeof(SyncAnsweredFromHere), "COORD-INV-18")]
     [InlineData(typeof(RefusalAnsweredAsDone), "COORD-INV-18")]

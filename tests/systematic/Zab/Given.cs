@@ -62,7 +62,7 @@ internal static class Given
     public static NodeState Awaiting(Peer one, Durable? disk = null) =>
         one.After(Asking(one, disk), Three.Says(new NewEpoch(9)), new Persisted(1)).State;
 
-    /// <summary>Returns server 1, which follows server 3 in epoch 9 and serves clients.</summary>
+    /// <summary>Returns a state of server 1 in which it serves clients and follows server 3 in epoch 9.</summary>
     public static NodeState Serving(Peer one) => one.After(
         Awaiting(one), Three.Says(new Diff(Zxid.Zero)), Three.Says(new NewLeader(9, Zxid.Zero)), new Persisted(1),
             Three.Says(new UpToDate(Zxid.Zero))).State;

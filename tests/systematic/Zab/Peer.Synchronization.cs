@@ -8,7 +8,7 @@ public class PeerSynchronizationTests
     private static readonly Durable Led = Disk(3, 3, Z(1, 1), Z(1, 2), Z(3, 1));
 
     /// <summary>Connects a follower to a leader, and returns the leader's reaction, such as the messages that it sends.
-    /// The parameter <paramref name="ends"/> lists the follower's last zxid in each epoch.</summary>
+    /// The array <c>ends</c> contains the follower's last zxid in each epoch.</summary>
     private static ImmutableArray<Effect> SentTo(int current, params Zxid[] ends) => Server(3).After(
         Leading(Server(3), Led), One.Says(new CEpoch(3)), new Persisted(1),
             One.Says(new AckEpoch(true, current, ends[^1], [.. ends]))).Effects;

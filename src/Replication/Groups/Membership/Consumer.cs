@@ -120,8 +120,8 @@ public class GroupConsumer(ConsumerGroupSettings settings)
         return Settle(s with { HeardMs = i.NowMs, BeatMs = i.NowMs, IsBeating = false }, assigned);
     }
 
-    /// <summary>The member has received its partitions, and starts to read them. If the new assignment takes partitions
-    /// away from the member, the member then joins the group again.</summary>
+    /// <summary>Makes this consumer start reading the partitions in <c>assigned</c>. If the consumer owns any other
+    /// partitions, it gives them up and then rejoins the group.</summary>
     [Rule("GROUP-MEMBER-7")]
     protected virtual Step Settle(ConsumerState s, ImmutableSortedSet<TopicPartition> assigned)
     {

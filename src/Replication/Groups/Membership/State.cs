@@ -10,8 +10,8 @@ public enum ConsumerPhase
     /// <summary>The consumer wants to join its group, and looks for the group's coordinator.</summary>
     Finding,
 
-    /// <summary>The consumer must give up partitions before it joins again. The consumer waits until its application
-    /// has stopped reading them.</summary>
+    /// <summary>The consumer must give up partitions before it rejoins its group. It waits until the application has
+    /// stopped reading those partitions.</summary>
     Releasing,
 
     /// <summary>The consumer has sent JoinGroup and waits for the response.</summary>

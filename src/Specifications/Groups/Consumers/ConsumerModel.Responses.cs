@@ -31,8 +31,8 @@ internal sealed partial class ConsumerModel
         else Stop(GroupError.InconsistentProtocol);
     }
 
-    /// <summary>Takes on a new assignment, and tells the application which partitions the member has gained or lost
-    /// (GROUP-MEMBER-7).</summary>
+    /// <summary>Applies the member's new partition assignment, and tells the application which partitions were added or
+    /// removed (GROUP-MEMBER-7).</summary>
     private void Own(ImmutableSortedSet<TopicPartition> partitions)
     {
         (_awaited, _isAssigned, _knowsOfRebalance) = (null, true, false);

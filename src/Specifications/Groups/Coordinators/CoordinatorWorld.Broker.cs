@@ -10,7 +10,7 @@ internal sealed partial class CoordinatorWorld
     private ImmutableArray<GroupTimer> _timers = [];
     private ImmutableArray<long> _unanswered = [];
 
-    /// <summary>Whether the log may contain an append even though the coordinator was told that the append had
+    /// <summary>Whether the log may contain records from a write that was reported to the coordinator as
     /// failed.</summary>
     private bool _isLogInDoubt;
 

@@ -56,8 +56,8 @@ internal sealed partial class CoordinatorWorld
                 () => $"{Print.Timer(timer.Group, timer.Member)} is set, but the group doesn't exist"));
     }
 
-    /// <summary>Checks that the coordinator under test and its model agree on the state of each consumer group. Only
-    /// groups that the latest input has changed on either side are compared.</summary>
+    /// <summary>Checks that the coordinator under test and its model agree on the state of each consumer group. Skips a
+    /// group if neither the coordinator nor the model changed it in the latest step.</summary>
     private void CheckGroups(CoordinatorState before, CoordinatorModel modelBefore)
     {
         Report(GroupsExist.Same(_model.Phase, _state.Phase));

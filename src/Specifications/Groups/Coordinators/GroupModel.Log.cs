@@ -31,8 +31,7 @@ internal sealed partial class GroupModel
             _expect.Respond(request, GroupError.NotCoordinator);
     }
 
-    /// <summary>Returns the inputs of type <c>T</c> for which the coordinator has started a log write that hasn't
-    /// finished yet.</summary>
+    /// <summary>Returns the inputs of type <c>T</c> that caused the coordinator's pending log writes.</summary>
     private IEnumerable<T> Writing<T>() => _writes.Select(write => write.Cause).OfType<T>();
 
     private void Store(GroupInput? cause, IEnumerable<GroupRecord> records, string? formerId = null) =>
@@ -47,8 +46,8 @@ internal sealed partial class GroupModel
         return new(name, future.Snapshot());
     }
 
-    /// <summary>Writes the new id of a restarted static member to the coordinator's log. Each such log record replaces
-    /// the previous one, so it must include the new ids of all restarting members.</summary>
+    /// <summary>Writes the new id of a restarted static member to the coordinator's log. The record replaces the
+    /// group's previous record. So it also includes any other new member ids that are still being written.</summary>
     private void StoreNewId(MemberModel member, JoinRequested join)
     {
         List<JoinRequested> restarts = [.. Writing<JoinRequested>(), join];

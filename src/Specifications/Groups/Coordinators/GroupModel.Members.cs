@@ -65,8 +65,9 @@ internal sealed partial class GroupModel
         member.Join(join, NowMs);
     }
 
-    /// <summary>A member asks for its partitions (GROUP-SYNC-1). The coordinator stores the assignment from the group
-    /// leader's first SyncGroup request in each generation.</summary>
+    /// <summary>Handles a SyncGroup request, in which a member asks which partitions it should read (GROUP-SYNC-1). The
+    /// group leader's request contains the assignment for the whole group. The coordinator stores only the first
+    /// assignment that it receives in each generation.</summary>
     private void Sync(SyncRequested sync)
     {
         var member = WithId(sync.Member)!;

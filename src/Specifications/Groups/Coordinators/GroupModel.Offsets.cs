@@ -15,7 +15,8 @@ internal sealed partial class GroupModel
 
     private bool IsBeingDeleted => _writes.Any(write => write.Cause is DeleteRequested);
 
-    /// <summary>Returns when an offset expires if the group stays empty (GROUP-EXPIRE-1).</summary>
+    /// <summary>Returns the time at which a committed offset will expire if the group stays empty
+    /// (GROUP-EXPIRE-1).</summary>
     public long ExpiryMs(CommittedOffset offset) => settings.OffsetsRetentionMs
         + (ProtocolType is null ? offset.CommittedMs : Math.Max(offset.CommittedMs, _sinceMs));
 

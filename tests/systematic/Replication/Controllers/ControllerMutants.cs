@@ -23,8 +23,8 @@ public class ControllerMutantTests
             PartitionState now) => (now.Isr, now.Elr, now.LastKnown);
     }
 
-    /// <summary>A controller with a bug in handling brokers that have lost records. It lets them lead or follow
-    /// partitions at once, instead of first removing them from every ISR.</summary>
+    /// <summary>A controller with a bug: it immediately lets a broker lead or follow, even if the broker has lost
+    /// records. A correct controller first removes such a broker from every ISR.</summary>
     private sealed class ServesTooEarly(ControllerSettings settings) : Controller(settings)
     {
         protected override bool MayServe(RegisteredBroker broker) => true;

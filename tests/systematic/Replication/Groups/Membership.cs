@@ -36,7 +36,8 @@ public class MembershipTests
         public Small Synced(long now, params int[] partitions) =>
             Take(new SyncTold(State.Request, new(GroupError.None, ConsumerProtocol.Write(Set(partitions))), now));
 
-        /// <summary>Lets the consumer join its group. The consumer gets the given partitions.</summary>
+        /// <summary>Takes the consumer through all the steps of joining its group, and assigns the given partitions to
+        /// the consumer.</summary>
         public Small Stable(long now, params int[] partitions) =>
             Take(new Polled(now)).Take(new CoordinatorFound(now)).Joined(now).Synced(now, partitions);
     }

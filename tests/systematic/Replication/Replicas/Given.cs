@@ -24,7 +24,8 @@ internal static class Given
     public static ReplicaState Back(ReplicaLog log, ReplicaSettings? settings = null, bool cleanly = true) =>
         Rules.Recover(log, settings ?? MinTwo, cleanly);
 
-    /// <summary>Returns the state of the leader of epoch 3. Its log has five records, all from epoch 1.</summary>
+    /// <summary>Creates a test state in which the replica is the leader in epoch 3. Its log has five records, all from
+    /// epoch 1.</summary>
     public static ReplicaState Leader(BrokerSet? isr = null, BrokerSet? elr = null, long highWatermark = 0,
         ReplicaSettings? settings = null) =>
         Rules.Take(Back(Log(5, At(1, 0)) with { CheckpointedHighWatermark = highWatermark }, settings),
