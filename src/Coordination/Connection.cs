@@ -38,8 +38,8 @@ public static class ConnectionPhases
         Table[(int)phase, (int)trigger]
             ?? throw new InvalidOperationException($"a connection in the phase {phase} can't handle {trigger}");
 
-    /// <summary>Returns a state machine that contains all allowed phase changes, and starts in the given
-    /// phase.</summary>
+    /// <summary>Builds a state machine that defines the allowed transitions between the phases of a client connection.
+    /// Its initial state is <c>phase</c>.</summary>
     public static StateMachine<ConnectionPhase, ConnectionTrigger> Machine(ConnectionPhase phase)
     {
         var machine = new StateMachine<ConnectionPhase, ConnectionTrigger>(phase);

@@ -131,8 +131,8 @@ public sealed partial record ServiceHistory : IFingerprinted
             : next with { Sight = Sight.SetItem(conversation.Session, (e.Connection, e.Zxid)) };
     }
 
-    /// <summary>Stores the time at which a leader last heard from a client. A new leader starts as if it had just heard
-    /// from every client.</summary>
+    /// <summary>Records when the leader last heard from each client session. When a server becomes the leader, records
+    /// the current time for all sessions.</summary>
     private ServiceHistory Heard(ServerId server, ServerState before, Input input, Step step)
     {
         var after = step.State;

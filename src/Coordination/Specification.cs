@@ -15,8 +15,8 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
         public static Znode Of(Node node) => new(node.Data, node.Acl, node.Stat, node.Creations, node.IsContainer);
     }
 
-    /// <summary>The client that sends a request. This base class allows everything, and is meant for simulations
-    /// without access control.</summary>
+    /// <summary>Represents the client that sent a request. This base class grants the client every permission, and is
+    /// meant for simulations without access control.</summary>
     public record Caller(SessionId Session)
     {
         /// <summary>Returns whether an ACL gives this client a permission.</summary>

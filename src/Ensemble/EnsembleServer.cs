@@ -55,7 +55,7 @@ public sealed class EnsembleServer : IDisposable
     /// <summary>The server's current status.</summary>
     public ServerStatus Status => _loop.Status;
 
-    /// <summary>Gives the admin port information about this server.</summary>
+    /// <summary>The source of the monitoring data that this server publishes on its admin port.</summary>
     public IMonitored Monitored => _loop;
 
     /// <summary>Restores the server's state from its data folder, and opens its ports. The server responds to clients

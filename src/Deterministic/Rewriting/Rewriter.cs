@@ -32,8 +32,8 @@ internal static class Rewriter
         return bytes;
     }
 
-    /// <summary>Returns whether an IL instruction refers to a method and has no <c>constrained.</c> prefix. The
-    /// assembly rewriter can safely skip calls with this prefix.</summary>
+    /// <summary>Returns whether an IL instruction refers to a method and has no <c>constrained.</c> prefix. Calls with
+    /// that prefix never need to be rewritten.</summary>
     private static bool IsOrdinaryCall(Instruction i) =>
         i.Operand is MethodReference && i.Previous?.OpCode != OpCodes.Constrained;
 

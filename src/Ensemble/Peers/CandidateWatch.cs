@@ -19,8 +19,9 @@ internal sealed class CandidateWatch(AlarmTimes times)
         if (peer == _watched.Candidate) _repetitions = 0;
     }
 
-    /// <summary>Returns the candidate for which this server votes, if that candidate has been silent for longer than
-    /// <c>syncLimit</c>. Otherwise, returns null. Call this method whenever the server resends its vote.</summary>
+    /// <summary>Detects an unresponsive candidate. Call this method whenever this server resends its vote. Returns the
+    /// candidate named in the vote if it has sent nothing for longer than <c>syncLimit</c>, and null
+    /// otherwise.</summary>
     [Rule("ZAB-ELECT-7")]
     public NodeId? OnVoteRepeated(NodeState s)
     {

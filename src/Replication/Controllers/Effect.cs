@@ -99,8 +99,8 @@ public sealed partial record Abandon(PartitionId Partition, ImmutableArray<Broke
     public override string ToString() => $"every replica of {Partition} may lack acknowledged records";
 }
 
-/// <summary>Tells this broker to log advice for the operator, because no broker is able to become the
-/// controller.</summary>
+/// <summary>Makes the broker log an error: no controller can be elected, because the stored controller epoch can't be
+/// incremented.</summary>
 public sealed partial record CannotElect : Effect
 {
     /// <inheritdoc/>

@@ -62,8 +62,8 @@ public static class ControllerPhases
         Table[(int)phase, (int)trigger]
             ?? throw new InvalidOperationException($"the event {trigger} isn't allowed in the phase {phase}");
 
-    /// <summary>Returns a state machine that contains all allowed phase changes, and starts in the given
-    /// phase.</summary>
+    /// <summary>Builds a state machine that defines the allowed transitions between the phases of a controller. Its
+    /// initial state is <c>phase</c>.</summary>
     public static StateMachine<ControllerPhase, ControllerTrigger> Machine(ControllerPhase phase)
     {
         var machine = new StateMachine<ControllerPhase, ControllerTrigger>(phase);

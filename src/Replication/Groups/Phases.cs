@@ -49,8 +49,8 @@ public static class GroupPhases
         Table[(int)phase, (int)trigger]
             ?? throw new InvalidOperationException($"A group that is {phase} can't handle {trigger}.");
 
-    /// <summary>Returns a state machine that contains all allowed phase changes, and starts in the given
-    /// phase.</summary>
+    /// <summary>Builds a state machine that defines the allowed transitions between the phases of a consumer group. Its
+    /// initial state is <c>phase</c>.</summary>
     public static StateMachine<GroupPhase, GroupTrigger> Machine(GroupPhase phase)
     {
         var machine = new StateMachine<GroupPhase, GroupTrigger>(phase);

@@ -60,8 +60,8 @@ public static class ReplicaPhases
         Table[(int)phase, (int)trigger]
             ?? throw new InvalidOperationException($"A replica that is {phase} can't handle {trigger}.");
 
-    /// <summary>Returns a state machine that contains all allowed phase changes, and starts in the given
-    /// phase.</summary>
+    /// <summary>Builds a state machine that defines the allowed transitions between the phases of a replica. Its
+    /// initial state is <c>phase</c>.</summary>
     public static StateMachine<ReplicaPhase, ReplicaTrigger> Machine(ReplicaPhase phase)
     {
         var machine = new StateMachine<ReplicaPhase, ReplicaTrigger>(phase);

@@ -48,8 +48,8 @@ public partial class Replica
     protected virtual bool MayLead(ReplicaState s, PartitionState state) =>
         !s.MayLackRecords || (state.LeaderEpoch > s.EnteredEpoch && state.Isr.Union(state.Elr).IsSubsetOf([me]));
 
-    /// <summary>The controller has sent a new partition state with the same leader epoch as before. The replica adopts
-    /// the new state, but keeps its role.</summary>
+    /// <summary>Handles a partition state from the controller when the leader epoch hasn't changed. The replica updates
+    /// its copy of the state, but doesn't switch between leading and following.</summary>
     [Rule("REPL-ROLE-1")]
     protected virtual Step Refresh(ReplicaState s, StateTold i)
     {

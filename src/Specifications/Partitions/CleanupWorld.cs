@@ -108,8 +108,8 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
         bool WasCompactedLongAgo(int offset) => passes.Any(pass => offset < pass.UpTo && pass.AtMs + keptMs <= nowMs);
     }
 
-    /// <summary>Tests the calculation of the low and high watermarks with a random offset for each replica. Both
-    /// calculations must return the lowest offset among the ISR members.</summary>
+    /// <summary>Gives the replicas random offsets, and checks the partition's two watermarks. The low watermark must be
+    /// the smallest log start offset in the ISR, and the high watermark the smallest log end offset.</summary>
     private void FindWatermarks()
     {
         BrokerId[] followers = [new(0), new(2), new(3)];

@@ -21,8 +21,8 @@ internal sealed record FollowerModel(BrokerId Broker, long? TrustedAtMs,
     public bool WasCaughtUpSince(long timeMs) => TrustedAtMs >= timeMs
         || Enumerable.Range(0, Fetches.Length).Any(at => Fetches[at].Request.NowMs >= timeMs && WasCaughtUpAt(at));
 
-    /// <summary>Returns whether the follower was caught up at the time of the given fetch. The follower counts as
-    /// caught up if this fetch or the next one starts at or after the offset <c>Fetches[at].LeaderEnd</c>.</summary>
+    /// <summary>Returns whether the follower counts as caught up at fetch number <c>at</c>. That fetch or the next one
+    /// must start at or after the log end offset that the leader had at fetch number <c>at</c>.</summary>
     private bool WasCaughtUpAt(int at) =>
         Fetches.Skip(at).Take(2).Any(fetch => fetch.Request.Offset >= Fetches[at].LeaderEnd);
 }

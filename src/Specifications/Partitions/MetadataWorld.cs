@@ -4,9 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Tests the types that represent ids, sets of brokers and lists of leader epochs. Each type must behave like
-/// a plain number or collection. The replica and its specification share these types, so comparing the two could miss a
-/// bug.</summary>
+/// <summary>Tests that ids, broker sets and leader epoch lists behave like plain numbers and collections. Checking the
+/// replica code against its specification could miss bugs in these types, because both sides use them.</summary>
 internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<MetadataWorld>
 {
     private const int Brokers = 5;

@@ -108,8 +108,8 @@ public static class Healing
         /// speed of the given server's clock.</summary>
         private int RoundsOf(int server, int alarm) => Lengths[alarm] * _pace[server];
 
-        /// <summary>Returns a random delay for an alarm that is already set when the simulation's recovery phase
-        /// begins.</summary>
+        /// <summary>Randomly chooses how much time is left on a server's timer at the moment when the simulation stops
+        /// injecting faults.</summary>
         /// <remarks>Half of the long alarms ring during the recovery, where they do most harm.</remarks>
         private int LeftOver(int server, int alarm)
         {

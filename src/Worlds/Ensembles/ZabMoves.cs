@@ -171,8 +171,8 @@ public static class ZabMoves
         }
     }
 
-    /// <summary>Returns whether the simulation skips both elections and redundant events. For example, a broken
-    /// connection is redundant, because a timeout has the same effect.</summary>
+    /// <summary>Returns whether the simulation appoints leaders without elections and also uses state-space reductions.
+    /// Such a simulation never breaks connections, for example, because timeouts have the same effect.</summary>
     internal static bool IsOracle(ZabSetup setup) => setup is { Grain: Grain.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)
@@ -381,8 +381,8 @@ public static class ZabMoves
     internal static bool Follows(ZabServer server, int leader) =>
         server.State is { Following: not null } state && state.Vote.Candidate.Value == leader + 1;
 
-    /// <summary>Makes a server stop leading or following, so that the server can take part in the next election
-    /// round.</summary>
+    /// <summary>If server <c>i</c> is a leader or a follower, fires its timeout so that the server returns to the
+    /// election phase.</summary>
     private static void Leaves<TFrame>(ref TFrame f, int i) where TFrame : struct, IZabFrame
     {
         if (f.Server(i) is not { State.Phase: not Phase.Election, TimeOut: { } timeOut }) return;

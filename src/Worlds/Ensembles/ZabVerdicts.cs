@@ -196,7 +196,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
             $"So far, {holders} saved this data. {Majority}", other.Value, Has(disk, zxid) ? epoch : $"{zxid}");
     }
 
-    /// <summary>Creates a piece of evidence about the server at which an invariant was violated.</summary>
+    /// <summary>Creates one statement for the report of an invariant violation. The statement is about the server on
+    /// which the violation occurred.</summary>
     private Evidence Here(string text, string detail = "", string? block = null) =>
         new(text, detail, Node.Value, block);
 

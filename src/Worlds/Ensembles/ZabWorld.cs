@@ -30,8 +30,8 @@ public sealed partial record ZabWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>Snapshots of the run's history, used only to explain the latest event to the user. An event can consist
-    /// of several server steps, and there is one snapshot for each step.</summary>
+    /// <summary>The ensemble's history as it was after each step that a server took during the latest simulated event.
+    /// Used only to explain that event to the user.</summary>
     [NotInFingerprint("it is for people")]
     public ImmutableArray<EnsembleHistory> Seen { get; private init; } = [];
 

@@ -46,8 +46,8 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
         && copy.Entries.SequenceEqual(copy.Entries.Order());
 }
 
-/// <summary>A server's log from a running cluster, shortened to a few entries so that a simulation can use it as its
-/// initial state.</summary>
+/// <summary>A shortened copy of one server's log, taken from a running cluster. The copy has few enough entries to
+/// serve as the starting point of a simulation.</summary>
 /// <param name="Role">The server's role in replicating the log, such as leader or follower.</param>
 /// <param name="Trust">Whether a broker may become the partition's leader.</param>
 /// <param name="Epoch">The last epoch that the server has entered.</param>

@@ -162,8 +162,8 @@ public sealed partial record IsrWorld
                 && f.BrokerEpoch == late.Fetch.Life);
     }
 
-    /// <summary>Checks a leader's readable records. They must match the records that consumers have already read at the
-    /// same offsets.</summary>
+    /// <summary>Checks that the leader on broker <c>i</c> offers consumers the same record at each offset that they
+    /// have read before.</summary>
     private (Part<IsrHistory> Observed, Breach? Breach) View(int i, IsrHistory observed, long end)
     {
         var state = Broker(i).State;

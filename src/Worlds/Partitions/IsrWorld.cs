@@ -79,8 +79,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
 
     public IsrBroker Broker(int i) => _brokers[i].Value;
 
-    /// <summary>Creates a partition whose replicas are all in sync. The first broker is about to lead the
-    /// partition.</summary>
+    /// <summary>Creates the simulation's initial state: one partition with all replicas in the ISR. Broker 1 has been
+    /// chosen as the leader.</summary>
     public static IsrWorld Start(IsrSetup setup)
     {
         var stored = new PartitionState(new(1), LeaderEpoch.First, setup.All, BrokerSet.Empty, 1, 0);

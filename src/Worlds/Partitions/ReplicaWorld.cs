@@ -145,8 +145,8 @@ public sealed partial record ReplicaWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>Creates a partition whose replicas are all in sync. The first broker is about to lead the
-    /// partition.</summary>
+    /// <summary>Creates the simulation's initial state: one partition with all replicas in the ISR. Broker 1 has been
+    /// chosen as the leader.</summary>
     public static ReplicaWorld Start(ReplicaSetup setup)
     {
         var stored = new PartitionState(new(1), LeaderEpoch.First, setup.All, BrokerSet.Empty, 1, 0);

@@ -24,8 +24,8 @@ public sealed record Scenario(string World, string Off = "")
     /// <summary>A one-line description of the simulation and its limits, with no period at the end.</summary>
     public string About => Entry.About;
 
-    /// <summary>The ids of the protocol rules that are switched off in this scenario. There is one id for each injected
-    /// bug (see <see cref="Off"/>).</summary>
+    /// <summary>For each bug injected into this scenario, the id of the protocol rule that the bug violates (see
+    /// <see cref="Off"/>).</summary>
     public IReadOnlyList<string> RulesOff => [.. Versions.Select(WrongVersions.RuleOf)];
 
     /// <summary>The ids of all protocol rules that a user can replace with a deliberately wrong version in this

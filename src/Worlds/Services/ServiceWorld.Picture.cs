@@ -48,8 +48,8 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         return report.Record(() => (before with { Narrator = new(report, View, correct) }).Play(move));
     }
 
-    /// <summary>Returns the actions that represent a simulated event in a diagram, for example "restart" at a server.
-    /// The diagram shows these actions first, followed by the servers' reactions.</summary>
+    /// <summary>Returns the diagram entries for a simulated event itself, such as the label "restart" on a server. The
+    /// entries for the servers' reactions to the event aren't included.</summary>
     private NodeAction[] FirstActions(Move move)
     {
         var node = move.Owner + 1;

@@ -27,7 +27,8 @@ internal sealed class ServerOnDisk : IAsyncDisposable
 
     public IEnumerable<string> History => Recovered.Durable.History.Entries.Select(e => $"{e.Zxid}");
 
-    /// <summary>The number of writes in each batch that has reached the disk.</summary>
+    /// <summary>Each time the storage reports that writes have reached the disk, the number of these writes is added to
+    /// this list.</summary>
     public List<int> Reports { get; } = [];
 
     /// <summary>Passes all writes to the storage at once, and waits until they are on disk.</summary>

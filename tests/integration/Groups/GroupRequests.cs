@@ -10,7 +10,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Groups;
 
-/// <summary>Tests how a broker responds to single requests about consumer groups.</summary>
+/// <summary>Sends consumer group requests, such as OffsetCommit, directly to a broker, and checks the
+/// responses.</summary>
 public sealed class GroupRequests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

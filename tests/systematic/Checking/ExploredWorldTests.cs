@@ -6,7 +6,8 @@ namespace Reference.Systematic.Checking;
 /// <summary>Counts all states of some small simulations, and compares the counts with the expected numbers.</summary>
 public class ExploredWorldTests
 {
-    /// <summary>The names of the simulations, with the number of states that each simulation must have.</summary>
+    /// <summary>The test cases. Each consists of a simulation's name and the number of states that an exhaustive search
+    /// is expected to visit.</summary>
     public static TheoryData<string, long> Counts => new()
     {
         { "election", 26_735 },

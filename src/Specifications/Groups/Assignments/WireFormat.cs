@@ -55,8 +55,8 @@ internal static class WireFormat
     private static byte[] Partitions(IEnumerable<TopicPartition> partitions) =>
         List(partitions.ToLookup(p => p.Topic, p => p.Partition), topic => [.. Text(topic.Key), .. List(topic, Int32)]);
 
-    /// <summary>Decodes the fields of a message. The message is invalid if it ends too early, or if a count or the
-    /// version is negative.</summary>
+    /// <summary>Decodes the fields of a consumer's subscription or assignment. <c>IsValid</c> becomes false if the
+    /// input is truncated, or if its version or the length of a list or string is negative.</summary>
     private sealed class Reader(Opaque bytes)
     {
         private readonly Queue<byte> _rest = new(bytes.Bytes);

@@ -18,7 +18,8 @@ internal sealed record MemberModel(string Id, string? Instance)
     /// <summary>The member's JoinGroup or SyncGroup request that has no response yet, or null.</summary>
     public GroupRequest? Waiting { get; set; }
 
-    /// <summary>When the coordinator last extended the member's session.</summary>
+    /// <summary>The time, in milliseconds, at which the group coordinator last restarted this member's session
+    /// timeout.</summary>
     public long SeenMs { get; set; }
 
     public long SessionEndMs => SeenMs + Timeouts.SessionMs;
