@@ -16,7 +16,7 @@ public static class DataPaths
         var cluster = LocalCluster.OnFreePorts(folder);
         try
         {
-            Fdatasync(folder, time);
+            MeasureFdatasync(folder, time);
             cluster.Start();
             await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
             foreach (var load in Load.All)
@@ -24,8 +24,8 @@ public static class DataPaths
                 await load.RunAsync(cluster, Load.WarmUp);
                 (await load.RunAsync(cluster, time)).Print(load.Name);
             }
-            Fdatasync(folder, time);
-            Processes(cluster);
+            MeasureFdatasync(folder, time);
+            PrintUsage(cluster);
             return 0;
         }
         finally
@@ -37,7 +37,7 @@ public static class DataPaths
 
     /// <summary>Measures how long the disk needs for a write of 512 bytes and an fdatasync. The ensemble's log writes
     /// to the disk in the same way.</summary>
-    private static void Fdatasync(string folder, TimeSpan time)
+    private static void MeasureFdatasync(string folder, TimeSpan time)
     {
         using var file = new FileDisk(folder).Open("fdatasync.probe", create: true);
         const long length = 16 << 20;
@@ -56,7 +56,7 @@ public static class DataPaths
 
     /// <summary>Prints how much memory each server uses, and how much processor time all servers together use without
     /// load.</summary>
-    private static void Processes(LocalCluster cluster)
+    private static void PrintUsage(LocalCluster cluster)
     {
         var before = Measurement.CpuSeconds(cluster.Processes);
         var clock = Stopwatch.StartNew();

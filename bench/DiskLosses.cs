@@ -22,7 +22,7 @@ public enum DiskLoss
     /// <summary>One segment of a partition.</summary>
     Segment,
 
-    /// <summary>The last third of a log segment is missing.</summary>
+    /// <summary>The last third of a log segment.</summary>
     Third,
 
     /// <summary>The file <c>log-ledger</c>, which earlier versions of the broker didn't write.</summary>
@@ -44,7 +44,7 @@ public sealed class DiskLosses(LocalCluster cluster)
     private const int Partitions = 3;
 
     private readonly Dictionary<(int Partition, long Offset), string> _acknowledged = [];
-    private readonly Random _dice = new(17);
+    private readonly Random _random = new(17);
 
     /// <summary>Tests each kind of disk loss several times. In one half of the tests, the servers stop normally. In the
     /// other half, they are killed.</summary>
@@ -99,9 +99,9 @@ public sealed class DiskLosses(LocalCluster cluster)
         var clock = Stopwatch.StartNew();
         for (var round = 0; round < times; round++) lost += await RoundAsync(loss, kill, round % LocalCluster.Size + 1);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{loss} missing after {(kill ? "kill -9" : "a normal stop")}, {times} times: {lost} of "
-                + $"{_acknowledged.Count} acknowledged records are lost, {clock.Elapsed.TotalSeconds / times:F1} s "
-                + $"per round"));
+            $"{loss} missing after {(kill ? "kill -9" : "a normal stop")}, {times} times: "
+            + $"{lost} of {_acknowledged.Count} acknowledged records are lost, "
+            + $"{clock.Elapsed.TotalSeconds / times:F1} s per round"));
         return lost;
     }
 
@@ -109,8 +109,13 @@ public sealed class DiskLosses(LocalCluster cluster)
     public async Task PrepareAsync()
     {
         using var client = ClusterProbe.Client(cluster.Bootstrap);
-        var topic = new CreatableTopic { Name = Topic, PartitionCount = Partitions,
-            ReplicationFactor = LocalCluster.Size, Configs = [new() { Name = "segment.bytes", Value = "2000" }] };
+        var topic = new CreatableTopic
+        {
+            Name = Topic,
+            PartitionCount = Partitions,
+            ReplicationFactor = LocalCluster.Size,
+            Configs = [new() { Name = "segment.bytes", Value = "2000" }],
+        };
         var created = await new OurAdmin(client).CreateTopicsAsync(topic);
         if (created[0].Error != Reference.Wire.Protocol.ErrorCode.None)
             throw new InvalidOperationException($"the topic {Topic} can't be created: {created[0].Error}");
@@ -137,12 +142,12 @@ public sealed class DiskLosses(LocalCluster cluster)
         using var client = ClusterProbe.Client(cluster.Bootstrap);
         using var producer = new OurProducer(client, new() { BatchBytes = 500 });
         var sent = Enumerable.Range(0, Records)
-            .Select(i => string.Create(CultureInfo.InvariantCulture, $"record {_acknowledged.Count + i} "
-            + $"{new string('.', 80)}")).ToArray();
-        var delivered =
-            await Task.WhenAll(
-                [.. sent.Select((value, i) =>
-                    producer.SendAsync(Topic, null, Encoding.UTF8.GetBytes(value), i % Partitions))]);
+            .Select(i =>
+                string.Create(CultureInfo.InvariantCulture, $"record {_acknowledged.Count + i} {new string('.', 80)}"))
+            .ToArray();
+        var sending = sent
+            .Select((value, i) => producer.SendAsync(Topic, null, Encoding.UTF8.GetBytes(value), i % Partitions));
+        var delivered = await Task.WhenAll([.. sending]);
         for (var i = 0; i < sent.Length; i++)
             if (delivered[i].Error == Reference.Wire.Protocol.ErrorCode.None)
                 _acknowledged[(delivered[i].Partition, delivered[i].Offset)] = sent[i];
@@ -150,9 +155,9 @@ public sealed class DiskLosses(LocalCluster cluster)
 
     private void Damage(string data, DiskLoss loss)
     {
-        var partition = Path.Combine(data, $"{Topic}-{_dice.Next(Partitions)}");
+        var partition = Path.Combine(data, $"{Topic}-{_random.Next(Partitions)}");
         var segments = Directory.GetFiles(partition, "*.log").Where(f => new FileInfo(f).Length > 0).ToArray();
-        var segment = segments[_dice.Next(segments.Length)];
+        var segment = segments[_random.Next(segments.Length)];
         switch (loss)
         {
             case DiskLoss.Folder:
@@ -182,10 +187,11 @@ public sealed class DiskLosses(LocalCluster cluster)
         while (true)
         {
             var metadata = await admin.MetadataAsync();
-            var behind =
-                metadata.Topics.SelectMany(t => t.Partitions.Where(p => p.LeaderId < 0
-                    || p.Isr.Length < p.Replicas.Length)
-                    .Select(p => $"{t.Name}-{p.Index}: leader {p.LeaderId}, ISR {string.Join(',', p.Isr)}")).ToArray();
+            var behind = metadata.Topics
+                .SelectMany(t => t.Partitions
+                    .Where(p => p.LeaderId < 0 || p.Isr.Length < p.Replicas.Length)
+                    .Select(p => $"{t.Name}-{p.Index}: leader {p.LeaderId}, ISR {string.Join(',', p.Isr)}"))
+                .ToArray();
             if (metadata.Topics.Length > 0 && behind.Length == 0) return;
             if (clock.Elapsed.TotalSeconds > 60)
                 throw new TimeoutException(
@@ -212,9 +218,12 @@ public sealed class DiskLosses(LocalCluster cluster)
         return _acknowledged.Count(a => read.GetValueOrDefault(a.Key) != a.Value);
     }
 
-    private IConsumer<Ignore, Ignore> Group() =>
-        new ConsumerBuilder<Ignore, Ignore>(new ConsumerConfig { BootstrapServers = cluster.Bootstrap,
-            GroupId = "disks", EnableAutoCommit = false }).SetLogHandler((_, _) => { }).Build();
+    private IConsumer<Ignore, Ignore> Group()
+    {
+        var settings =
+            new ConsumerConfig { BootstrapServers = cluster.Bootstrap, GroupId = "disks", EnableAutoCommit = false };
+        return new ConsumerBuilder<Ignore, Ignore>(settings).SetLogHandler((_, _) => { }).Build();
+    }
 
     private long Commit()
     {

@@ -27,9 +27,8 @@ public static class GroupTakeovers
             cluster.Start();
             await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
             using var client = ClusterProbe.Client(cluster.Bootstrap, "groups");
-            await new AdminClient(client)
-                .CreateTopicsAsync(new CreatableTopic { Name = Topic, PartitionCount = Partitions,
-                    ReplicationFactor = 3 });
+            await new AdminClient(client).CreateTopicsAsync(
+                new CreatableTopic { Name = Topic, PartitionCount = Partitions, ReplicationFactor = 3 });
             using var stop = new CancellationTokenSource();
             var producing = Produce(client, stop.Token);
             List<double> times = [];
@@ -39,19 +38,20 @@ public static class GroupTakeovers
                 while (!members.TrueForAll(m => m.Reads(within: 300).Count == Partitions / 3)) await Task.Delay(20);
                 await Task.Delay(Random.Shared.Next(1000));      // the kill may come at any time between two heartbeats
                 var victim = members[0];
-                var its = victim.Reads(within: 300);
+                var orphaned = victim.Reads(within: 300);
                 members.RemoveAt(0);
                 var clock = Stopwatch.StartNew();
                 victim.Kill();
-                while (!its.IsSubsetOf(members.SelectMany(m => m.Reads(within: 100)).ToHashSet())) await Task.Delay(5);
+                while (!orphaned.IsSubsetOf(members.SelectMany(m => m.Reads(within: 100)).ToHashSet()))
+                    await Task.Delay(5);
                 times.Add(clock.Elapsed.TotalMilliseconds);
             }
             await stop.CancelAsync();
             await producing;
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"kill -9 of one of three members, until the others read its partitions (session.timeout.ms="
-                    + $"{SessionMs}): {string.Join(", ", times.Select(t => $"{t:F0}"))} ms; median "
-                    + $"{times.Order().ElementAt(count / 2):F0} ms, at most {times.Max():F0} ms"));
+                $"kill -9 of one of three members, until the others read its partitions "
+                + $"(session.timeout.ms={SessionMs}): {string.Join(", ", times.Select(t => $"{t:F0}"))} ms; "
+                + $"median {times.Order().ElementAt(count / 2):F0} ms, at most {times.Max():F0} ms"));
             return 0;
         }
         finally
@@ -82,17 +82,22 @@ public static class GroupTakeovers
 
         public Member(string bootstrap)
         {
-            _process =
-                Process.Start(
-                    new ProcessStartInfo("dotnet",
-                        [typeof(ConsumeCommand).Assembly.Location, "consume", "--bootstrap-server", bootstrap,
-                            "--topic", Topic, "--group", "bench", "--print-offset",
-                "--consumer-property", $"session.timeout.ms={SessionMs}"]) { RedirectStandardOutput = true,
-                    RedirectStandardError = true })!;
+            IEnumerable<string> arguments =
+            [
+                typeof(ConsumeCommand).Assembly.Location, "consume",
+                "--bootstrap-server", bootstrap, "--topic", Topic, "--group", "bench", "--print-offset",
+                "--consumer-property", $"session.timeout.ms={SessionMs}",
+            ];
+            _process = Process.Start(new ProcessStartInfo("dotnet", arguments)
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            })!;
             _process.OutputDataReceived += (_, line) =>
             {
-                if (int.TryParse(line.Data?.Split('\t')[0], NumberStyles.None, CultureInfo.InvariantCulture,
-                    out var partition)) _read[partition] = Environment.TickCount64;
+                var firstColumn = line.Data?.Split('\t')[0];
+                if (int.TryParse(firstColumn, NumberStyles.None, CultureInfo.InvariantCulture, out var partition))
+                    _read[partition] = Environment.TickCount64;
             };
             _process.BeginOutputReadLine();
             _process.BeginErrorReadLine();

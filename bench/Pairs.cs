@@ -40,8 +40,8 @@ public static class Pairs
             File.WriteAllLines(file, File.ReadAllLines(file).Where(line => line.Split('=')[0] != "admin.serverPort"));
     }
 
-    /// <summary>Measures the clusters one after another, for several rounds. The order of the clusters rotates from
-    /// round to round.</summary>
+    /// <summary>Measures each cluster once in every round. The order of the clusters rotates from round to
+    /// round.</summary>
     private static async Task<List<Measurement>[]> TakeTurns(Load load, List<LocalCluster> clusters, int times,
         TimeSpan time, bool scrapes)
     {
@@ -63,7 +63,7 @@ public static class Pairs
             return measured;
         }
 
-        // The requests for metrics must fall into the measured time, and not into its preparation.
+        // Waits first, so that the metrics are requested during the measurement and not during its setup.
         async Task ScrapeLater(LocalCluster cluster, CancellationToken over)
         {
             await Task.Delay(time / 2, CancellationToken.None);
@@ -87,8 +87,10 @@ public static class Pairs
         for (var i = 0; i < programs.Count; i++)
         {
             var ratios = results[0].Zip(results[i], (next, old) => next.PerSecond / old.PerSecond).ToArray();
-            var verdict = i == 0 ? "new" : $"new/old {rates[0] / rates[i]:F3} (pairs: {ratios.Min():F2} to "
-                + $"{ratios.Max():F2}, median {Median(ratios):F3})  {programs[i]}";
+            var verdict = i == 0
+                ? "new"
+                : $"new/old {rates[0] / rates[i]:F3} "
+                    + $"(pairs: {ratios.Min():F2} to {ratios.Max():F2}, median {Median(ratios):F3})  {programs[i]}";
             var cpu = Median(results[i].Select(run => run.CpuMicroseconds));
             Console.WriteLine($"{rates[i],12:N0}/s {cpu,8:F2} µs of CPU time each  {verdict}");
         }

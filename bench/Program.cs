@@ -2,9 +2,11 @@ using System.CommandLine;
 using Reference.Bench;
 using Reference.Commands;
 
-var dir =
-    new Option<string?>("--dir") { Description = "The folder for the servers' data. Use a real disk, not tmpfs. The "
-        + "default is a temporary folder.", Recursive = true };
+var dir = new Option<string?>("--dir")
+{
+    Description = "The folder for the servers' data. Use a real disk, not tmpfs. The default is a temporary folder.",
+    Recursive = true,
+};
 var seconds = new Option<double>("--seconds") { Description = "Seconds per benchmark.", DefaultValueFactory = _ => 5 };
 var paths =
     new Command("paths", "Measure writes to the ensemble and to a topic, and fdatasync on the same disk.") { seconds };
@@ -13,17 +15,26 @@ paths.SetAction((parsed, _) =>
 var times = new Option<int>("--times") { Description = "How many times each test runs.", DefaultValueFactory = _ => 5 };
 var takeovers = new Command("takeovers", "Measure how long clients can't write after kill -9 of a leader.") { times };
 takeovers.SetAction((parsed, _) => Takeovers.RunAsync(parsed.GetValue(dir), parsed.GetValue(times)));
-var groups =
-    new Command("groups",
-        "Measure how long partitions aren't read after kill -9 of one of a group's three members.") { times };
+var groups = new Command("groups",
+    "Measure how long partitions aren't read after kill -9 of one of a group's three members.")
+{
+    times,
+};
 groups.SetAction((parsed, _) => GroupTakeovers.RunAsync(parsed.GetValue(dir), parsed.GetValue(times)));
 var rounds =
     new Option<int>("--times") { Description = "How many tests of each kind run.", DefaultValueFactory = _ => 10 };
-var disks =
-    new Command("disks", "Count the acknowledged records that are lost when a broker's disk comes back without a "
-        + "folder, a segment or a part of a file.") { rounds };
-var losses = new Option<DiskLoss[]>("--loss") { Description = "What the disk loses. By default, all kinds are tested.",
-    DefaultValueFactory = _ => Enum.GetValues<DiskLoss>(), AllowMultipleArgumentsPerToken = true };
+var disks = new Command("disks",
+    "Count the acknowledged records that are lost when a broker's disk comes back without a folder, a segment or a "
+    + "part of a file.")
+{
+    rounds,
+};
+var losses = new Option<DiskLoss[]>("--loss")
+{
+    Description = "What the disk loses. By default, all kinds are tested.",
+    DefaultValueFactory = _ => Enum.GetValues<DiskLoss>(),
+    AllowMultipleArgumentsPerToken = true,
+};
 disks.Options.Add(losses);
 disks.SetAction((parsed, _) =>
     DiskLosses.RunAsync(parsed.GetValue(dir), parsed.GetValue(rounds), parsed.GetValue(losses)!));

@@ -18,20 +18,20 @@ public static class Starts
 
     /// <summary>How long the benchmark waits for a server to start. This time is longer than <c>initLimit</c>, so that
     /// the benchmark can also measure slow starts.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
-    /// <summary>Measures how quickly ensembles start. Returns the exit code 1 if any server needs longer than
-    /// <c>limit</c> to start.</summary>
+    /// <summary>Measures how quickly ensembles start. Returns the exit code 1 if a server doesn't serve clients within
+    /// <c>limit</c> after all servers accept connections.</summary>
     public static async Task<int> RunAsync(string? dir, int times, TimeSpan limit)
     {
         // The first test also compiles this program's client, so it doesn't count.
-        await Once(dir, new int[LocalCluster.Size]);
+        await MeasureOnce(dir, new int[LocalCluster.Size]);
         var slowest = new List<double>();
         for (var start = 1; start <= times; start++)
         {
             var longest = start % 2 == 0 ? LongestOffsetMs : 1;
             var offsets = Enumerable.Range(0, LocalCluster.Size).Select(_ => Random.Shared.Next(longest)).ToArray();
-            var served = await Once(dir, offsets);
+            var served = await MeasureOnce(dir, offsets);
             slowest.Add(served.Max());
             var after = string.Join(", ", served.Select(ms => ms.ToString("F0", CultureInfo.InvariantCulture)));
             Console.WriteLine($"start {start}: the servers started after {string.Join(", ", offsets)} ms, and served "
@@ -44,7 +44,7 @@ public static class Starts
         return late == 0 ? 0 : 1;
     }
 
-    private static async Task<double[]> Once(string? dir, int[] offsets)
+    private static async Task<double[]> MeasureOnce(string? dir, int[] offsets)
     {
         var folder = Path.Combine(dir ?? Path.GetTempPath(), $"reference-start-{Guid.NewGuid():N}");
         var cluster = LocalCluster.OnFreePorts(folder);
@@ -81,11 +81,11 @@ public static class Starts
         File.WriteAllLines(configuration, [.. lines]);
     }
 
-    /// <summary>Waits until a condition is true, but not longer than <see cref="Patience"/>. Returns the time that the
+    /// <summary>Waits until a condition is true, but not longer than <see cref="MaxWait"/>. Returns the time that the
     /// stopwatch shows after the wait, in milliseconds.</summary>
     private static async Task<double> Until(Stopwatch clock, Func<Task<bool>> holds)
     {
-        while (clock.Elapsed < Patience && !await holds()) await Task.Delay(5);
+        while (clock.Elapsed < MaxWait && !await holds()) await Task.Delay(5);
         return clock.Elapsed.TotalMilliseconds;
     }
 

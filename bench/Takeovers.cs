@@ -15,8 +15,7 @@ public static class Takeovers
 {
     private const string Topic = "takeover";
 
-    /// <summary>Runs a benchmark that kills and restarts ensemble leaders and partition leaders. The parameter
-    /// <c>times</c> says how often each measurement is repeated.</summary>
+    /// <summary>Measures each kind of leader failure the given number of times, and prints the results.</summary>
     public static async Task<int> RunAsync(string? dir, int times)
     {
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-takeover-").FullName;
@@ -27,16 +26,16 @@ public static class Takeovers
             await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
             using var client = ClusterProbe.Client(cluster.Bootstrap, "takeover");
             var admin = new AdminClient(client);
-            await admin.CreateTopicsAsync(new CreatableTopic { Name = Topic, PartitionCount = 3,
-                ReplicationFactor = 3 });
-            await Each(times, "kill -9 of the ensemble's leader, until the next successful write",
+            await admin.CreateTopicsAsync(
+                new CreatableTopic { Name = Topic, PartitionCount = 3, ReplicationFactor = 3 });
+            await Measure(times, "kill -9 of the ensemble's leader, until the next successful write",
                 () => EnsembleLeader(cluster));
-            await Each(times, "kill -9 of a partition's leader, until the next acknowledged record",
+            await Measure(times, "kill -9 of a partition's leader, until the next acknowledged record",
                 () => PartitionLeader(cluster, admin, client, isController: false));
-            await Each(times,
+            await Measure(times,
                 "kill -9 of a partition's leader that is the controller, until the next acknowledged record",
                 () => PartitionLeader(cluster, admin, client, isController: true));
-            await Each(times, "SIGSTOP of a partition's leader, until the next acknowledged record",
+            await Measure(times, "SIGSTOP of a partition's leader, until the next acknowledged record",
                 () => PartitionLeader(cluster, admin, client, isController: false, Hang));
             return 0;
         }
@@ -47,7 +46,7 @@ public static class Takeovers
         }
     }
 
-    private static async Task Each(int count, string what, Func<Task<double>> once)
+    private static async Task Measure(int count, string what, Func<Task<double>> once)
     {
         var times = new List<double>();
         for (var i = 0; i < count; i++) times.Add(await once());
@@ -95,10 +94,10 @@ public static class Takeovers
         while (true)
         {
             var metadata = await admin.MetadataAsync([Topic]);
-            var whole = metadata.Topics[0].Partitions.All(p => p.Isr.Length == LocalCluster.Size);
-            var partition = metadata.Topics[0].Partitions.FirstOrDefault(p => p.LeaderId >= 0
-                && p.LeaderId == metadata.ControllerId == isController);
-            if (whole && partition is not null)
+            var isInSync = metadata.Topics[0].Partitions.All(p => p.Isr.Length == LocalCluster.Size);
+            var partition = metadata.Topics[0].Partitions
+                .FirstOrDefault(p => p.LeaderId >= 0 && (p.LeaderId == metadata.ControllerId) == isController);
+            if (isInSync && partition is not null)
             {
                 var broker = cluster.Brokers.Single(b => b.Id == partition.LeaderId);
                 using var producer = new Producer(client, new() { Acks = -1, RetryBackoffMs = 5 });
@@ -114,7 +113,7 @@ public static class Takeovers
                 await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
                 return taken;
             }
-            if (whole)
+            if (isInSync)
             {
                 // No partition has the wanted kind of leader, so a restart of another broker moves some leaderships.
                 var mover = cluster.Brokers.First(b => b.Id != metadata.ControllerId);

@@ -16,7 +16,7 @@ internal sealed class AddToMethod
     private readonly Location _location;
     private int _blocks, _names;
 
-    /// <summary>Writes the file.</summary>
+    /// <summary>Generates the source code, and collects any errors.</summary>
     /// <param name="type">The type that needs the method.</param>
     /// <param name="location">The place of errors that concern the whole type.</param>
     public AddToMethod(INamedTypeSymbol type, Location location)
@@ -30,7 +30,7 @@ internal sealed class AddToMethod
         while (_blocks > 0) Close();
     }
 
-    /// <summary>The content of the file.</summary>
+    /// <summary>The text of the generated source file.</summary>
     public string Code => _code.ToString();
 
     public ImmutableArray<Diagnostic> Errors => _errors.ToImmutable();

@@ -30,7 +30,7 @@ internal static class Fields
     /// of their declarations doesn't matter.</summary>
     public static IEnumerable<Field> Of(INamedTypeSymbol type)
     {
-        // The mark of a positional parameter stands at the parameter, and not at its property.
+        // In a positional record, [NotInFingerprint] is attached to the parameter, and not to its property.
         var parameters = WithBases(type).SelectMany(t => t.InstanceConstructors).SelectMany(c => c.Parameters)
             .ToLookup(p => p.Name);
         return WithBases(type).SelectMany(t => t.GetMembers()).OfType<IFieldSymbol>().Where(f => !f.IsStatic)

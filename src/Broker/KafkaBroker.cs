@@ -23,18 +23,18 @@ public sealed record BrokerObservers
 {
     public static readonly BrokerObservers None = new();
 
-    public Func<ControllerSettings, ControllerState,
-        IReadOnlyList<IStepObserver<ControllerState, Input, Effect>>> Controller { get; init; } = (_, _) => [];
+    public Func<ControllerSettings, ControllerState, IReadOnlyList<IStepObserver<ControllerState, Input, Effect>>>
+        Controller { get; init; } = (_, _) => [];
 
-    public Func<RegistrarSettings, RegistrarState,
-        IReadOnlyList<IStepObserver<RegistrarState, Input, Effect>>> Registrar { get; init; } = (_, _) => [];
+    public Func<RegistrarSettings, RegistrarState, IReadOnlyList<IStepObserver<RegistrarState, Input, Effect>>>
+        Registrar { get; init; } = (_, _) => [];
 
     public ReplicaObservers Replicas { get; init; } = (_, _) => [];
 
     public GroupObservers Groups { get; init; } = (_, _) => [];
 
-    /// <summary>A callback that runs whenever the event loop for the broker's partitions becomes idle. It can save the
-    /// broker's trace file, for example.</summary>
+    /// <summary>Runs after each batch of work on the event loop of the broker's partitions, for example to flush the
+    /// trace file.</summary>
     public Action? AfterBatch { get; init; }
 }
 
@@ -54,12 +54,12 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private const int ShutdownRetryMs = 200;
     private const int ShutdownAnswerMs = 5000;
     private const int EnsembleRetryMs = 50;
-    private const int FilesOfReplica = 3;       // the last segment and its two indexes
+    private const int FilesPerReplica = 3;       // the last segment and its two indexes
 
     private readonly ILogger _log = logs.CreateLogger("broker");
     private readonly CancellationTokenSource _closing = new();
     private readonly List<Task> _running = [];
-    private readonly Elections _elections = new();
+    private readonly ElectionCounter _elections = new();
     private IDisposable? _lock;
     private EnsembleSession? _session;
     private BrokerCluster? _cluster;
@@ -87,48 +87,53 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     /// <exception cref="CorruptFileException">A log is damaged.</exception>
     public async Task StartAsync()
     {
-        TakeFolder();
+        LockLogDir();
         var meta = MetaProperties.Read(disk);
-        if (meta is not null) (meta with { BrokerId = settings.BrokerId }).Claim(disk);
+        if (meta is not null) (meta with { BrokerId = settings.BrokerId }).CheckAndWrite(disk);
         var directory = meta?.Directory ?? NewId();
 
         _session = await OpenSession().ConfigureAwait(false);
-        _cluster = new(settings, _session, network, clock, logs.CreateLogger("cluster"),
-            _closing.Token) { ClusterId = meta?.ClusterId ?? "" };
+        _cluster = new(settings, _session, network, clock, logs.CreateLogger("cluster"), _closing.Token)
+        {
+            ClusterId = meta?.ClusterId ?? "",
+        };
         Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
         await OpenLogs().ConfigureAwait(false);
         Listen();
 
-        var endpoint = new Endpoint("PLAINTEXT", "PLAINTEXT", settings.Advertised.Host, settings.Advertised.Port == 0
-            ? Endpoint!.Port : settings.Advertised.Port);
+        var port = settings.Advertised.Port == 0 ? Endpoint!.Port : settings.Advertised.Port;
+        var endpoint = new Endpoint("PLAINTEXT", "PLAINTEXT", settings.Advertised.Host, port);
         var registration = new RegistrarSettings(new(settings.BrokerId), [endpoint], directory, NewId(),
-            PatienceMs: 2 * settings.ZooKeeperSessionTimeoutMs);
+            IdWaitMs: 2 * settings.ZooKeeperSessionTimeoutMs);
         var unregistered = RegistrarState.Start(meta?.ClusterId, _folder!.TailKept, _folder.Lost);
-        _registrar =
-            new(registration, unregistered,
-                new(Join: id => Join(id, directory), OnRegistered, OnUnregistered, _folder.MarkTailKept),
-            clock, logs.CreateLogger("registration"), observers.Registrar(registration, unregistered));
-        _running.AddRange([_groups!.RunAsync(), _controller!.RunAsync(), _registrar.RunAsync(), _partitions!.Completion,
-            _session.Faulted, _server!.RunAsync()]);
+        RegistrationEvents events =
+            new(Join: id => Join(id, directory), OnRegistered, OnUnregistered, _folder.MarkTailKept);
+        _registrar = new(registration, unregistered, events, clock, logs.CreateLogger("registration"),
+            observers.Registrar(registration, unregistered));
+        _running.AddRange(
+        [
+            _groups!.RunAsync(), _controller!.RunAsync(), _registrar.RunAsync(),
+            _partitions!.Completion, _session.Faulted, _server!.RunAsync(),
+        ]);
         Monitored =
             new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server);
         _session.Add(_registrar.Listener);
         _session.Add(new ConfigWatch(_cluster, _partitions.OnClusterChanged));
-        await await Task.WhenAny([_registrar.Settled, Failed]).ConfigureAwait(false);
-        _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoint}", settings.BrokerId,
-            _cluster.ClusterId, endpoint);
+        await await Task.WhenAny([_registrar.FirstRegistration, Failed]).ConfigureAwait(false);
+        _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoint}",
+            settings.BrokerId, _cluster.ClusterId, endpoint);
     }
 
     /// <summary>This task fails if an error stops the broker. After a regular shutdown, the task completes
     /// normally.</summary>
     public Task Failed => _failed ??= WatchAsync();
 
-    /// <summary>Shuts the broker down cleanly. The broker first asks the controller to choose new leaders for this
-    /// broker's partitions, and then flushes its logs.</summary>
+    /// <summary>Flushes the logs and stops the broker. With <c>controlled.shutdown.enable</c>, a registered broker
+    /// first asks the controller to choose new leaders for its partitions.</summary>
     public async Task StopAsync()
     {
         if (settings.ControlledShutdownEnable && _cluster is not null && _cluster.SelfEpoch != BrokerEpoch.Unknown)
-            await HandOver().ConfigureAwait(false);
+            await HandOverLeadership().ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
     }
 
@@ -150,7 +155,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
 
     /// <summary>Locks the log directory, unless this broker has already locked it.</summary>
     /// <exception cref="UserError">Another process uses the log directory.</exception>
-    public void TakeFolder()
+    public void LockLogDir()
     {
         disk.CreateFolder("");
         _lock ??= disk.TryLock(Lock) ?? throw new UserError($"{disk.Root} is in use by "
@@ -161,8 +166,11 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private async Task<EnsembleSession> OpenSession()
     {
         var log = logs.CreateLogger("ensemble");
-        var client = new ZooKeeperClientSettings { Connect = settings.ZooKeeperConnect,
-            SessionTimeoutMs = settings.ZooKeeperSessionTimeoutMs };
+        var client = new ZooKeeperClientSettings
+        {
+            Connect = settings.ZooKeeperConnect,
+            SessionTimeoutMs = settings.ZooKeeperSessionTimeoutMs,
+        };
         var session = new EnsembleSession(client, network, clock, log);
         var deadline = clock.NowMs + settings.ZooKeeperConnectionTimeoutMs;
         var isOpen = false;
@@ -171,16 +179,16 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
             try
             {
                 var leftMs = (int)Math.Max(1, deadline - clock.NowMs);
-                await EnsembleFolders.MakeChrootAsync(settings.ZooKeeperConnect, client, network, clock, log, leftMs)
+                await EnsembleFolders.CreateChrootAsync(settings.ZooKeeperConnect, client, network, clock, log, leftMs)
                     .ConfigureAwait(false);
                 if (!isOpen) session.Start();
                 isOpen = true;
                 await session.Client.WaitConnectedAsync(leftMs).ConfigureAwait(false);
-                await EnsembleFolders.MakeAsync(session.Client).ConfigureAwait(false);
+                await EnsembleFolders.CreateAsync(session.Client).ConfigureAwait(false);
                 return session;
             }
-            catch (ZooKeeperException e) when (e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired
-                && clock.NowMs < deadline)
+            catch (ZooKeeperException e) when (
+                e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired && clock.NowMs < deadline)
             {
                 // ZooKeeper may still be starting, or the first session may have expired on a busy machine. The session
                 // object then opens a new session itself.
@@ -190,9 +198,8 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
                 e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired)
             {
                 await session.DisposeAsync().ConfigureAwait(false);
-                throw new UserError($"the ensemble at zookeeper.connect={settings.ZooKeeperConnect} doesn't "
-                    + $"respond within {settings.ZooKeeperConnectionTimeoutMs} ms. Start the ensemble, or correct the "
-                    + $"address");
+                throw new UserError($"the ensemble at zookeeper.connect={settings.ZooKeeperConnect} doesn't respond "
+                    + $"within {settings.ZooKeeperConnectionTimeoutMs} ms. Start the ensemble, or correct the address");
             }
         }
     }
@@ -201,20 +208,20 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     {
         var topics = await _cluster!.Retry(client => client.GetChildrenAsync("/config/topics")).ConfigureAwait(false);
         await _cluster.Configs.ReadBroker().ConfigureAwait(false);
-        await _cluster.Configs.ReadUnknown(topics).ConfigureAwait(false);
+        await _cluster.Configs.ReadUncached(topics).ConfigureAwait(false);
         var log = logs.CreateLogger("log");
-        var assigned = LogFolder.KnowsItsLogs(disk) ? [] : await _cluster.ReadAssigned().ConfigureAwait(false);
-        _folder = LogFolder.Open(disk, clock, topic => LogSettings.Of(_cluster.ConfigOf(topic)), BootId.Read(), log,
-            assigned);
+        var assigned = LogFolder.HasLedger(disk) ? [] : await _cluster.ReadAssigned().ConfigureAwait(false);
+        _folder = LogFolder.Open(
+            disk, clock, topic => LogSettings.Of(_cluster.ConfigOf(topic)), BootId.Read(), log, assigned);
         _partitions = new(settings, _folder, _cluster, clock, logs.CreateLogger("partitions"), observers.Replicas,
             observers.AfterBatch);
         _groups = new(settings, _partitions, clock, logs.CreateLogger("groups"), observers.Groups);
         var controller = ControllerSettingsOf(settings);
-        _controller =
-            new(controller,
-                () => new(Random.Shared.Next(), Random.Shared.Next()),
+        _controller = new(
+            controller,
+            () => new(Random.Shared.Next(), Random.Shared.Next()),
             _cluster.Connect, network, clock, logs.CreateLogger("controller"),
-                [_elections, .. observers.Controller(controller, ControllerState.Initial)]);
+            [_elections, .. observers.Controller(controller, ControllerState.Initial)]);
     }
 
     private void Listen()
@@ -225,8 +232,8 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
             new(settings, _cluster!, _groups!, topics), new(_cluster!), _log);
         var log = logs.CreateLogger("port");
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
-        _server = new(network, dispatch, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock,
-            log);
+        _server =
+            new(network, dispatch, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log);
         try
         {
             Endpoint = _server.Listen(new(AddressOf(settings.Listener.Host), settings.Listener.Port));
@@ -241,7 +248,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
 
     private void Join(string cluster, string directory)
     {
-        new MetaProperties(settings.BrokerId, cluster, directory).Claim(disk);
+        new MetaProperties(settings.BrokerId, cluster, directory).CheckAndWrite(disk);
         _cluster!.ClusterId = cluster;
     }
 
@@ -273,7 +280,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
 
     /// <summary>Asks the controller to make other brokers the leaders of this broker's partitions. If all attempts
     /// fail, the broker stops anyway.</summary>
-    private async Task HandOver()
+    private async Task HandOverLeadership()
     {
         for (var attempt = 1; attempt <= ShutdownAttempts; attempt++)
         {
@@ -295,38 +302,39 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private async Task<ControlledShutdownResponse> AskForShutdown()
     {
         using var connection = await _cluster!.Connect(new(_cluster.View.Controller), default).ConfigureAwait(false);
-        var answer =
-            connection.Send(Apis.ControlledShutdown,
-                new ControlledShutdownRequest { BrokerId = settings.BrokerId, BrokerEpoch = _cluster.SelfEpoch.Value });
-        using var given = new CancellationTokenSource();
-        if (await Task.WhenAny([answer, clock.Delay(ShutdownAnswerMs, given.Token)]).ConfigureAwait(false) != answer)
+        var answer = connection.Send(Apis.ControlledShutdown,
+            new ControlledShutdownRequest { BrokerId = settings.BrokerId, BrokerEpoch = _cluster.SelfEpoch.Value });
+        using var timer = new CancellationTokenSource();
+        if (await Task.WhenAny([answer, clock.Delay(ShutdownAnswerMs, timer.Token)]).ConfigureAwait(false) != answer)
             throw new IOException($"the controller doesn't respond within {ShutdownAnswerMs} ms");
-        await given.CancelAsync().ConfigureAwait(false);
+        await timer.CancelAsync().ConfigureAwait(false);
         return await answer.ConfigureAwait(false);
     }
 
     private static ControllerSettings ControllerSettingsOf(BrokerSettings settings) =>
         new(new BrokerId(settings.BrokerId))
-    {
-        DefaultPartitions = settings.NumPartitions,
-        MaxPartitions = settings.MaxPartitionsPerTopic,
-        MaxReplicasPerBroker = Descriptors.Limit is { } limit ? (limit - Descriptors.ReserveOf(limit)) / FilesOfReplica
-            : int.MaxValue,
-        DefaultReplicationFactor = settings.DefaultReplicationFactor,
-        MinInsyncReplicas = settings.MinInsyncReplicas,
-        UncleanLeaderElection = settings.UncleanLeaderElectionEnable,
-        DeleteTopics = settings.DeleteTopicEnable,
-        AutoLeaderRebalance = settings.AutoLeaderRebalanceEnable,
-        LeaderImbalanceCheckMs = settings.LeaderImbalanceCheckIntervalSeconds * 1000,
-        LeaderImbalancePercent = settings.LeaderImbalancePerBrokerPercentage,
-    };
+        {
+            DefaultPartitions = settings.NumPartitions,
+            MaxPartitions = settings.MaxPartitionsPerTopic,
+            MaxReplicasPerBroker = Descriptors.Limit is { } limit
+                ? (limit - Descriptors.ReserveOf(limit)) / FilesPerReplica
+                : int.MaxValue,
+            DefaultReplicationFactor = settings.DefaultReplicationFactor,
+            MinInsyncReplicas = settings.MinInsyncReplicas,
+            UncleanLeaderElection = settings.UncleanLeaderElectionEnable,
+            DeleteTopics = settings.DeleteTopicEnable,
+            AutoLeaderRebalance = settings.AutoLeaderRebalanceEnable,
+            LeaderImbalanceCheckMs = settings.LeaderImbalanceCheckIntervalSeconds * 1000,
+            LeaderImbalancePercent = settings.LeaderImbalancePerBrokerPercentage,
+        };
 
     private static IPAddress AddressOf(string host) => host switch
     {
         "" or "0.0.0.0" => IPAddress.Any,
         "localhost" => IPAddress.Loopback,
         _ when IPAddress.TryParse(host.Trim('[', ']'), out var address) => address,
-        _ => Dns.GetHostAddresses(host) is [var first, ..] ? first
+        _ => Dns.GetHostAddresses(host) is [var first, ..]
+            ? first
             : throw new UserError($"the host name {host} in listeners has no address. Correct the name"),
     };
 

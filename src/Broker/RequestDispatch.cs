@@ -17,8 +17,8 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
 {
     private readonly object _gate = new();
     private readonly ControllerFence _fence = new();
-    private readonly GrantedEpochs _granted = new(cluster.ReadControllerEpoch);
-    private ControllerSeen _seen = ControllerSeen.Nobody;
+    private readonly ControllerEpochCache _epochs = new(cluster.ReadControllerEpoch);
+    private ControllerSeen _seen = ControllerSeen.None;
     private Task _lastOrder = Task.CompletedTask;
 
     /// <inheritdoc/>
@@ -51,11 +51,11 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         DescribeGroupsRequest r => await groups.DescribeAsync(r).ConfigureAwait(false),
         ListGroupsRequest => await groups.ListAsync().ConfigureAwait(false),
         DeleteGroupsRequest r => await groups.DeleteAsync(r).ConfigureAwait(false),
-        LeaderAndIsrRequest r => await Obey(r.ControllerEpoch, () => LeaderAndIsr(r, caller)).ConfigureAwait(false),
+        LeaderAndIsrRequest r => await RunOrder(r.ControllerEpoch, () => LeaderAndIsr(r, caller)).ConfigureAwait(false),
         StopReplicaRequest r =>
-            await Confirm(r, Obey(r.ControllerEpoch, () => StopReplica(r, caller))).ConfigureAwait(false),
+            await Confirm(r, RunOrder(r.ControllerEpoch, () => StopReplica(r, caller))).ConfigureAwait(false),
         UpdateMetadataRequest r =>
-            await Confirm(r, Obey(r.ControllerEpoch, () => UpdateMetadata(r, caller))).ConfigureAwait(false),
+            await Confirm(r, RunOrder(r.ControllerEpoch, () => UpdateMetadata(r, caller))).ConfigureAwait(false),
         _ => throw new MalformedRequestException($"{api.Key} isn't supported"),
     };
 
@@ -66,28 +66,28 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         if (request.Acks != 0) return response;
         foreach (var topic in response.Topics)
             foreach (var partition in topic.Partitions)
-                if (partition.Error != ErrorCode.None) throw new MalformedRequestException(
-                    $"{topic.Name}-{partition.Index}: {partition.Error}. With acks=0, no response can say this. "
-                        + $"{partition.ErrorMessage}");
+                if (partition.Error != ErrorCode.None)
+                    throw new MalformedRequestException($"{topic.Name}-{partition.Index}: {partition.Error}. "
+                        + $"With acks=0, no response can say this. {partition.ErrorMessage}");
         return null;
     }
 
     /// <summary>Carries out a controller's command after all earlier commands have finished. If the broker doesn't know
     /// the command's controller epoch, it first reads the latest controller epoch from ZooKeeper.</summary>
-    /// <remarks>Other commands don't wait for this read.</remarks>
-    private async Task<T> Obey<T>(int controllerEpoch, Func<Task<T>> order)
+    /// <remarks>Other commands don't wait while the broker reads the controller epoch.</remarks>
+    private async Task<T> RunOrder<T>(int controllerEpoch, Func<Task<T>> order)
     {
-        if (_fence.IsNeverGranted(controllerEpoch, _granted.Latest)) await _granted.ReadAgain().ConfigureAwait(false);
-        return await InOrder(order).ConfigureAwait(false);
+        if (_fence.IsNeverGranted(controllerEpoch, _epochs.Latest)) await _epochs.ReadAgain().ConfigureAwait(false);
+        return await RunSerially(order).ConfigureAwait(false);
     }
 
     /// <summary>Returns the response to a controller's command. Before the broker confirms a topic's deletion, it waits
     /// for its own ZooKeeper writes to finish. Otherwise, a delayed write could change a new topic with the same
     /// name.</summary>
     [Rule("CTRL-DELETE-4")]
-    private async Task<T> Confirm<T>(Message command, Task<T> obeying) where T : Message
+    private async Task<T> Confirm<T>(Message command, Task<T> running) where T : Message
     {
-        var response = await obeying.ConfigureAwait(false);
+        var response = await running.ConfigureAwait(false);
         if (ConfirmsDeletion(command, response)) await cluster.FinishWrites().ConfigureAwait(false);
         return response;
     }
@@ -103,17 +103,17 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
 
     /// <summary>Carries out the commands of controllers one after the other, even if they arrive on different
     /// connections.</summary>
-    private Task<T> InOrder<T>(Func<Task<T>> order)
+    private Task<T> RunSerially<T>(Func<Task<T>> order)
     {
         lock (_gate)
         {
-            var mine = After(_lastOrder, order);
+            var mine = RunAfter(_lastOrder, order);
             _lastOrder = mine;
             return mine;
         }
     }
 
-    private static async Task<T> After<T>(Task before, Func<Task<T>> order)
+    private static async Task<T> RunAfter<T>(Task before, Func<Task<T>> order)
     {
         // If the earlier command failed, its sender has already received the error.
         await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -122,40 +122,40 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
 
     private async Task<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request, Caller caller)
     {
-        if (Judge(ControllerMessages.Head(request), caller) is var error && error != ErrorCode.None)
+        if (CheckEpochs(ControllerMessages.HeaderOf(request), caller) is var error && error != ErrorCode.None)
             return new() { Error = error };
-        cluster.Told(request);
-        await cluster.Configs.ReadUnknown(request.Topics.Select(t => t.Name)).ConfigureAwait(false);
+        cluster.UpdateView(request);
+        await cluster.Configs.ReadUncached(request.Topics.Select(t => t.Name)).ConfigureAwait(false);
         return await partitions.LeaderAndIsr(request).ConfigureAwait(false);
     }
 
     private async Task<StopReplicaResponse> StopReplica(StopReplicaRequest request, Caller caller)
     {
-        if (Judge(ControllerMessages.Head(request), caller) is var error && error != ErrorCode.None)
+        if (CheckEpochs(ControllerMessages.HeaderOf(request), caller) is var error && error != ErrorCode.None)
             return new() { Error = error };
         return await partitions.StopReplica(request).ConfigureAwait(false);
     }
 
     private Task<UpdateMetadataResponse> UpdateMetadata(UpdateMetadataRequest request, Caller caller)
     {
-        var (head, before) = (ControllerMessages.Head(request), _seen);
-        var error = Judge(head, caller);
+        var (header, before) = (ControllerMessages.HeaderOf(request), _seen);
+        var error = CheckEpochs(header, caller);
         if (error == ErrorCode.None)
         {
-            cluster.Told(request, _fence.ReplacesAll(before, head));
-            controller.Follow(cluster.View.Controller);
+            cluster.UpdateView(request, _fence.ReplacesAll(before, header));
+            controller.ProbeController(cluster.View.Controller);
             partitions.OnClusterChanged();
         }
         return Task.FromResult(new UpdateMetadataResponse { Error = error });
     }
 
-    private ErrorCode Judge(ControllerRequest head, Caller caller)
+    private ErrorCode CheckEpochs(ControllerRequest header, Caller caller)
     {
-        var (error, seen) = _fence.Judge(_seen, head, caller.Correlation, cluster.SelfEpoch, _granted.Latest);
+        var (error, seen) = _fence.Check(_seen, header, caller.Correlation, cluster.SelfEpoch, _epochs.Latest);
         _seen = seen;
         if (error != Replication.Controllers.ErrorCode.None)
             log.LogInformation("refused {Request} of controller {Controller} in controller epoch {Epoch}: {Error}",
-                head.GetType().Name, head.Controller, head.ControllerEpoch, error);
+                header.GetType().Name, header.Controller, header.ControllerEpoch, error);
         return (ErrorCode)error;
     }
 }

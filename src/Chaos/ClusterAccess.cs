@@ -20,11 +20,11 @@ public sealed record ClusterAccess(INetwork Network, IClock Clock, IReadOnlyList
     public TraceWriter? MemberTrace { get; init; }
 
     /// <summary>Creates a Kafka client.</summary>
-    public ClusterClient ToBrokers() => new(Network, Clock, Brokers, "chaos");
+    public ClusterClient NewKafkaClient() => new(Network, Clock, Brokers, "chaos");
 
     /// <summary>Starts a ZooKeeper client. If <c>address</c> is null, the client picks one of the ensemble's
     /// servers.</summary>
-    public ZooKeeperClient ToEnsemble(string? address = null)
+    public ZooKeeperClient NewZooKeeperClient(string? address = null)
     {
         address ??= string.Join(',', Servers.Select(server => server.Address));
         var client = new ZooKeeperClient(new() { Connect = address, SessionTimeoutMs = SessionTimeoutMs }, Network,

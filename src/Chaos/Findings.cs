@@ -2,7 +2,7 @@ namespace Reference.Chaos;
 
 /// <summary>The kinds of problems that the commands <c>chaos</c> and <c>simulate</c> can find in a
 /// cluster.</summary>
-public enum Broken
+public enum ProblemKind
 {
     /// <summary>Acknowledged data no longer exists.</summary>
     Lost,
@@ -43,18 +43,18 @@ public enum Broken
     NotHealed,
 }
 
-/// <summary>Collects the problems that the command <c>chaos</c> finds. Counts all problems, but describes only the
-/// first few of each kind. This class is thread-safe.</summary>
+/// <summary>Collects the problems that the commands <c>chaos</c> and <c>simulate</c> find. Counts all problems, but
+/// describes only the first few of each kind. This class is thread-safe.</summary>
 public sealed class Findings
 {
-    private const int ToldOfEach = 5;
+    private const int MaxPerKind = 5;
 
     private readonly object _gate = new();
-    private readonly int[] _counts = new int[Enum.GetValues<Broken>().Length];
-    private readonly List<string> _told = [];
+    private readonly int[] _counts = new int[Enum.GetValues<ProblemKind>().Length];
+    private readonly List<string> _descriptions = [];
 
     /// <summary>Whether there are no problems.</summary>
-    public bool AreNone
+    public bool IsEmpty
     {
         get
         {
@@ -63,24 +63,24 @@ public sealed class Findings
     }
 
     /// <summary>Descriptions of the first few problems of each kind.</summary>
-    public IReadOnlyList<string> Told
+    public IReadOnlyList<string> Descriptions
     {
         get
         {
-            lock (_gate) return [.. _told];
+            lock (_gate) return [.. _descriptions];
         }
     }
 
     /// <summary>Returns the number of problems of one kind.</summary>
-    public int Count(Broken kind)
+    public int Count(ProblemKind kind)
     {
         lock (_gate) return _counts[(int)kind];
     }
 
     /// <summary>Adds a problem.</summary>
-    public void Add(Broken kind, string what)
+    public void Add(ProblemKind kind, string what)
     {
         lock (_gate)
-            if (++_counts[(int)kind] <= ToldOfEach) _told.Add(what);
+            if (++_counts[(int)kind] <= MaxPerKind) _descriptions.Add(what);
     }
 }

@@ -5,30 +5,31 @@ namespace Reference.Chaos;
 
 /// <summary>Reads topics as a member of a consumer group. From time to time, the member leaves the group and joins
 /// again.</summary>
-public sealed class GroupMember(string name, string assignor, ClusterAccess access, Pace pace, int seed, Judge judge)
+public sealed class GroupMember(
+    string name, string assignor, ClusterAccess access, Pace pace, int seed, Checker checker)
 {
-    private const int CommitMs = 250, PauseMs = 500, LeastStayMs = 5000;
+    private const int CommitMs = 250, PauseMs = 500, MinStayMs = 5000;
 
     private readonly Random _random = new(seed);
 
     /// <summary>Reads until <paramref name="stop"/> is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        using var cluster = access.ToBrokers();
+        using var cluster = access.NewKafkaClient();
         while (!stop.IsCancellationRequested)
         {
             var reading = new GroupReaderSettings { FromEarliest = true, AutoCommitMs = CommitMs,
-                Committed = judge.Offsets.Acknowledge, Trace = access.MemberTrace,
-                Assigned = (generation, partitions) => judge.Owners.Assign(name, generation, partitions) };
-            await using var reader = new GroupReader(cluster, access.ToBrokers(), Workload.Group,
+                Committed = checker.Offsets.Acknowledge, Trace = access.MemberTrace,
+                Assigned = (generation, partitions) => checker.Owners.Assign(name, generation, partitions) };
+            await using var reader = new GroupReader(cluster, access.NewKafkaClient(), Workload.Group,
                 new([Workload.Keyed, Workload.Plain, Workload.Compacted], [assignor]), reading, _ => { });
             try
             {
-                var leaves = access.Clock.NowMs + _random.Next(LeastStayMs, pace.MostStayMs);
+                var leaves = access.Clock.NowMs + _random.Next(MinStayMs, pace.MaxStayMs);
                 while (!stop.IsCancellationRequested && access.Clock.NowMs < leaves)
                 {
                     foreach (var record in await reader.PollAsync())
-                        judge.Records.Consume(record.Topic, record.Partition, record.Offset, record.Value);
+                        checker.Records.Consume(record.Topic, record.Partition, record.Offset, record.Value);
                     await access.Clock.Delay(pace.Stretch(pace.PollMs), CancellationToken.None);
                 }
                 await reader.CloseAsync();

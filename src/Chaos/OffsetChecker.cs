@@ -2,9 +2,9 @@ using Reference.Replication.Groups;
 
 namespace Reference.Chaos;
 
-/// <summary>Remembers the highest committed offset of each partition, and checks that committed offsets never decrease.
-/// This class is thread-safe.</summary>
-public sealed class OffsetJudge(Findings findings)
+/// <summary>Checks that the cluster loses no offset commit that it has acknowledged. This class is
+/// thread-safe.</summary>
+public sealed class OffsetChecker(Findings findings)
 {
     private readonly object _gate = new();
     private readonly SortedDictionary<TopicPartition, long> _committed = [];
@@ -30,7 +30,7 @@ public sealed class OffsetJudge(Findings findings)
         lock (_gate)
             foreach (var (partition, committed) in _committed)
                 if (offsets.GetValueOrDefault(partition, -1) is var now && now < committed)
-                    findings.Add(Broken.WentBack,
+                    findings.Add(ProblemKind.WentBack,
                         $"the committed offset of {partition} was acknowledged as {committed}, "
                         + $"and is {(now < 0 ? "gone" : $"{now} now")}");
     }

@@ -5,7 +5,7 @@ namespace Reference.Chaos;
 
 /// <summary>Checks that a partition has at most one owner in each generation of the consumer group. This class is
 /// thread-safe.</summary>
-public sealed class OwnerJudge(Findings findings)
+public sealed class OwnerChecker(Findings findings)
 {
     private readonly ConcurrentDictionary<(int Generation, TopicPartition Partition), string> _owners = [];
 
@@ -15,6 +15,7 @@ public sealed class OwnerJudge(Findings findings)
     {
         foreach (var partition in partitions)
             if (_owners.GetOrAdd((generation, partition), member) is var owner && owner != member)
-                findings.Add(Broken.OwnedTwice, $"{owner} and {member} got {partition} in generation {generation}");
+                findings.Add(ProblemKind.OwnedTwice,
+                    $"{owner} and {member} got {partition} in generation {generation}");
     }
 }

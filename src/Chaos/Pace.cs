@@ -8,7 +8,7 @@ namespace Reference.Chaos;
 public sealed record Pace(int RecordsPerSecond, int ZnodeMs = 5, int PollMs = 0, int TopicMs = 1000)
 {
     /// <summary>The longest time for which a consumer stays in its group before it leaves and joins again.</summary>
-    public int MostStayMs { get; init; } = 30_000;
+    public int MaxStayMs { get; init; } = 30_000;
 
     /// <summary>A function that adjusts how long a test client pauses between requests. The function takes the usual
     /// pause and returns the actual pause, both in milliseconds.</summary>

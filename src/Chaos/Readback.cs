@@ -11,11 +11,11 @@ using Reference.Wire.Protocol;
 namespace Reference.Chaos;
 
 /// <summary>Reads all records, znodes and committed offsets after the cluster has recovered, and checks them.</summary>
-public sealed class Readback(ClusterAccess access, Judge judge)
+public sealed class Readback(ClusterAccess access, Checker checker)
 {
     private const int LargestBatch = 16 * 1024 * 1024;
     private const long Start = -2, End = -1;
-    private const int PatienceMs = 60_000;
+    private const int TimeoutMs = 60_000;
 
     /// <summary>Returns a message for each problem in one broker's metadata: missing brokers, a partition without a
     /// leader, or replicas that aren't in sync.</summary>
@@ -29,84 +29,84 @@ public sealed class Readback(ClusterAccess access, Judge judge)
 
     /// <summary>Reads back and checks everything that the test clients have written, and closes their ZooKeeper
     /// sessions. The clients must already have stopped writing.</summary>
-    public async Task AllAsync(Workload work)
+    public async Task CheckAllAsync(Workload work)
     {
-        using var client = access.ToBrokers();
+        using var client = access.NewKafkaClient();
         try
         {
-            await RecordsAsync(client);
-            await OffsetsAsync(client, Workload.Group);
-            foreach (var (name, address) in access.Servers) await ZnodesAsync(name, address, [.. work.Parents]);
+            await CheckRecords(client);
+            await CheckOffsets(client, Workload.Group);
+            foreach (var (name, address) in access.Servers) await CheckZnodes(name, address, [.. work.Parents]);
             await work.CloseSessionsAsync();
-            await EphemeralsGoAsync(work.Znodes.Select(w => w.Ephemeral));
+            await CheckEphemerals(work.Znodes.Select(w => w.Ephemeral));
         }
         catch (Exception e) when (e is KafkaException or ZooKeeperException or IOException or InvalidDataException)
         {
-            judge.ClientFailed("the client that reads everything back", e.Message);
+            checker.ClientFailed("the client that reads everything back", e.Message);
         }
     }
 
     /// <summary>Reads all records of all topics with a consumer, and checks them.</summary>
-    private async Task RecordsAsync(ClusterClient cluster)
+    private async Task CheckRecords(ClusterClient cluster)
     {
         var (admin, consumer, ends) =
             (new AdminClient(cluster), new Consumer(cluster, new()), new Dictionary<(string, int), long>());
         foreach (
             var topic in (
-                await admin.MetadataAsync([.. judge.Records.Producers.Select(p => p.Topic).Distinct()])).Topics)
+                await admin.MetadataAsync([.. checker.Records.Producers.Select(p => p.Topic).Distinct()])).Topics)
             foreach (var partition in topic.Partitions)
             {
                 ends[(topic.Name, partition.Index)] = await admin.OffsetAsync(topic.Name, partition.Index, End);
                 consumer.Assign(topic.Name, partition.Index,
                     await admin.OffsetAsync(topic.Name, partition.Index, Start));
             }
-        var reading = judge.Records.BeginReading("read by a consumer");
+        var reading = checker.Records.BeginReading("read by a consumer");
         while (ends.Any(end => consumer.Positions[end.Key] < end.Value))
-            foreach (var record in await cluster.Within(consumer.PollAsync(), PatienceMs))
+            foreach (var record in await cluster.WithTimeout(consumer.PollAsync(), TimeoutMs))
                 reading.Read(record.Topic, record.Partition, record.Offset, record.Key, record.Value);
-        judge.ReadBack(reading);
+        checker.EndReading(reading);
     }
 
     /// <summary>Reads all records in the files of one broker, and checks them. The broker must not be
     /// writing.</summary>
-    public void Files(string broker, IDisk disk)
+    public void CheckFiles(string broker, IDisk disk)
     {
-        var reading = judge.Records.BeginReading($"in the files of {broker}");
-        foreach (var topic in judge.Records.Producers.Select(p => p.Topic).Distinct())
+        var reading = checker.Records.BeginReading($"in the files of {broker}");
+        foreach (var topic in checker.Records.Producers.Select(p => p.Topic).Distinct())
             foreach (var folder in disk.List("").Where(name => name.StartsWith(topic + "-", StringComparison.Ordinal)))
                 foreach (var name in disk.List(folder).Where(name => name.EndsWith(".log", StringComparison.Ordinal)))
                 {
                     using var segment = disk.Open($"{folder}/{name}", create: false);
-                    Segment(segment, topic, int.Parse(folder[(topic.Length + 1)..]), reading);
+                    ReadSegment(segment, topic, int.Parse(folder[(topic.Length + 1)..]), reading);
                 }
-        judge.ReadBack(reading);
+        checker.EndReading(reading);
     }
 
     /// <summary>Asks one server of the ensemble for every znode that the test has written, and checks the
     /// results.</summary>
-    private async Task ZnodesAsync(string server, string address, IReadOnlyList<string> parents)
+    private async Task CheckZnodes(string server, string address, IReadOnlyList<string> parents)
     {
-        var paths = judge.Znodes.Written;
-        var (contents, children) = await Ask(address, async client =>
+        var paths = checker.Znodes.Written;
+        var (contents, children) = await InSession(address, async client =>
         {
             await client.SyncAsync();
-            await new Register(client, judge.Znodes.Shared).ReadAsync();
+            await new Register(client, checker.Znodes.Shared).ReadAsync();
             var contents = await Task.WhenAll(paths.Select(path => Find(client, path)));
             return (contents, await Task.WhenAll(parents.Select(parent => client.GetChildrenAsync(parent))));
         });
-        foreach (var (path, found) in paths.Zip(contents)) judge.Znodes.ReadBack(server, path, found);
-        foreach (var (parent, names) in parents.Zip(children)) judge.Znodes.ReadBackChildren(server, parent, names);
+        foreach (var (path, found) in paths.Zip(contents)) checker.Znodes.ReadBack(server, path, found);
+        foreach (var (parent, names) in parents.Zip(children)) checker.Znodes.ReadBackChildren(server, parent, names);
     }
 
     /// <summary>Checks that the ensemble deletes the ephemeral znodes of closed sessions in time.</summary>
-    private async Task EphemeralsGoAsync(IEnumerable<string> parents)
+    private async Task CheckEphemerals(IEnumerable<string> parents)
     {
         foreach (var parent in parents)
         {
             ImmutableArray<string> left = [];
             for (var waited = 0; waited < 2 * ClusterAccess.SessionTimeoutMs; waited += 100)
             {
-                left = await Ask(null, async client =>
+                left = await InSession(null, async client =>
                 {
                     await client.SyncAsync();
                     return await client.GetChildrenAsync(parent);
@@ -115,24 +115,24 @@ public sealed class Readback(ClusterAccess access, Judge judge)
                 await access.Clock.Delay(100, default);
             }
             if (!left.IsEmpty)
-                judge.NotHealed($"{parent} has the ephemeral children {string.Join(", ", left)}, although their "
+                checker.NotHealed($"{parent} has the ephemeral children {string.Join(", ", left)}, although their "
                     + "session is closed");
         }
     }
 
     /// <summary>Reads the offsets that a consumer group has committed, and checks them.</summary>
-    private async Task OffsetsAsync(ClusterClient cluster, string group)
+    private async Task CheckOffsets(ClusterClient cluster, string group)
     {
-        for (var waited = 0; waited < PatienceMs; waited += 100)
+        for (var waited = 0; waited < TimeoutMs; waited += 100)
         {
             if (await Committed(cluster, group) is { } offsets)
             {
-                judge.Offsets.Read(offsets);
+                checker.Offsets.Read(offsets);
                 return;
             }
             await access.Clock.Delay(100, default);
         }
-        judge.NotHealed($"no coordinator reports the committed offsets of group {group}");
+        checker.NotHealed($"no coordinator reports the committed offsets of group {group}");
     }
 
     private static async Task<Dictionary<TopicPartition, long>?> Committed(ClusterClient cluster, string group)
@@ -140,13 +140,12 @@ public sealed class Readback(ClusterAccess access, Judge judge)
         try
         {
             var connection = await cluster.AnyConnection();
-            var found =
-                await cluster.Within(connection.Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = group }),
-                    3000);
+            var found = await cluster.WithTimeout(
+                connection.Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = group }), 3000);
             if (found.Error != ErrorCode.None) return null;
             var coordinator = await cluster.ConnectionTo(found.NodeId);
             var answer =
-                await cluster.Within(coordinator.Send(Apis.OffsetFetch,
+                await cluster.WithTimeout(coordinator.Send(Apis.OffsetFetch,
                     new OffsetFetchRequest { GroupId = group, Topics = null }), 3000);
             if (answer.Error != ErrorCode.None) return null;
             return answer.Topics.SelectMany(t =>
@@ -158,13 +157,13 @@ public sealed class Readback(ClusterAccess access, Judge judge)
         }
     }
 
-    /// <summary>Sends requests in a new ZooKeeper session. If the session is lost, the requests are repeated in another
-    /// session.</summary>
-    private async Task<T> Ask<T>(string? servers, Func<ZooKeeperClient, Task<T>> ask)
+    /// <summary>Sends requests in a new ZooKeeper session. If the connection or the session is lost, retries them in
+    /// another session, for up to a minute.</summary>
+    private async Task<T> InSession<T>(string? servers, Func<ZooKeeperClient, Task<T>> ask)
     {
-        for (var end = access.Clock.NowMs + PatienceMs; ; await access.Clock.Delay(100, default))
+        for (var end = access.Clock.NowMs + TimeoutMs; ; await access.Clock.Delay(100, default))
         {
-            await using var client = access.ToEnsemble(servers);
+            await using var client = access.NewZooKeeperClient(servers);
             try
             {
                 return await ask(client);
@@ -190,7 +189,7 @@ public sealed class Readback(ClusterAccess access, Judge judge)
         }
     }
 
-    private static void Segment(IFile file, string topic, int partition, RecordReading reading)
+    private static void ReadSegment(IFile file, string topic, int partition, RecordReading reading)
     {
         var bytes = new byte[file.Length].AsSpan();
         file.Read(0, bytes);

@@ -4,7 +4,7 @@ namespace Reference.Chaos;
 /// This class is thread-safe.</summary>
 /// <remarks>An acknowledged record takes only eight bytes, for its partition and offset. Its key and value follow from
 /// its number (<see cref="NumberedRecord"/>).</remarks>
-public sealed class RecordJudge
+public sealed class RecordChecker
 {
     private const int OffsetBits = 48;
     private const long None = -1, LowBits = (1L << OffsetBits) - 1;
@@ -19,7 +19,7 @@ public sealed class RecordJudge
 
     /// <param name="producers">The producers, in the order of their ids.</param>
     /// <param name="findings">Receives the problems.</param>
-    public RecordJudge(ImmutableArray<ProducerProfile> producers, Findings findings)
+    public RecordChecker(ImmutableArray<ProducerProfile> producers, Findings findings)
     {
         (_producers, _findings) = (producers, findings);
         _places = [.. producers.Select(_ => new List<long>())];
@@ -53,7 +53,7 @@ public sealed class RecordJudge
             var before = records[(int)offset];
             records[(int)offset] = record;
             if (before == None || before == record) return;
-            _findings.Add(Broken.Altered,
+            _findings.Add(ProblemKind.Altered,
                 $"{topic}-{partition} at offset {offset}: consumers read {Name(before)}, and later {Name(record)}");
         }
     }
@@ -81,7 +81,7 @@ public sealed class RecordJudge
     public void EndConsuming()
     {
         if (Unconsumed() is (> 0 and var count, var first))
-            _findings.Add(Broken.Skipped,
+            _findings.Add(ProblemKind.Skipped,
                 $"consumers were never given {count} acknowledged records; the first is {first}");
     }
 
@@ -92,11 +92,11 @@ public sealed class RecordJudge
 
     internal ImmutableArray<ProducerProfile> Producers => _producers;
 
-    internal void Report(Broken kind, string what) => _findings.Add(kind, what);
+    internal void Report(ProblemKind kind, string what) => _findings.Add(kind, what);
 
     /// <summary>Reports an acknowledged record that is missing or whose offset has changed. A record is reported only
     /// once, even if it is missing on several brokers.</summary>
-    internal void ReportMissing(Broken kind, int producer, int number, string what)
+    internal void ReportMissing(ProblemKind kind, int producer, int number, string what)
     {
         lock (_gate)
             if (_missing.Add(Pack(producer, number))) _findings.Add(kind, what);
@@ -121,9 +121,8 @@ public sealed class RecordJudge
         lock (_gate) return _places[producer].Count;
     }
 
-    /// <summary>Checks what a consumer has read at the given offset. The parameters <c>producer</c> and <c>number</c>
-    /// identify the expected record. If the consumer read a different record, returns a description of that record.
-    /// Otherwise, returns null.</summary>
+    /// <summary>Describes the record that a consumer has read at an offset, if it differs from the record with the
+    /// given producer and number. Otherwise returns null.</summary>
     internal string? ConsumedOther(string topic, int partition, long offset, int producer, int number)
     {
         lock (_gate)

@@ -6,16 +6,16 @@ namespace Reference.Chaos;
 /// pass each partition's records in offset order.</summary>
 public sealed class RecordReading
 {
-    private readonly RecordJudge _judge;
+    private readonly RecordChecker _checker;
     private readonly string _where;
     private readonly Seen[] _seen;
     private readonly Dictionary<(string Topic, int Partition), long> _ends = [];
     private readonly Dictionary<(string Topic, int Partition, int Key), long> _latest = [];
 
-    internal RecordReading(RecordJudge judge, string where)
+    internal RecordReading(RecordChecker checker, string where)
     {
-        (_judge, _where) = (judge, where);
-        _seen = [.. judge.Producers.Select(p => new Seen(judge.CountOf(p.Id)))];
+        (_checker, _where) = (checker, where);
+        _seen = [.. checker.Producers.Select(p => new Seen(checker.CountOf(p.Id)))];
     }
 
     /// <summary>The number of acknowledged records that were found when the logs were read back. A record removed by
@@ -27,20 +27,21 @@ public sealed class RecordReading
     public void Read(string topic, int partition, long offset, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (offset < _ends.GetValueOrDefault((topic, partition)))
-            Report(Broken.OutOfOrder,
+            Report(ProblemKind.OutOfOrder,
                 $"{topic}-{partition}: offset {offset} comes after {_ends[(topic, partition)] - 1}");
         _ends[(topic, partition)] = offset + 1;
         var at = $"{topic}-{partition} at offset {offset}";
         if (!NumberedRecord.TryRead(value, out var id, out var number) || id >= _seen.Length
-            || !IsAsWritten(_judge.Producers[id], number, topic, key, value))
+            || !IsAsWritten(_checker.Producers[id], number, topic, key, value))
         {
-            Report(Broken.Altered, $"{at}: no producer wrote this record");
+            Report(ProblemKind.Altered, $"{at}: no producer wrote this record");
             return;
         }
-        var producer = _judge.Producers[id];
+        var producer = _checker.Producers[id];
         if (producer.Keys > 0) _latest[(topic, partition, NumberedRecord.KeyIndex(producer, number))] = offset;
-        if (_judge.ConsumedOther(topic, partition, offset, id, number) is { } other)
-            Report(Broken.Altered, $"{at}: a consumer read {other}; now record {number} of producer {id} is there");
+        if (_checker.ConsumedOther(topic, partition, offset, id, number) is { } other)
+            Report(ProblemKind.Altered,
+                $"{at}: a consumer read {other}; now record {number} of producer {id} is there");
         Take(producer, number, partition, offset, at);
     }
 
@@ -48,37 +49,37 @@ public sealed class RecordReading
     /// back.</summary>
     public void End()
     {
-        foreach (var (producer, seen) in _judge.Producers.Zip(_seen))
+        foreach (var (producer, seen) in _checker.Producers.Zip(_seen))
             for (var number = 0; number < seen.AtPlace.Length; number++)
-                if (_judge.PlaceOf(producer.Id, number) is var (partition, offset))
-                    Account(producer, seen, number, partition, offset);
-        foreach (var (topic, partition, end) in _judge.ConsumedEnds())
+                if (_checker.PlaceOf(producer.Id, number) is var (partition, offset))
+                    CheckPresent(producer, seen, number, partition, offset);
+        foreach (var (topic, partition, end) in _checker.ConsumedEnds())
             if (_ends.GetValueOrDefault((topic, partition)) is var there && there < end)
-                Report(Broken.Lost,
+                Report(ProblemKind.Lost,
                     $"{topic}-{partition}: a consumer read up to offset {end - 1}, but the log ends at {there - 1}");
     }
 
     private void Take(ProducerProfile producer, int number, int partition, long offset, string at)
     {
         var seen = _seen[producer.Id];
-        var place = _judge.PlaceOf(producer.Id, number);
+        var place = _checker.PlaceOf(producer.Id, number);
         if (place == (partition, offset)) seen.AtPlace[number] = true;
         if (!seen.Numbers.Add(number))
         {
             // Without idempotence, the producer may store a batch twice if an acknowledgement gets lost.
             if (producer.IsIdempotent)
-                Report(Broken.Duplicated,
+                Report(ProblemKind.Duplicated,
                     $"{at}: record {number} of idempotent producer {producer.Id} is there for the second time");
             return;
         }
         var greatest = seen.Greatest.GetValueOrDefault(partition, -1);
         if (place is not null && number < greatest)
-            Report(Broken.OutOfOrder,
+            Report(ProblemKind.OutOfOrder,
                 $"{at}: record {number} of producer {producer.Id} comes after its record {greatest}");
         seen.Greatest[partition] = Math.Max(greatest, number);
     }
 
-    private void Account(ProducerProfile producer, Seen seen, int number, int partition, long offset)
+    private void CheckPresent(ProducerProfile producer, Seen seen, int number, int partition, long offset)
     {
         var at = $"{producer.Topic}-{partition} at offset {offset}";
         if (seen.AtPlace[number]) Found++;
@@ -86,15 +87,15 @@ public sealed class RecordReading
             && _latest.GetValueOrDefault((producer.Topic, partition, NumberedRecord.KeyIndex(producer, number)),
                 -1) > offset) Found++;
         else if (seen.Numbers.Has(number))
-            Missing(Broken.Misplaced,
+            Missing(ProblemKind.Misplaced,
                 $"record {number} of producer {producer.Id} was acknowledged there, but is elsewhere");
-        else Missing(Broken.Lost, $"record {number} of producer {producer.Id} was acknowledged, and is lost");
+        else Missing(ProblemKind.Lost, $"record {number} of producer {producer.Id} was acknowledged, and is lost");
 
-        void Missing(Broken kind, string what) =>
-            _judge.ReportMissing(kind, producer.Id, number, $"{_where}: {at}: {what}");
+        void Missing(ProblemKind kind, string what) =>
+            _checker.ReportMissing(kind, producer.Id, number, $"{_where}: {at}: {what}");
     }
 
-    private void Report(Broken kind, string what) => _judge.Report(kind, $"{_where}: {what}");
+    private void Report(ProblemKind kind, string what) => _checker.Report(kind, $"{_where}: {what}");
 
     private static bool IsAsWritten(ProducerProfile producer, int number, string topic, ReadOnlySpan<byte> key,
         ReadOnlySpan<byte> value) =>

@@ -4,12 +4,13 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Chaos;
 
-/// <summary>Sends numbered records at a steady rate, and remembers the partition and offset of each record.</summary>
+/// <summary>Sends numbered records at the given pace. Reports the partition and offset of each acknowledged record to a
+/// <see cref="RecordChecker"/>.</summary>
 public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster, short acks, Pace pace,
-    RecordJudge judge)
+    RecordChecker checker)
 {
     private const int BurstMs = 20;
-    private const int PatienceMs = 600_000;     // no record is given up while all brokers are down
+    private const int TimeoutMs = 600_000;     // long enough to outlast an outage of all brokers
     private static readonly Compression[] Codecs =
         [Compression.None, Compression.Lz4, Compression.Zstd, Compression.Snappy, Compression.Gzip];
 
@@ -25,9 +26,9 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
         {
             Acks = acks, Idempotent = profile.IsIdempotent && acks == -1, LingerMs = 5, BatchBytes = 8 * 1024,
                 BufferBytes = 4 * 1024 * 1024,
-            Compression = Codecs[profile.Id % Codecs.Length], DeliveryTimeoutMs = PatienceMs,
+            Compression = Codecs[profile.Id % Codecs.Length], DeliveryTimeoutMs = TimeoutMs,
         });
-        var perSecond = pace.RecordsPerSecond / judge.Producers.Length;
+        var perSecond = pace.RecordsPerSecond / checker.Producers.Length;
         var perBurst = Math.Max(1, perSecond * BurstMs / 1000);
         var pauseMs = Math.Max(BurstMs, 1000 / perSecond);
         for (var number = 0; !stop.IsCancellationRequested; number++)
@@ -43,7 +44,7 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
             NumberedRecord.Value(profile.Id, number), delivery =>
         {
             if (delivery.Error != ErrorCode.None) return;
-            judge.Acknowledge(profile.Id, number, delivery.Partition, delivery.Offset);
+            checker.Acknowledge(profile.Id, number, delivery.Partition, delivery.Offset);
             Interlocked.Increment(ref _acknowledged);
         });
 }

@@ -5,8 +5,8 @@ using Reference.Coordination;
 namespace Reference.Chaos;
 
 /// <summary>Reads and writes a znode that all test clients share. Passes each response to a
-/// <see cref="RegisterJudge"/>, which checks that the operations are linearizable.</summary>
-internal sealed class Register(ZooKeeperClient client, RegisterJudge judge)
+/// <see cref="RegisterChecker"/>, which checks that the operations are linearizable.</summary>
+internal sealed class Register(ZooKeeperClient client, RegisterChecker checker)
 {
     public const string Path = ZnodeWriter.Root + "/shared";
 
@@ -14,26 +14,27 @@ internal sealed class Register(ZooKeeperClient client, RegisterJudge judge)
 
     /// <summary>Reads the znode that all test clients share. Checks that no client had seen a newer version before the
     /// read began.</summary>
-    public Task ReadAsync() => ReadAtLeast(judge.Newest);
+    public Task ReadAsync() => ReadAtLeast(checker.Newest);
 
     /// <summary>Writes the znode, whatever version the znode has.</summary>
-    public Task OverwriteAsync() => Write(RegisterJudge.AnyVersion);
+    public Task OverwriteAsync() => Write(RegisterChecker.AnyVersion);
 
     /// <summary>Writes the znode that all test clients share. The write succeeds only if the znode's version equals the
     /// highest version that any client has seen.</summary>
-    public Task CompareAndSetAsync() => Write(judge.Newest);
+    public Task CompareAndSetAsync() => Write(checker.Newest);
 
     private async Task Write(int expected)
     {
-        var value = judge.BeginWrite(expected);
+        var value = checker.BeginWrite(expected);
         try
         {
-            judge.Observe((await client.SetDataAsync(Path, DataOf(value), expected)).Version, value);
+            checker.Observe((await client.SetDataAsync(Path, DataOf(value), expected)).Version, value);
         }
-        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion && expected != RegisterJudge.AnyVersion)
+        catch (ZooKeeperException e)
+            when (e.Error == ZooKeeperError.BadVersion && expected != RegisterChecker.AnyVersion)
         {
             // The server has refused the write, so a read must now show a newer version than the write expected.
-            judge.Refuse(value);
+            checker.Refuse(value);
             await ReadAtLeast(expected + 1);
         }
     }
@@ -42,6 +43,6 @@ internal sealed class Register(ZooKeeperClient client, RegisterJudge judge)
     {
         await client.SyncAsync(Path);
         var found = await client.GetDataAsync(Path);
-        judge.Read(found.Stat.Version, int.Parse(found.Data.Span), version);
+        checker.Read(found.Stat.Version, int.Parse(found.Data.Span), version);
     }
 }

@@ -4,7 +4,7 @@ namespace Reference.Chaos;
 /// happen at one moment between its request and its response. This class is thread-safe.</summary>
 /// <remarks>Each write has a unique value, and the znode's version numbers reveal the order of the writes. So the check
 /// needn't search for an order. A write without a response may take effect at any later time, or never.</remarks>
-public sealed class RegisterJudge(Findings findings)
+public sealed class RegisterChecker(Findings findings)
 {
     /// <summary>The value of the znode before the first write.</summary>
     public const int FirstValue = 0;
@@ -58,10 +58,11 @@ public sealed class RegisterJudge(Findings findings)
     /// request.</summary>
     /// <param name="version">The version that the client has read.</param>
     /// <param name="value">The value that the client has read.</param>
-    /// <param name="least">A version that the znode was known to have reached before the <c>sync</c>.</param>
-    public void Read(int version, int value, int least)
+    /// <param name="minimum">A version that the znode was known to have reached before the <c>sync</c>.</param>
+    public void Read(int version, int value, int minimum)
     {
-        if (version < least) Report($"a client read version {version}, but earlier responses imply version {least}");
+        if (version < minimum)
+            Report($"a client read version {version}, but earlier responses imply version {minimum}");
         Observe(version, value);
     }
 
@@ -78,7 +79,7 @@ public sealed class RegisterJudge(Findings findings)
         return null;
     }
 
-    private void Report(string what) => findings.Add(Broken.NotLinearizable, $"the shared znode: {what}");
+    private void Report(string what) => findings.Add(ProblemKind.NotLinearizable, $"the shared znode: {what}");
 
     private sealed record Write(int Expected, int NewestAtStart)
     {

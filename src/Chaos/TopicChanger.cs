@@ -6,7 +6,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Chaos;
 
 /// <summary>Creates and deletes topics all the time. The controller is then often busy when a fault happens.</summary>
-public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeJudge judge)
+public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeChecker checker)
 {
     /// <summary>The znode whose children are the topics of the cluster.</summary>
     public const string Topics = "/brokers/topics";
@@ -15,7 +15,7 @@ public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeJudge ju
 
     private readonly AdminClient _admin = new(cluster, TimeoutMs);
 
-    /// <summary>Works until <paramref name="stop"/> is cancelled.</summary>
+    /// <summary>Creates and deletes topics until <paramref name="stop"/> is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         var made = new Queue<string>();
@@ -24,7 +24,7 @@ public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeJudge ju
             var name = $"made-{number}";
             if (await Answer(Create(name)) is ErrorCode.None or ErrorCode.TopicAlreadyExists)
             {
-                judge.Create($"{Topics}/{name}");
+                checker.Create($"{Topics}/{name}");
                 made.Enqueue(name);
             }
             if (made.Count > Kept) await Delete(made.Dequeue());
@@ -40,8 +40,8 @@ public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeJudge ju
     {
         // After a lost response, the client repeats the request. The topic may be gone by then.
         var answer = await Answer(DeleteOnce(name));
-        if (answer is ErrorCode.None or ErrorCode.UnknownTopicOrPartition) judge.Delete($"{Topics}/{name}");
-        else judge.Forget($"{Topics}/{name}");
+        if (answer is ErrorCode.None or ErrorCode.UnknownTopicOrPartition) checker.Delete($"{Topics}/{name}");
+        else checker.Forget($"{Topics}/{name}");
     }
 
     private async Task<ErrorCode> DeleteOnce(string name) => (await _admin.DeleteTopicsAsync(name))[0].Error;

@@ -13,8 +13,8 @@ namespace Reference.Chaos;
 /// <param name="acks">Which replicas producers wait for: −1 for all in-sync replicas, 1 for the leader only.</param>
 /// <param name="pace">How often the clients send requests.</param>
 /// <param name="seed">The seed of the clients' random choices.</param>
-/// <param name="judge">Checks what is acknowledged and consumed.</param>
-public sealed class Workload(ClusterAccess access, short acks, Pace pace, int seed, Judge judge) : IAsyncDisposable
+/// <param name="checker">Checks what is acknowledged and consumed.</param>
+public sealed class Workload(ClusterAccess access, short acks, Pace pace, int seed, Checker checker) : IAsyncDisposable
 {
     /// <summary>The name of the consumer group.</summary>
     public const string Group = "readers";
@@ -25,7 +25,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
 
     internal const int ZnodeWriters = 3;
     private const int GroupMembers = 2;
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly CancellationTokenSource _stopWriting = new(), _stopReading = new();
     private readonly List<ClusterClient> _clients = [];
@@ -52,7 +52,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
 
     /// <summary>The ZooKeeper clients that write znodes.</summary>
     public ImmutableArray<ZnodeWriter> Znodes { get; } =
-        [.. Enumerable.Range(1, ZnodeWriters).Select(id => new ZnodeWriter(id, access, pace, seed + id, judge.Znodes))];
+        [.. Enumerable.Range(1, ZnodeWriters)
+            .Select(id => new ZnodeWriter(id, access, pace, seed + id, checker.Znodes))];
 
     /// <summary>The paths of the parent znodes that the test clients write under. The command <c>chaos</c> checks their
     /// children after the last fault.</summary>
@@ -65,56 +66,57 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     {
         await CreateTopics();
         foreach (var writer in Znodes) await writer.PrepareAsync();
-        var profiles = judge.Records.Producers;
+        var profiles = checker.Records.Producers;
         foreach (var profile in profiles)
         {
-            _clients.Add(access.ToBrokers());
-            _records.Add(new(profile, _clients[^1], acks, pace, judge.Records));
+            _clients.Add(access.NewKafkaClient());
+            _records.Add(new(profile, _clients[^1], acks, pace, checker.Records));
         }
-        foreach (var (profile, writer) in profiles.Zip(_records)) Write($"producer {profile.Id}", writer.RunAsync);
+        foreach (var (profile, writer) in profiles.Zip(_records))
+            StartWriter($"producer {profile.Id}", writer.RunAsync);
         foreach (var (writer, id) in Znodes.Select((writer, i) => (writer, i + 1)))
-            Write($"znode writer {id}", writer.RunAsync);
-        _clients.Add(access.ToBrokers());
-        Write("the client that creates and deletes topics",
-            new TopicChanger(_clients[^1], pace, judge.Znodes).RunAsync);
+            StartWriter($"znode writer {id}", writer.RunAsync);
+        _clients.Add(access.NewKafkaClient());
+        StartWriter("the client that creates and deletes topics",
+            new TopicChanger(_clients[^1], pace, checker.Znodes).RunAsync);
         var assignor = Assignor.All[seed % Assignor.All.Length];
         for (var id = 1; id <= GroupMembers; id++)
         {
             var name = $"consumer {id}";
-            var member = new GroupMember(name, assignor, access, pace, seed + id, judge);
+            var member = new GroupMember(name, assignor, access, pace, seed + id, checker);
             _reading.Add((name, Guard(name, member.RunAsync, _stopReading.Token)));
         }
     }
 
     /// <summary>Waits until the cluster has acknowledged at least one new write of each producer and each ZooKeeper
     /// client.</summary>
-    /// <returns>The writers that received none in time.</returns>
-    public async Task<IReadOnlyList<string>> AllGetOnAsync(TimeSpan patience, CancellationToken cancellation)
+    /// <returns>The names of the clients that got no new acknowledgement before the timeout.</returns>
+    public async Task<IReadOnlyList<string>> AwaitProgress(TimeSpan timeout, CancellationToken cancellation)
     {
-        var before = Figures();
-        for (var waited = TimeSpan.Zero; waited < patience; waited += TimeSpan.FromMilliseconds(50))
+        var before = AckCounts();
+        for (var waited = TimeSpan.Zero; waited < timeout; waited += TimeSpan.FromMilliseconds(50))
         {
-            if (Figures().Zip(before).All(figures => figures.First.Acknowledged > figures.Second.Acknowledged))
+            if (AckCounts().Zip(before).All(counts => counts.First.Acknowledged > counts.Second.Acknowledged))
                 return [];
             await access.Clock.Delay(50, cancellation);
         }
-        return [.. Figures().Zip(before).Where(figures => figures.First.Acknowledged == figures.Second.Acknowledged)
-            .Select(figures => figures.First.Writer)];
+        return [.. AckCounts().Zip(before).Where(counts => counts.First.Acknowledged == counts.Second.Acknowledged)
+            .Select(counts => counts.First.Writer)];
     }
 
     /// <summary>Stops all writing clients, and waits until their last requests are answered. Then waits until the
     /// consumer group has read all records, and stops the group.</summary>
-    /// <returns>The clients that haven't stopped after <paramref name="patience"/>.</returns>
-    public async Task<IReadOnlyList<string>> StopAsync(TimeSpan patience)
+    /// <returns>The clients that haven't stopped after <paramref name="timeout"/>.</returns>
+    public async Task<IReadOnlyList<string>> StopAsync(TimeSpan timeout)
     {
         await _stopWriting.CancelAsync();
-        await Task.WhenAny(Task.WhenAll(_writing.Select(w => w.Run)), Sleep(patience));
-        foreach (var writer in Znodes) await writer.SettleAsync();
-        for (var waited = TimeSpan.Zero; waited < patience
-            && judge.Records.Unconsumed().Count > 0; waited += BetweenLooks) await Sleep(BetweenLooks);
-        judge.Records.EndConsuming();
+        await Task.WhenAny(Task.WhenAll(_writing.Select(w => w.Run)), Sleep(timeout));
+        foreach (var writer in Znodes) await writer.CheckSessionAsync();
+        for (var waited = TimeSpan.Zero; waited < timeout
+            && checker.Records.Unconsumed().Count > 0; waited += PollInterval) await Sleep(PollInterval);
+        checker.Records.EndConsuming();
         await _stopReading.CancelAsync();
-        await Task.WhenAny(Task.WhenAll(_reading.Select(r => r.Run)), Sleep(patience));
+        await Task.WhenAny(Task.WhenAll(_reading.Select(r => r.Run)), Sleep(timeout));
         return [.. _writing.Concat(_reading).Where(r => !r.Run.IsCompleted).Select(r => r.Client)];
     }
 
@@ -138,7 +140,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     /// admin client repeats its request if a response gets lost.</summary>
     private async Task CreateTopics()
     {
-        using var client = access.ToBrokers();
+        using var client = access.NewKafkaClient();
         foreach (var topic in await new AdminClient(client).CreateTopicsAsync([.. Topics(acks, pace)]))
             if (topic.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
                 throw new KafkaException(topic.Error, $"creating topic {topic.Name}");
@@ -146,11 +148,11 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
 
     private Task Sleep(TimeSpan time) => access.Clock.Delay((long)time.TotalMilliseconds, default);
 
-    private List<(string Writer, int Acknowledged)> Figures() =>
+    private List<(string Writer, int Acknowledged)> AckCounts() =>
         [.. _records.Select((writer, i) => ($"producer {i}", writer.Acknowledged)),
             .. Znodes.Select((writer, i) => ($"znode writer {i + 1}", writer.Acknowledged))];
 
-    private void Write(string client, Func<CancellationToken, Task> run) =>
+    private void StartWriter(string client, Func<CancellationToken, Task> run) =>
         _writing.Add((client, Guard(client, run, _stopWriting.Token)));
 
     private Task Guard(string client, Func<CancellationToken, Task> run, CancellationToken stop) => Task.Run(async () =>
@@ -161,7 +163,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         }
         catch (Exception e) when (e is not ObjectDisposedException)
         {
-            judge.ClientFailed(client, e.Message);
+            checker.ClientFailed(client, e.Message);
         }
     }, CancellationToken.None);
 

@@ -4,7 +4,7 @@ namespace Reference.Chaos;
 /// thread-safe.</summary>
 /// <remarks>Each znode that this class checks has one writer, and each write names the version that it replaces. So
 /// versions only grow, and each version has only one content.</remarks>
-public sealed class ZnodeJudge(Findings findings)
+public sealed class ZnodeChecker(Findings findings)
 {
     private readonly object _gate = new();
     private readonly SortedDictionary<string, (int Version, string Data)> _written = new(StringComparer.Ordinal);
@@ -13,7 +13,7 @@ public sealed class ZnodeJudge(Findings findings)
     private long _acknowledged;
 
     /// <summary>The linearizability checker for the one znode that all clients write.</summary>
-    public RegisterJudge Shared { get; } = new(findings);
+    public RegisterChecker Shared { get; } = new(findings);
 
     /// <summary>The number of writes, creations and deletions that were acknowledged.</summary>
     public long Acknowledged => Interlocked.Read(ref _acknowledged);
@@ -27,16 +27,17 @@ public sealed class ZnodeJudge(Findings findings)
         }
     }
 
-    /// <summary>Remembers that the ensemble has acknowledged a write to a znode.</summary>
+    /// <summary>Remembers an acknowledged write to a znode, and checks that the znode's version has
+    /// increased.</summary>
     public void Write(long session, string path, int version, string data)
     {
         lock (_gate)
         {
             if (_written.TryGetValue(path, out var before) && version <= before.Version)
-                findings.Add(Broken.WentBack,
+                findings.Add(ProblemKind.WentBack,
                     $"{path}: a write was acknowledged as version {version}, after version {before.Version}");
             _written[path] = (version, data);
-            Floor(session, path, version);
+            RecordSeen(session, path, version);
         }
         Interlocked.Increment(ref _acknowledged);
     }
@@ -48,9 +49,9 @@ public sealed class ZnodeJudge(Findings findings)
         lock (_gate)
         {
             if (_read.TryGetValue((session, path), out var before) && version < before)
-                findings.Add(Broken.WentBack,
+                findings.Add(ProblemKind.WentBack,
                     $"{path}: session 0x{session:x} read version {version}, after version {before}");
-            Floor(session, path, version);
+            RecordSeen(session, path, version);
         }
     }
 
@@ -68,13 +69,14 @@ public sealed class ZnodeJudge(Findings findings)
     public void ReadAfterWrite(string path, int version, int acknowledged)
     {
         if (version < acknowledged)
-            findings.Add(Broken.WentBack, $"{path}: version {acknowledged} was acknowledged; later, another client "
+            findings.Add(ProblemKind.WentBack,
+                $"{path}: version {acknowledged} was acknowledged; later, another client "
                 + $"wrote a znode, and then still read version {version}");
     }
 
     /// <summary>Reports a missing watch event: a client has read a newer version of a watched znode, but was never
     /// notified of the change.</summary>
-    public void MissedEvent(string path, int watched, int read) => findings.Add(Broken.Skipped,
+    public void MissedEvent(string path, int watched, int read) => findings.Add(ProblemKind.Skipped,
         $"{path}: a client watched version {watched} and later read version {read}, but got no watch event");
 
     /// <summary>Remembers that the ensemble has acknowledged the creation of a znode. Clients never create two znodes
@@ -83,7 +85,7 @@ public sealed class ZnodeJudge(Findings findings)
     {
         lock (_gate)
             if (!_created.Add(path) || _deleted.Contains(path))
-                findings.Add(Broken.WentBack, $"{path}: its creation was acknowledged twice");
+                findings.Add(ProblemKind.WentBack, $"{path}: its creation was acknowledged twice");
         Interlocked.Increment(ref _acknowledged);
     }
 
@@ -117,17 +119,17 @@ public sealed class ZnodeJudge(Findings findings)
         {
             var written = _written[path];
             if (found is not var (version, data))
-                return Wrong(Broken.Lost, $"{path} is gone; version {written.Version} was acknowledged");
+                return Wrong(ProblemKind.Lost, $"{path} is gone; version {written.Version} was acknowledged");
             if (version < written.Version)
-                return Wrong(Broken.WentBack,
+                return Wrong(ProblemKind.WentBack,
                     $"{path} has version {version}; version {written.Version} was acknowledged");
             if (version == written.Version && data != written.Data)
-                return Wrong(Broken.Altered,
+                return Wrong(ProblemKind.Altered,
                     $"{path} contains \"{data}\"; \"{written.Data}\" was acknowledged as version {version}");
             return true;
         }
 
-        bool Wrong(Broken kind, string what)
+        bool Wrong(ProblemKind kind, string what)
         {
             findings.Add(kind, $"{where}: {what}");
             return false;
@@ -142,15 +144,15 @@ public sealed class ZnodeJudge(Findings findings)
         lock (_gate)
         {
             foreach (var path in _created.Where(p => IsBelow(parent, p) && !there.Contains(p)))
-                findings.Add(Broken.Lost, $"{where}: {path} is gone; its creation was acknowledged");
+                findings.Add(ProblemKind.Lost, $"{where}: {path} is gone; its creation was acknowledged");
             foreach (var path in _deleted.Where(there.Contains))
-                findings.Add(Broken.WentBack, $"{where}: {path} is there; its deletion was acknowledged");
+                findings.Add(ProblemKind.WentBack, $"{where}: {path} is there; its deletion was acknowledged");
         }
     }
 
     private static bool IsBelow(string parent, string path) =>
         path.Length > parent.Length && path[parent.Length] == '/' && path.StartsWith(parent, StringComparison.Ordinal);
 
-    private void Floor(long session, string path, int version) =>
+    private void RecordSeen(long session, string path, int version) =>
         _read[(session, path)] = Math.Max(version, _read.GetValueOrDefault((session, path)));
 }

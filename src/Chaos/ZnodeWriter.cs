@@ -9,15 +9,16 @@ namespace Reference.Chaos;
 /// <remarks>The client overwrites a few znodes of its own, creates and deletes sequential znodes, and keeps some
 /// ephemeral znodes. The client reads and watches a znode that another client writes. All clients also compete for one
 /// shared znode.</remarks>
-public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int seed, ZnodeJudge judge) : IAsyncDisposable
+public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int seed, ZnodeChecker checker)
+    : IAsyncDisposable
 {
     public const string Root = "/chaos";
-    private const int Versioned = 10, MostSequential = 200, MostEphemeral = 5, EventMs = 5000;
+    private const int Versioned = 10, MaxSequential = 200, MaxEphemeral = 5, EventMs = 5000;
 
     private readonly Random _random = new(seed);
     private readonly int[] _versions = new int[Versioned];
     private readonly Queue<string> _sequential = new(), _ephemeral = new();
-    private ZooKeeperClient _client = access.ToEnsemble();
+    private ZooKeeperClient _client = access.NewZooKeeperClient();
     private int _acknowledged, _attempts;
     private (int Version, Task Fired)? _watch;
 
@@ -34,9 +35,9 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
     /// these znodes exist.</summary>
     public async Task PrepareAsync()
     {
-        foreach (var path in new[] { Root, $"{Root}/{id}", Sequential, Ephemeral }) await Make(path, Blob.None);
-        for (var i = 0; i < Versioned; i++) await Make(PathOf(i), Data("version 0"));
-        await Make(Register.Path, Register.DataOf(RegisterJudge.FirstValue));
+        foreach (var path in new[] { Root, $"{Root}/{id}", Sequential, Ephemeral }) await Ensure(path, Blob.None);
+        for (var i = 0; i < Versioned; i++) await Ensure(PathOf(i), Data("version 0"));
+        await Ensure(Register.Path, Register.DataOf(RegisterChecker.FirstValue));
     }
 
     /// <summary>Changes znodes until the caller cancels. The session stays open, and keeps its ephemeral
@@ -50,13 +51,13 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
                 await StepAsync();
                 Interlocked.Increment(ref _acknowledged);
             }
-            catch (ZooKeeperException e) when (e.FateUnknown)
+            catch (ZooKeeperException e) when (e.IsOutcomeUnknown)
             {
                 // The next read of this znode shows whether the request was carried out.
             }
             catch (ZooKeeperException e) when (e.Error is ZooKeeperError.SessionExpired or ZooKeeperError.SessionMoved)
             {
-                await BeginAnew();
+                await RestartSession();
             }
             await access.Clock.Delay(pace.Stretch(pace.ZnodeMs), CancellationToken.None);
         }
@@ -64,7 +65,7 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
 
     /// <summary>Checks at the end of a chaos test whether this client's session has expired. An expired session is
     /// expected to lose its ephemeral znodes, so that loss isn't reported as an error.</summary>
-    public async Task SettleAsync()
+    public async Task CheckSessionAsync()
     {
         while (true)
         {
@@ -73,13 +74,13 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
                 await _client.SyncAsync();
                 return;
             }
-            catch (ZooKeeperException e) when (e.FateUnknown)
+            catch (ZooKeeperException e) when (e.IsOutcomeUnknown)
             {
                 await access.Clock.Delay(pace.Stretch(pace.ZnodeMs), CancellationToken.None);
             }
             catch (ZooKeeperException e) when (e.Error == ZooKeeperError.SessionExpired)
             {
-                await BeginAnew();
+                await RestartSession();
             }
         }
     }
@@ -93,7 +94,7 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
 
     /// <summary>Creates a znode if it doesn't exist. If the response gets lost, the client repeats the
     /// request.</summary>
-    private async Task Make(string path, Blob data)
+    private async Task Ensure(string path, Blob data)
     {
         while (true)
         {
@@ -106,7 +107,7 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
             {
                 return;
             }
-            catch (ZooKeeperException e) when (e.FateUnknown)
+            catch (ZooKeeperException e) when (e.IsOutcomeUnknown)
             {
                 await access.Clock.Delay(pace.Stretch(pace.ZnodeMs), CancellationToken.None);
             }
@@ -133,7 +134,7 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
     private async Task Compete(Func<Register, Task> operation)
     {
         await access.Clock.Delay(pace.ZnodeMs - access.Clock.NowMs % pace.ZnodeMs, CancellationToken.None);
-        await operation(new(_client, judge.Shared));
+        await operation(new(_client, checker.Shared));
     }
 
     /// <summary>Writes this client's own znode, and then reads and watches another client's znode. The read must
@@ -141,15 +142,15 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
     private async Task ReadNeighbour()
     {
         var path = $"{Root}/{id % Workload.ZnodeWriters + 1}/0";
-        var acknowledged = judge.VersionOf(path);
+        var acknowledged = checker.VersionOf(path);
         if (!await Overwrite(0)) return;
         var fired = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var version = (await _client.GetDataAsync(path, _ => fired.TrySetResult())).Stat.Version;
-        judge.ReadAfterWrite(path, version, acknowledged);
-        judge.Read(_client.SessionId, path, version);
+        checker.ReadAfterWrite(path, version, acknowledged);
+        checker.Read(_client.SessionId, path, version);
         if (_watch is { Fired.IsCompleted: false } watch && watch.Version < version
             && await Task.WhenAny(watch.Fired, access.Clock.Delay(EventMs, default)) != watch.Fired)
-            judge.MissedEvent(path, watch.Version, version);
+            checker.MissedEvent(path, watch.Version, version);
         _watch = (version, fired.Task);
     }
 
@@ -163,12 +164,12 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
         {
             var stat = await _client.SetDataAsync(path, Data(data), _versions[which]);
             _versions[which] = stat.Version;
-            judge.Write(_client.SessionId, path, stat.Version, data);
+            checker.Write(_client.SessionId, path, stat.Version, data);
             return true;
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion)
         {
-            // An earlier write without a response was carried out.
+            // The ensemble has applied an earlier write whose response was lost.
             await _client.SyncAsync(path);
             await ReadVersion(which);
             return false;
@@ -178,23 +179,23 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
     private async Task ReadVersion(int which)
     {
         _versions[which] = (await _client.GetDataAsync(PathOf(which))).Stat.Version;
-        judge.Read(_client.SessionId, PathOf(which), _versions[which]);
+        checker.Read(_client.SessionId, PathOf(which), _versions[which]);
     }
 
     private async Task CreateSequential()
     {
         var path = await _client.CreateAsync($"{Sequential}/n-", Blob.None, CreateMode.PersistentSequential);
-        judge.Create(path);
+        checker.Create(path);
         _sequential.Enqueue(path);
-        if (_sequential.Count > MostSequential) await Delete(_sequential);
+        if (_sequential.Count > MaxSequential) await Delete(_sequential);
     }
 
     private async Task CreateEphemeral()
     {
         var path = await _client.CreateAsync($"{Ephemeral}/{_attempts++}", Blob.None, CreateMode.Ephemeral);
-        judge.Create(path);
+        checker.Create(path);
         _ephemeral.Enqueue(path);
-        if (_ephemeral.Count > MostEphemeral) await Delete(_ephemeral);
+        if (_ephemeral.Count > MaxEphemeral) await Delete(_ephemeral);
     }
 
     private async Task Delete(Queue<string> from)
@@ -203,25 +204,25 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
         try
         {
             await _client.DeleteAsync(path);
-            judge.Delete(path);
+            checker.Delete(path);
         }
-        catch (ZooKeeperException e) when (e.FateUnknown || e.Error == ZooKeeperError.SessionExpired)
+        catch (ZooKeeperException e) when (e.IsOutcomeUnknown || e.Error == ZooKeeperError.SessionExpired)
         {
-            judge.Forget(path);
+            checker.Forget(path);
             throw;
         }
     }
 
-    private async Task BeginAnew()
+    private async Task RestartSession()
     {
         ForgetEphemeral();
         await _client.DisposeAsync();
-        (_client, _watch) = (access.ToEnsemble(), null);
+        (_client, _watch) = (access.NewZooKeeperClient(), null);
     }
 
     private void ForgetEphemeral()
     {
-        while (_ephemeral.TryDequeue(out var path)) judge.Forget(path);
+        while (_ephemeral.TryDequeue(out var path)) checker.Forget(path);
     }
 
     private string PathOf(int which) => $"{Root}/{id}/{which}";

@@ -15,13 +15,12 @@ public static class CounterexampleFile
     public static Counterexample Load(string path) => Counterexample.Parse(File.ReadAllText(path));
 
     /// <summary>Returns whether a file contains a counterexample. Only the beginning of the file is read.</summary>
-    public static bool IsOne(string path)
+    public static bool IsCounterexample(string path)
     {
         using var file = File.OpenRead(path);
         var bytes = new byte[64];
-        var head =
-            System.Text.Encoding.UTF8.GetString(bytes, 0,
-                file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false));
+        var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
+        var head = System.Text.Encoding.UTF8.GetString(bytes, 0, length);
         return head.TrimStart().StartsWith('{') && head.Contains("\"counterexample\"", StringComparison.Ordinal);
     }
 }

@@ -41,20 +41,21 @@ public static class ExploreCommand
         {
             Description = "The number of threads. 0 stands for one thread for each processor.",
         };
-        var whole = new Option<bool>("--no-reduction")
+        var unreduced = new Option<bool>("--no-reduction")
         {
             Description = "Don't skip states that can't show anything new. The exploration then takes longer.",
         };
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
         var save = new SaveOption();
-        var command = new Command("explore", "Visit every state that a small simulated system can reach, and check all "
-            + $"invariants. Example: explore {example}")
+        var command = new Command("explore",
+            "Visit every state that a small simulated system can reach, and check all invariants. "
+            + $"Example: explore {example}")
         {
-            world, list, nightly, quick, seed, max, workers, whole, json, save,
+            world, list, nightly, quick, seed, max, workers, unreduced, json, save,
         };
         command.Validators.Add(result =>
         {
-            if (result.GetResult(save) is not null && result.GetValue(whole))
+            if (result.GetResult(save) is not null && result.GetValue(unreduced))
                 result.AddError("--save doesn't work with --no-reduction, because the command replay uses reductions.");
         });
         command.SetAction(parsed =>
@@ -66,31 +67,32 @@ public static class ExploreCommand
                 return 0;
             }
             var correct = worlds.Where(w => !w.HasBug);
-            var chosen = parsed.GetValue(nightly) ? correct : parsed.GetValue(quick) ? correct.Where(w => !w.IsLong)
+            var chosen = parsed.GetValue(nightly) ? correct
+                : parsed.GetValue(quick) ? correct.Where(w => !w.IsLong)
                 : worlds.Where(w => parsed.GetValue(world)!.Contains(w.Name));
             if (!chosen.Any())
             {
-                Console.Error.WriteLine("name a world to explore, or use --short for the quick worlds or --nightly "
-                    + "for all: "
+                Console.Error.WriteLine(
+                    "name a world to explore, or use --short for the quick worlds or --nightly for all: "
                     + string.Join(", ", worlds.Select(w => w.Name)));
                 return 2;
             }
-            var ledgers = new JsonArray();
+            var results = new JsonArray();
             var violations = 0;
             foreach (var each in chosen)
             {
                 var bounds = new Bounds(parsed.GetValue(max), Workers: parsed.GetValue(workers));
-                var found = Explore(each, new(parsed.GetValue(seed), !parsed.GetValue(whole), bounds));
+                var found = Explore(each, new(parsed.GetValue(seed), !parsed.GetValue(unreduced), bounds));
                 if (found.Violation is { } violation)
                 {
                     violations++;
-                    each.Tell(violation, Console.Out, reduced: !parsed.GetValue(whole));
+                    each.Tell(violation, Console.Out, reduced: !parsed.GetValue(unreduced));
                     save.Save(parsed, each.Make(true), violation.In(each.Name), Engine);
                 }
-                ledgers.Add(ToJson(each.Name, parsed.GetValue(seed), found));
+                results.Add(ToJson(each.Name, parsed.GetValue(seed), found));
             }
             if (parsed.GetValue(json) is { } file)
-                File.WriteAllText(file, (ledgers.Count == 1 ? ledgers[0]! : ledgers).ToJsonString());
+                File.WriteAllText(file, (results.Count == 1 ? results[0]! : results).ToJsonString());
             return violations == 0 ? 0 : 1;
         });
         return command;
@@ -101,8 +103,8 @@ public static class ExploreCommand
     {
         if (!request.Reduced && world.MakeUnreduced is null)
             Console.Error.WriteLine($"{world.Name}: --no-reduction has no effect on this world");
-        var watch = new Watcher(world.Name);
-        var found = world.Explore(request with { Bounds = request.Bounds with { Watch = watch.See } });
+        var watch = new ProgressLine(world.Name);
+        var found = world.Explore(request with { Bounds = request.Bounds with { Watch = watch.Print } });
         watch.End();
         Console.Out.WriteLine($"{world.Name}: {found}");
         Console.Out.WriteLine($"  goals reached: {found.Reached.ToText()}; "
@@ -137,15 +139,15 @@ public static class ExploreCommand
     };
 
     /// <summary>Prints the progress every two seconds if standard error is a terminal.</summary>
-    private sealed class Watcher(string name)
+    private sealed class ProgressLine(string name)
     {
         private double _next = 2;
         private (long States, double Seconds) _last;
-        private readonly bool _isSeen = !Console.IsErrorRedirected;
+        private readonly bool _isTerminal = !Console.IsErrorRedirected;
 
-        public void See(Progress p)
+        public void Print(Progress p)
         {
-            if (!_isSeen || p.Seconds < Volatile.Read(ref _next)) return;
+            if (!_isTerminal || p.Seconds < Volatile.Read(ref _next)) return;
             lock (this)
             {
                 if (p.Seconds < _next) return;
@@ -159,7 +161,7 @@ public static class ExploreCommand
 
         public void End()
         {
-            if (_isSeen) Console.Error.Write("\r" + new string(' ', 110) + "\r");
+            if (_isTerminal) Console.Error.Write("\r" + new string(' ', 110) + "\r");
         }
     }
 }

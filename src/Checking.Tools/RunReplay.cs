@@ -23,33 +23,35 @@ public sealed class RunReplay(Func<Counterexample, Stage> stageOf)
     /// <summary>Repeats a saved run. Returns 1 if the run still breaks an invariant, and 0 if it doesn't.</summary>
     public int Repeat(string file, ParseResult parsed)
     {
-        var kept = CounterexampleFile.Load(file);
-        var stage = stageOf(kept);
-        var moves = kept.MovesIn(stage);
-        var (broken, done) = stage.Do(moves);
+        var saved = CounterexampleFile.Load(file);
+        var stage = stageOf(saved);
+        var moves = saved.MovesIn(stage);
+        var (broken, done) = stage.Replay(moves);
         if (broken is null)
         {
-            Console.Out.WriteLine($"{file}: the run no longer breaks {kept.Invariant}. {done.Length} of {moves.Length} "
-                + $"steps were possible");
+            Console.Out.WriteLine($"{file}: the run no longer breaks {saved.Invariant}. "
+                + $"{done.Length} of {moves.Length} steps were possible");
             return 0;
         }
-        var again = Counterexample.Of(stage, new(kept.World, kept.Seed, done, broken), kept.Engine);
+        var again = Counterexample.Of(stage, new(saved.World, saved.Seed, done, broken), saved.Engine);
         if (parsed.GetValue(Mermaid)) Console.Out.Write(Diagram.Mermaid(again));
         else if (parsed.GetValue(Step) && !Console.IsInputRedirected && !Console.IsOutputRedirected) StepThrough(again);
         else Diagram.Write(again, Console.Out, colours: !Console.IsOutputRedirected);
-        Console.Out.WriteLine(broken.Invariant == kept.Invariant ? $"{file}: the run still breaks {kept.Invariant}"
-            : $"{file}: the run broke {kept.Invariant}, but now breaks {broken.Invariant}");
+        Console.Out.WriteLine(broken.Invariant == saved.Invariant
+            ? $"{file}: the run still breaks {saved.Invariant}"
+            : $"{file}: the run broke {saved.Invariant}, but now breaks {broken.Invariant}");
         return 1;
     }
 
-    private static void StepThrough(Counterexample of)
+    private static void StepThrough(Counterexample run)
     {
-        foreach (var line in Diagram.Head(of)) Console.Out.WriteLine(line);
-        foreach (var told in of.Events)
+        foreach (var line in Diagram.Header(run)) Console.Out.WriteLine(line);
+        foreach (var entry in run.Events)
         {
             Console.In.ReadLine();
-            foreach (var line in Diagram.Rows(told, of.Nodes)) Console.Out.WriteLine(Diagram.Coloured(told.Kind, line));
+            foreach (var line in Diagram.Rows(entry, run.Nodes))
+                Console.Out.WriteLine(Diagram.Coloured(entry.Kind, line));
         }
-        foreach (var line in Diagram.Foot(of)) Console.Out.WriteLine(line);
+        foreach (var line in Diagram.Footer(run)) Console.Out.WriteLine(line);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class SaveOption : Option<string?>
     public void Save(ParseResult parsed, Stage stage, Finding run, string engine)
     {
         if (parsed.GetValue(this) is not { } file) return;
-        if (stage.Do(run.Moves).Broken is not null) Counterexample.Of(stage, run, engine).Save(file);
+        if (stage.Replay(run.Moves).Broken is not null) Counterexample.Of(stage, run, engine).Save(file);
         else Console.Error.WriteLine($"{file} wasn't written: the command replay can't check {run.Broken.Invariant}");
     }
 }

@@ -33,8 +33,9 @@ public static class WalkCommand
         };
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
         var save = new SaveOption();
-        var command = new Command("walk", "Simulate random runs of a small system, and check all invariants after "
-            + $"every step. Example: walk {worlds[0].World} --seconds 30")
+        var command = new Command("walk",
+            "Simulate random runs of a small system, and check all invariants after every step. "
+            + $"Example: walk {worlds[0].World} --seconds 30")
         {
             world, seed, seconds, steps, json, save,
         };
@@ -58,7 +59,7 @@ public static class WalkCommand
                 }.ToJsonString());
             if (result.Found is not { } found) return 0;
             var shrunk = stage.Shrink(found);
-            Story.Tell(stage, shrunk, Console.Out);
+            Story.Print(stage, shrunk, Console.Out);
             save.Save(parsed, stage, shrunk, engine: command.Name);
             if (found.Exception is { } thrown) Console.Out.WriteLine(thrown);
             return 1;

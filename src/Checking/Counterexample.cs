@@ -9,8 +9,8 @@ namespace Reference.Checking;
 /// diagram.</summary>
 /// <param name="Format">The version of the file format, which is 1.</param>
 /// <param name="World">The name of the simulation in <c>WorldCatalog</c>.</param>
-/// <param name="Mutant">The rule that was wrong on purpose: the number of a known bug, or <c>RULE/Method/form</c> for a
-/// rule that a check has replaced. Null if all rules were correct.</param>
+/// <param name="Mutant">The deliberate bug: the id of a known bug, or <c>RULE/Method/form</c> for a rule that a check
+/// has replaced. Null if all rules were correct.</param>
 /// <param name="Seed">The seed of the random run from which this run was shortened.</param>
 /// <param name="Engine">The name of the tool that found the run, such as <c>walk</c>.</param>
 /// <param name="Nodes">The number of nodes in the simulation.</param>
@@ -22,8 +22,8 @@ namespace Reference.Checking;
 /// <param name="Events">What happened, described for people.</param>
 public sealed record Counterexample(
     [property: JsonPropertyName("counterexample")] int Format, string World, string? Mutant, ulong Seed, string Engine,
-        int Nodes, ImmutableArray<string> Moves, string Invariant, string Claim, ImmutableArray<string> Facts,
-        [property: JsonPropertyName("told")] ImmutableArray<RunEvent> Events)
+    int Nodes, ImmutableArray<string> Moves, string Invariant, string Claim, ImmutableArray<string> Facts,
+    [property: JsonPropertyName("told")] ImmutableArray<RunEvent> Events)
 {
     private static readonly CounterexampleJson Json = new(new(JsonSerializerDefaults.Web)
     {
@@ -38,14 +38,14 @@ public sealed record Counterexample(
     /// method repeats the run.</summary>
     public static Counterexample Of(Stage stage, Finding finding, string engine)
     {
-        var telling = stage.Tell(finding.Moves);
+        var narration = stage.Narrate(finding.Moves);
         // The events may also mention clients and the ensemble, which stage.Nodes doesn't count.
-        var nodes = telling.Events.Select(e => Math.Max(e.Node, e.From)).Append(stage.Nodes).Max();
-        return new(1, stage.World, stage.Mutant, finding.Seed, engine, nodes,
-            [.. finding.Moves.Select(m => string.Create(CultureInfo.InvariantCulture, $"{stage.Kinds[m.Kind]} "
-            + $"{m.Owner} {m.Other} {m.Detail}"))],
-            finding.Broken.Invariant, finding.Broken.Claim, telling.Facts.IsEmpty ? [finding.Broken.Facts]
-                : telling.Facts, WithCycleMarked(telling.Events, finding));
+        var nodes = narration.Events.Select(e => Math.Max(e.Node, e.From)).Append(stage.Nodes).Max();
+        ImmutableArray<string> moves = [.. finding.Moves.Select(m =>
+            string.Create(CultureInfo.InvariantCulture, $"{stage.Kinds[m.Kind]} {m.Owner} {m.Other} {m.Detail}"))];
+        ImmutableArray<string> facts = narration.Facts.IsEmpty ? [finding.Broken.Facts] : narration.Facts;
+        return new(1, stage.World, stage.Mutant, finding.Seed, engine, nodes, moves,
+            finding.Broken.Invariant, finding.Broken.Claim, facts, WithCycleMarked(narration.Events, finding));
     }
 
     private static ImmutableArray<RunEvent> WithCycleMarked(ImmutableArray<RunEvent> events, Finding finding)
@@ -81,9 +81,10 @@ public sealed record Counterexample(
     {
         try
         {
-            return JsonSerializer.Deserialize(text, Json.Counterexample) is { Format: 1, World: not null,
-                Moves.IsDefault: false, Events.IsDefault: false, Facts.IsDefault: false } read ? read
-                : throw new InvalidDataException("this isn't a counterexample of format 1");
+            if (JsonSerializer.Deserialize(text, Json.Counterexample) is { Format: 1, World: not null } read
+                && !read.Moves.IsDefault && !read.Events.IsDefault && !read.Facts.IsDefault)
+                return read;
+            throw new InvalidDataException("this isn't a counterexample of format 1");
         }
         catch (JsonException e)
         {

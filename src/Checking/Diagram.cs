@@ -8,70 +8,72 @@ public static class Diagram
     private const int Left = 8, Gap = 34;
 
     /// <summary>Draws a counterexample as a sequence diagram of plain text, for a terminal.</summary>
-    public static void Write(Counterexample of, TextWriter to, bool colours = false)
+    public static void Write(Counterexample run, TextWriter to, bool colours = false)
     {
-        foreach (var line in Head(of)) to.WriteLine(line);
-        foreach (var told in of.Events)
-            foreach (var line in Rows(told, of.Nodes)) to.WriteLine(colours ? Coloured(told.Kind, line) : line);
-        foreach (var line in Foot(of)) to.WriteLine(line);
+        foreach (var line in Header(run)) to.WriteLine(line);
+        foreach (var entry in run.Events)
+            foreach (var line in Rows(entry, run.Nodes)) to.WriteLine(colours ? Coloured(entry.Kind, line) : line);
+        foreach (var line in Footer(run)) to.WriteLine(line);
     }
 
     /// <summary>Returns the lines above a sequence diagram: a title, and a row with the numbers of the nodes.</summary>
-    public static IEnumerable<string> Head(Counterexample of)
+    public static IEnumerable<string> Header(Counterexample run)
     {
-        var mutant = of.Mutant is null ? "" : $", {of.Mutant}";
-        yield return $"{of.World}{mutant}: {Words.Count(of.Moves.Length, "move")}. "
+        var mutant = run.Mutant is null ? "" : $", {run.Mutant}";
+        yield return $"{run.World}{mutant}: {Words.Count(run.Moves.Length, "move")}. "
             + "An arrow shows when its message arrives."
-            + (of.Events.All(e => e.Rules.IsDefaultOrEmpty) ? "" : " [Brackets] contain the rules that were applied.");
+            + (run.Events.All(e => e.Rules.IsDefaultOrEmpty) ? "" : " [Brackets] contain the rules that were applied.");
         yield return "";
         var head = new StringBuilder(new string(' ', Left));
-        for (var node = 1; node <= of.Nodes; node++) Put(head, X(node), $"{node}");
+        for (var node = 1; node <= run.Nodes; node++) Put(head, X(node), $"{node}");
         yield return head.ToString();
     }
 
     /// <summary>Returns the lines below a sequence diagram: the broken invariant, and the facts that contradict this
     /// invariant.</summary>
-    public static IEnumerable<string> Foot(Counterexample of)
+    public static IEnumerable<string> Footer(Counterexample run)
     {
         yield return "";
-        yield return $"BROKEN  {of.Invariant}: {of.Claim}";
-        for (var fact = 0; fact < of.Facts.Length; fact++) yield return $"  fact {fact + 1}: {of.Facts[fact]}";
+        yield return $"BROKEN  {run.Invariant}: {run.Claim}";
+        for (var fact = 0; fact < run.Facts.Length; fact++) yield return $"  fact {fact + 1}: {run.Facts[fact]}";
     }
 
     /// <summary>Returns the lines that show one event in a sequence diagram.</summary>
-    public static IEnumerable<string> Rows(RunEvent told, int nodes)
+    public static IEnumerable<string> Rows(RunEvent entry, int nodes)
     {
         var row = new StringBuilder(new string(' ', Left));
         for (var node = 1; node <= nodes; node++) Put(row, X(node), "│");
-        var rules = told.Rules.IsDefaultOrEmpty ? ""
-            : $"  [{string.Join(' ', told.Rules.Take(3))}{(told.Rules.Length > 3 ? " …" : "")}]";
-        Put(row, 0, $"{told.Move,4}");
-        if (told is { Kind: RunEventKind.Difference, From: > 0 }) told = told with { Node = told.From, From = 0 };
-        if (told.From != told.Node && (told.Kind == RunEventKind.Message
-            || (told.From > 0 && !told.Text.StartsWith("lost", StringComparison.Ordinal))))
+        var rules = entry.Rules.IsDefaultOrEmpty ? ""
+            : $"  [{string.Join(' ', entry.Rules.Take(3))}{(entry.Rules.Length > 3 ? " …" : "")}]";
+        Put(row, 0, $"{entry.Move,4}");
+        if (entry is { Kind: RunEventKind.Difference, From: > 0 }) entry = entry with { Node = entry.From, From = 0 };
+        if (entry.From != entry.Node
+            && (entry.Kind == RunEventKind.Message
+                || (entry.From > 0 && !entry.Text.StartsWith("lost", StringComparison.Ordinal))))
         {
-            var (a, b) = (Math.Min(told.From, told.Node), Math.Max(told.From, told.Node));
-            var remark = told.Text.IndexOf("  (", StringComparison.Ordinal) is >= 0 and var at ? at : told.Text.Length;
-            var (label, rest) = (told.Text[..remark], told.Text[remark..]);
-            var shaft = new string(told.Kind == RunEventKind.Fault ? '╌' : '─', X(b) - X(a) - 1);
-            Put(row, X(a), told.Kind != RunEventKind.Message ? "├" : told.Node == a ? "◀" : "├");
+            var (a, b) = (Math.Min(entry.From, entry.Node), Math.Max(entry.From, entry.Node));
+            var remark = entry.Text.IndexOf("  (", StringComparison.Ordinal);
+            if (remark < 0) remark = entry.Text.Length;
+            var (label, rest) = (entry.Text[..remark], entry.Text[remark..]);
+            var shaft = new string(entry.Kind == RunEventKind.Fault ? '╌' : '─', X(b) - X(a) - 1);
+            Put(row, X(a), entry.Kind != RunEventKind.Message ? "├" : entry.Node == a ? "◀" : "├");
             Put(row, X(a) + 1, shaft);
-            Put(row, X(b), told.Kind != RunEventKind.Message ? "┤" : told.Node == b ? "▶" : "┤");
+            Put(row, X(b), entry.Kind != RunEventKind.Message ? "┤" : entry.Node == b ? "▶" : "┤");
             var inside = label.Length <= shaft.Length - 6;
             if (inside) Put(row, X(a) + 1 + (shaft.Length - label.Length) / 2 - 1, $" {label} ");
             yield return Beside(row, (inside ? "" : $" {label}") + rest + rules, inside ? nodes : b);
             yield break;
         }
-        var mark = told.Kind switch { RunEventKind.Fault => "✗", RunEventKind.Difference => "►", _ => "●" };
-        var text = told.Text + rules;
-        var room = Math.Max(70, X(nodes) + 50 - X(told.Node));
+        var mark = entry.Kind switch { RunEventKind.Fault => "✗", RunEventKind.Difference => "►", _ => "●" };
+        var text = entry.Text + rules;
+        var room = Math.Max(70, X(nodes) + 50 - X(entry.Node));
         var first = true;
         foreach (var part in Wrapped(text, room))
         {
             var line = new StringBuilder(row.ToString());
             if (!first) Put(line, 0, "    ");
-            if (first) Put(line, X(told.Node), mark);
-            Put(line, X(told.Node) + 1, $" {part} ");
+            if (first) Put(line, X(entry.Node), mark);
+            Put(line, X(entry.Node) + 1, $" {part} ");
             first = false;
             yield return line.ToString().TrimEnd();
         }
@@ -79,36 +81,37 @@ public static class Diagram
 
     /// <summary>Draws a counterexample as a sequence diagram, and returns the diagram in Mermaid's text
     /// format.</summary>
-    public static string Mermaid(Counterexample of) =>
-        Mermaid(of.Events, of.Nodes, of.Facts.Prepend($"BROKEN {of.Invariant}: {of.Claim}"));
+    public static string Mermaid(Counterexample run) =>
+        Mermaid(run.Events, run.Nodes, run.Facts.Prepend($"BROKEN {run.Invariant}: {run.Claim}"));
 
-    /// <summary>Returns a sequence diagram of the given events, in Mermaid's text format. The lines of <c>last</c>
-    /// become a note at the end of the diagram.</summary>
-    public static string Mermaid(IEnumerable<RunEvent> events, int nodes, IEnumerable<string> last)
+    /// <summary>Returns a sequence diagram of the given events, in Mermaid's text format. The lines of
+    /// <paramref name="endNote"/> appear at the bottom of the diagram.</summary>
+    public static string Mermaid(IEnumerable<RunEvent> events, int nodes, IEnumerable<string> endNote)
     {
         var page = new StringBuilder("sequenceDiagram\n");
         for (var node = 1; node <= nodes; node++) page.Append($"    participant {node}\n");
-        foreach (var told in events)
+        foreach (var entry in events)
         {
-            var text = Safe(told.Text) + (told.Rules.IsDefaultOrEmpty ? "" : $"<br/>[{string.Join(' ', told.Rules)}]");
-            page.Append(told switch
+            var rules = entry.Rules.IsDefaultOrEmpty ? "" : $"<br/>[{string.Join(' ', entry.Rules)}]";
+            var text = Escaped(entry.Text) + rules;
+            page.Append(entry switch
             {
-                { Kind: RunEventKind.Message } => $"    {told.From}->>{told.Node}: {text}\n",
+                { Kind: RunEventKind.Message } => $"    {entry.From}->>{entry.Node}: {text}\n",
                 { Kind: RunEventKind.Fault, From: > 0 } =>
-                    $"    Note over {Math.Min(told.From, told.Node)},{Math.Max(told.From, told.Node)}: ✗ {text}\n",
+                    $"    Note over {Math.Min(entry.From, entry.Node)},{Math.Max(entry.From, entry.Node)}: ✗ {text}\n",
                 { From: > 0 } =>
-                    $"    Note over {Math.Min(told.From, told.Node)},{Math.Max(told.From, told.Node)}: {text}\n",
-                { Kind: RunEventKind.Fault } => $"    Note over {told.Node}: ✗ {text}\n",
-                { Kind: RunEventKind.Difference } => $"    Note over {told.Node}: ► {text}\n",
-                _ => $"    Note over {told.Node}: {text}\n",
+                    $"    Note over {Math.Min(entry.From, entry.Node)},{Math.Max(entry.From, entry.Node)}: {text}\n",
+                { Kind: RunEventKind.Fault } => $"    Note over {entry.Node}: ✗ {text}\n",
+                { Kind: RunEventKind.Difference } => $"    Note over {entry.Node}: ► {text}\n",
+                _ => $"    Note over {entry.Node}: {text}\n",
             });
         }
-        var note = string.Join("<br/>", last.Select(Safe));
+        var note = string.Join("<br/>", endNote.Select(Escaped));
         if (note.Length > 0) page.Append($"    Note over 1,{nodes}: {note}\n");
         return page.ToString();
     }
 
-    private static string Safe(string text) =>
+    private static string Escaped(string text) =>
         text.Replace(";", ",", StringComparison.Ordinal).Replace("#", "no. ", StringComparison.Ordinal);
 
     public static string Coloured(RunEventKind kind, string line) => kind switch

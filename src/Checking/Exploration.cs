@@ -3,7 +3,7 @@ namespace Reference.Checking;
 /// <summary>The limits of an exploration, such as the maximum number of states. The explorer stops when it reaches any
 /// of these limits.</summary>
 /// <param name="MaxStates">The explorer stops after this many distinct states.</param>
-/// <param name="MaxDepth">The explorer stops after this many levels.</param>
+/// <param name="MaxDepth">The explorer doesn't go more than this many steps from an initial state.</param>
 /// <param name="MaxBytes">The explorer stops when the process uses this much managed memory, in bytes.</param>
 /// <param name="Workers">The number of threads, or 0 for one thread per processor. With one thread, the explorer always
 /// finds the same counterexample. With more threads, only the length of the counterexample is always the same.</param>
@@ -29,7 +29,8 @@ public readonly record struct Progress(int Depth, long States, long Transitions,
 /// <summary>The result of an exploration.</summary>
 /// <param name="States">The number of distinct states.</param>
 /// <param name="Transitions">The number of steps, including steps to known states.</param>
-/// <param name="Depth">The number of levels. At a fixpoint, no state needs more steps than this.</param>
+/// <param name="Depth">How many steps from the initial states the explorer has gone. At a fixpoint, every state is
+/// reachable within this many steps.</param>
 /// <param name="Fixpoint">Whether the explorer has visited every state and found no broken invariant.</param>
 /// <param name="Stopped">The bound that stopped the explorer. Null at a fixpoint, or if an invariant was
 /// broken.</param>
@@ -40,20 +41,22 @@ public readonly record struct Progress(int Depth, long States, long Transitions,
 /// <param name="Limited">For each limit of the model, how often it prevented an event.</param>
 /// <param name="CollisionOdds">The approximate probability that two different states had the same fingerprint, so that
 /// the explorer missed one of them.</param>
-/// <param name="Chain">A hash of the states of all levels. The hash depends on the model and its seed, but not on the
-/// number of workers.</param>
-/// <param name="PeakFrontier">The largest number of states in one level.</param>
+/// <param name="Chain">A hash of all visited states and their depths. The hash depends on the model and its seed, but
+/// not on the number of workers.</param>
+/// <param name="PeakFrontier">The largest number of states that have the same depth.</param>
 /// <param name="Violation">A shortest run that breaks an invariant, or null.</param>
 public sealed record Exploration(
     long States, long Transitions, int Depth, bool Fixpoint, string? Stopped, double Seconds,
-        ImmutableSortedDictionary<string, long> Moves, ImmutableSortedDictionary<string, long> Reached,
+    ImmutableSortedDictionary<string, long> Moves, ImmutableSortedDictionary<string, long> Reached,
     ImmutableSortedDictionary<string, long> Limited, double CollisionOdds, ulong Chain, long PeakFrontier,
-        Violation? Violation)
+    Violation? Violation)
 {
     /// <summary>Describes the result of the exploration in one line.</summary>
-    public override string ToString() => string.Create(System.Globalization.CultureInfo.InvariantCulture,
-        $"{States:N0} states, {Transitions:N0} transitions, depth {Depth}, {Seconds:F1} s "
-            + $"({States / Math.Max(Seconds, 1e-3):N0} states/s): ") +
-        (Violation is not null ? Violation.Broken.ToString() : Fixpoint ? "fixpoint, no invariant broken"
+    public override string ToString() =>
+        string.Create(System.Globalization.CultureInfo.InvariantCulture,
+            $"{States:N0} states, {Transitions:N0} transitions, depth {Depth}, {Seconds:F1} s "
+            + $"({States / Math.Max(Seconds, 1e-3):N0} states/s): ")
+        + (Violation is not null ? Violation.Broken.ToString()
+            : Fixpoint ? "fixpoint, no invariant broken"
             : $"{Stopped}; no invariant broken up to this depth");
 }

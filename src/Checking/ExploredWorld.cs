@@ -26,20 +26,22 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
     public void Tell(Violation violation, TextWriter to, bool reduced = true)
     {
         var make = reduced ? Make : MakeUnreduced ?? Make;
-        Story.Tell(make(true), violation.In(Name), to);
+        Story.Print(make(true), violation.In(Name), to);
     }
 
     /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. The function <c>make</c> creates the
     /// simulation, and its argument says whether events must be described in words.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
-        where TWorld : class, IWorld<TWorld> => new(name, says,
-        request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
-        tells => new Stage<TWorld>(() => make(tells)) { World = name, Nodes = 1 });
+        where TWorld : class, IWorld<TWorld> =>
+        new(name, says,
+            request => Explorer.Run(new WorldModel<TWorld>(() => make(false), request.Seed), request.Bounds),
+            narrates => new Stage<TWorld>(() => make(narrates)) { World = name, Nodes = 1 });
 
     /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. The optional function <c>judge</c> is
     /// an extra check of every state, and returns a violated invariant or null.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<TWorld> make,
-        Func<TWorld, Broken?>? judge = null) where TWorld : class, IWorld<TWorld> => new(name, says,
-        request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),
-        _ => new Stage<TWorld>(make) { World = name, Nodes = 1 });
+        Func<TWorld, Broken?>? judge = null) where TWorld : class, IWorld<TWorld> =>
+        new(name, says,
+            request => Explorer.Run(new WorldModel<TWorld>(make, request.Seed, judge), request.Bounds),
+            _ => new Stage<TWorld>(make) { World = name, Nodes = 1 });
 }

@@ -5,14 +5,13 @@ namespace Reference.Checking;
 
 /// <summary>Visits every state that your protocol can reach, and evaluates your invariants in each state. If an
 /// invariant is broken, the explorer returns a shortest run that breaks it.</summary>
-/// <remarks>The explorer stops when it has visited every state, when an invariant is broken, or at a bound. It tells
-/// states apart only by their fingerprints, as TLC and Spin can do, too. Source: Stern and Dill, "Improved
-/// probabilistic verification by hash compaction" (1995). Each state costs 8 bytes in the set of fingerprints, and 6
-/// bytes in the record of how it was reached. Only the current level and the next one hold whole states. All workers
-/// finish a level before the next level begins, so the explorer finds every state at its smallest depth.</remarks>
+/// <remarks>The search is breadth first. A level consists of all states at the same depth, and all workers finish a
+/// level before the next one begins. Only the current level and the next one hold whole states. Of an older state, the
+/// explorer keeps a fingerprint (8 bytes) and how it was reached (6 bytes). Source: Stern and Dill, "Improved
+/// probabilistic verification by hash compaction" (1995).</remarks>
 public static class Explorer
 {
-    private const int Chunk = 512;
+    private const int ChunkSize = 512;
 
     /// <summary>Visits every state of a model, and evaluates all invariants. The explorer stops early if it finds a
     /// broken invariant or reaches a limit.</summary>
@@ -46,15 +45,15 @@ public static class Explorer
         {
             (_model, _bounds) = (model, bounds);
             _mask = bounds.FingerprintBits >= 64 ? ulong.MaxValue : (1ul << bounds.FingerprintBits) - 1;
-            _workers = [.. Enumerable.Range(0, bounds.Workers > 0 ? bounds.Workers : Environment.ProcessorCount)
-                .Select(_ => new Worker(this))];
+            var workers = bounds.Workers > 0 ? bounds.Workers : Environment.ProcessorCount;
+            _workers = [.. Enumerable.Range(0, workers).Select(_ => new Worker(this))];
         }
 
         public Exploration Run()
         {
             var hash = new Fingerprint(0);
             var index = 0;
-            foreach (var state in _model.Initial) _workers[0].Begin(state, index++);
+            foreach (var state in _model.Initial) _workers[0].AddInitial(state, index++);
             hash.Add(EndLevel());
             while (_level.Count > 0 && _found is null && _stop is null)
             {
@@ -70,7 +69,7 @@ public static class Explorer
                 _depth++;
                 hash.Add(EndLevel());
             }
-            return Ledger(hash.Value);
+            return BuildResult(hash.Value);
         }
 
         private bool IsFull => Volatile.Read(ref _states) > _seen.Capacity / 2;
@@ -89,15 +88,14 @@ public static class Explorer
             long frontier = 0;
             foreach (var worker in _workers) sum += worker.HandOver(_level, ref frontier);
             _peak = Math.Max(_peak, frontier);
-            Watch(frontier);
+            ReportProgress(frontier);
             return sum;
         }
 
-        private void Watch(long frontier) =>
-            _bounds.Watch?.Invoke(new(_depth, _states, _workers.Sum(w => w.Transitions), frontier,
-                _clock.Elapsed.TotalSeconds));
+        private void ReportProgress(long frontier) => _bounds.Watch?.Invoke(
+            new(_depth, _states, _workers.Sum(w => w.Transitions), frontier, _clock.Elapsed.TotalSeconds));
 
-        private void Check()
+        private void CheckBounds()
         {
             if (Volatile.Read(ref _states) >= _bounds.MaxStates)
                 _stop = $"bound reached at depth {_depth}: {_bounds.MaxStates:N0} states";
@@ -105,22 +103,25 @@ public static class Explorer
                 _stop = $"bound reached at depth {_depth}: {_bounds.MaxBytes >> 20:N0} MiB of memory";
         }
 
-        private void Found(ulong fingerprint, uint number, Broken broken)
+        private void RecordFailure(ulong fingerprint, uint number, Broken broken)
         {
             lock (_workers)
                 if (_found is null || fingerprint < _found.Value.Fingerprint) _found = (fingerprint, number, broken);
         }
 
-        private Exploration Ledger(ulong chain)
+        private Exploration BuildResult(ulong chain)
         {
             var seconds = _clock.Elapsed.TotalSeconds;
             var bits = Math.Min(64, _bounds.FingerprintBits);
-            var violation = _found is { } found ? Way(found.Number, found.Broken) : null;
-            return new(_states, _workers.Sum(w => w.Transitions), _depth, violation is null
-                && _stop is null, violation is null ? _stop : null, seconds,
-                Sums(_model.Kinds, w => w.Moves), Sums(_model.Goals, w => w.Reached),
-                    Sums(_model.Limits, w => w.Limits),
-                Math.Min(1, (double)_states * _states / Math.Pow(2, bits + 1)), chain, _peak, violation);
+            var violation = _found is { } found ? RebuildRun(found.Number, found.Broken) : null;
+            var isFixpoint = violation is null && _stop is null;
+            var stopped = violation is null ? _stop : null;
+            var collisionOdds = Math.Min(1, (double)_states * _states / Math.Pow(2, bits + 1));
+            return new(_states, _workers.Sum(w => w.Transitions), _depth, isFixpoint, stopped, seconds,
+                Sums(_model.Kinds, w => w.Moves),
+                Sums(_model.Goals, w => w.Reached),
+                Sums(_model.Limits, w => w.Limits),
+                collisionOdds, chain, _peak, violation);
         }
 
         private ImmutableSortedDictionary<string, long> Sums(IReadOnlyList<string> names,
@@ -130,7 +131,7 @@ public static class Explorer
 
         /// <summary>Reconstructs the run that led to an invariant violation, by replaying the recorded steps from the
         /// initial state.</summary>
-        private Violation Way(uint number, Broken broken)
+        private Violation RebuildRun(uint number, Broken broken)
         {
             var steps = new Stack<int>();
             for (; _origins.Of(number) is (var parent and not Origins.None, var step); number = parent)
@@ -140,7 +141,7 @@ public static class Explorer
             var moves = ImmutableArray.CreateBuilder<Move>();
             foreach (var step in steps)
             {
-                var taken = new Taken<TState>(_model, step);
+                var taken = new StepFinder<TState>(_model, step);
                 taken.ExpandAll(state);
                 moves.AddRange(taken.Moves);
                 state = taken.Next;
@@ -160,17 +161,18 @@ public static class Explorer
             private Item<TState>[] _open = [];
             private int _filled;
             private ulong _sum;
-            private long _found, _counted;
+            private long _found, _unpublished;
             private uint _parent = Origins.None;
             private int _step;
             private uint _block, _blockEnd;
 
-            public void Begin(TState state, int index)
+            public void AddInitial(TState state, int index)
             {
                 _step = index;
-                if (Enter(state, search._model.Fingerprint(state) & search._mask, out var number)
-                    && search._model.Judge(state) is { } broken) search.Found(0, number, broken);
-                Count();
+                if (TryAdd(state, search._model.Fingerprint(state) & search._mask, out var number)
+                    && search._model.Judge(state) is { } broken)
+                    search.RecordFailure(0, number, broken);
+                PublishCount();
             }
 
             public void Work()
@@ -186,31 +188,31 @@ public static class Explorer
                         (_parent, _step) = (chunk[i].Number, 0);
                         ExpandAll(chunk[i].State);
                     }
-                    Count();
+                    PublishCount();
                     if ((at & 63) != 0) continue;
-                    search.Check();
-                    search.Watch((long)(search._level.Count - at) * Chunk);
+                    search.CheckBounds();
+                    search.ReportProgress((long)(search._level.Count - at) * ChunkSize);
                 }
             }
 
             public override void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0)
             {
                 if (broken is null && IsFoundElsewhere(move, next)) return;
-                Note(move, reached);
+                CountMove(move, reached);
                 var fingerprint = search._model.Fingerprint(next) & search._mask;
                 if (broken is not null)
                 {
                     // A step can break an invariant even if it leads to a known state.
-                    search.Found(fingerprint, Number(), broken);
+                    search.RecordFailure(fingerprint, NewNumber(), broken);
                 }
-                else if (Enter(next, fingerprint, out var number) && search._model.Judge(next) is { } wrong)
-                    search.Found(fingerprint, number, wrong);
+                else if (TryAdd(next, fingerprint, out var number) && search._model.Judge(next) is { } wrong)
+                    search.RecordFailure(fingerprint, number, wrong);
                 _step++;
             }
 
             public override void Limited(int limit) => Limits[limit]++;
 
-            protected override void Note(Move move, ulong reached)
+            protected override void CountMove(Move move, ulong reached)
             {
                 Transitions++;
                 Moves[move.Kind]++;
@@ -234,40 +236,40 @@ public static class Explorer
             private bool IsInterrupted()
             {
                 if (search._bounds.GoesOn is not { } goesOn) return false;
-                if (search._found is null && goesOn(search._depth, search._states + _counted)) return false;
+                if (search._found is null && goesOn(search._depth, search._states + _unpublished)) return false;
                 search._stop = $"interrupted at depth {search._depth}";
                 return true;
             }
 
-            private bool Enter(in TState state, ulong fingerprint, out uint number)
+            private bool TryAdd(in TState state, ulong fingerprint, out uint number)
             {
                 number = Origins.None;
                 if (!search._seen.Add(fingerprint)) return false;
-                number = Number();
+                number = NewNumber();
                 if (_filled == _open.Length)
                 {
                     if (_open.Length > 0) _full.Add(_open);
-                    _open = search._free.TryTake(out var free) ? free : new Item<TState>[Chunk];
+                    _open = search._free.TryTake(out var free) ? free : new Item<TState>[ChunkSize];
                     _filled = 0;
                 }
                 _open[_filled++] = new() { State = state, Number = number };
                 _sum += fingerprint;
                 _found++;
-                _counted++;
+                _unpublished++;
                 return true;
             }
 
-            private uint Number()
+            private uint NewNumber()
             {
-                if (_block == _blockEnd) (_block, _blockEnd) = search._origins.Block();
-                search._origins.Keep(_block, _parent, _step);
+                if (_block == _blockEnd) (_block, _blockEnd) = search._origins.NewBlock();
+                search._origins.Set(_block, _parent, _step);
                 return _block++;
             }
 
-            private void Count()
+            private void PublishCount()
             {
-                Interlocked.Add(ref search._states, _counted);
-                _counted = 0;
+                Interlocked.Add(ref search._states, _unpublished);
+                _unpublished = 0;
             }
         }
     }
@@ -277,7 +279,7 @@ public static class Explorer
     {
         private const int Origin = -1;
         private readonly List<(TState State, int From, Move By)> _passing = [];
-        private readonly HashSet<ulong> _met = [];
+        private readonly HashSet<ulong> _passingHashes = [];
         private TState _origin = default!;
         private int _from;
 
@@ -289,28 +291,29 @@ public static class Explorer
             _origin = state;
             for (_from = 0; _from < _passing.Count; _from++) model.Expand(_passing[_from].State, this);
             _passing.Clear();
-            _met.Clear();
+            _passingHashes.Clear();
         }
 
         public override void Pass(Move move, in TState next, ulong reached = 0)
         {
-            Note(move, reached);
-            if (!_met.Add(model.Fingerprint(next))) return;
+            CountMove(move, reached);
+            if (!_passingHashes.Add(model.Fingerprint(next))) return;
             if (model.Judge(next) is { } wrong) Add(move, next, wrong);
             else _passing.Add((next, _from, move));
         }
 
-        protected abstract void Note(Move move, ulong reached);
+        protected abstract void CountMove(Move move, ulong reached);
 
-        protected IEnumerable<Move> Way()
+        protected IEnumerable<Move> PassedMoves()
         {
             var way = new Stack<Move>();
             for (var at = _from; at != Origin; at = _passing[at].From) way.Push(_passing[at].By);
             return way;
         }
 
-        /// <summary>Returns whether the explorer can skip an event. The result is true if this event and the previous
-        /// event lead to the same state in either order.</summary>
+        /// <summary>Returns whether the explorer can skip an event that follows an intermediate state. It can if
+        /// swapping this event with the previous one gives the same result, by way of a state that the explorer
+        /// stores.</summary>
         protected bool IsFoundElsewhere(Move move, in TState next)
         {
             if (_from == Origin) return false;
@@ -321,7 +324,7 @@ public static class Explorer
         }
     }
 
-    private sealed class Taken<TState>(IModel<TState> model, int step) : Expansion<TState>(model)
+    private sealed class StepFinder<TState>(IModel<TState> model, int step) : Expansion<TState>(model)
     {
         private int _at;
 
@@ -332,10 +335,10 @@ public static class Explorer
         public override void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0)
         {
             if (broken is null && IsFoundElsewhere(move, next)) return;
-            if (_at++ == step) (Moves, Next) = ([.. Way(), move], next);
+            if (_at++ == step) (Moves, Next) = ([.. PassedMoves(), move], next);
         }
 
-        protected override void Note(Move move, ulong reached)
+        protected override void CountMove(Move move, ulong reached)
         {
         }
 
@@ -354,7 +357,7 @@ public static class Explorer
         private readonly ushort[]?[] _steps = new ushort[1 << (32 - BlockBits)][];
         private int _blocks;
 
-        public (uint From, uint To) Block()
+        public (uint From, uint To) NewBlock()
         {
             var block = Interlocked.Increment(ref _blocks) - 1;
             _parents[block] = new uint[1 << BlockBits];
@@ -362,7 +365,7 @@ public static class Explorer
             return ((uint)block << BlockBits, ((uint)block + 1) << BlockBits);
         }
 
-        public void Keep(uint number, uint parent, int step)
+        public void Set(uint number, uint parent, int step)
         {
             _parents[number >> BlockBits]![number & ((1 << BlockBits) - 1)] = parent;
             _steps[number >> BlockBits]![number & ((1 << BlockBits) - 1)] = checked((ushort)step);

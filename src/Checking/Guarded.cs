@@ -1,9 +1,9 @@
 namespace Reference.Checking;
 
 /// <summary>Wraps a simulation, so that an exception in a state machine counts as a broken invariant.</summary>
-/// <remarks>If <paramref name="IsJudged"/> is false, a step that throws changes nothing and breaks no
+/// <remarks>If <paramref name="ReportsExceptions"/> is false, a step that throws changes nothing and breaks no
 /// invariant.</remarks>
-public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
+public sealed record Guarded<TWorld>(TWorld World, bool ReportsExceptions = true)
     : IWorld<Guarded<TWorld>>, IPlayable<Guarded<TWorld>>
     where TWorld : class, IWorld<TWorld>
 {
@@ -25,7 +25,7 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
     public IReadOnlyList<string> Trail => _thrown is null ? World.Trail : [_thrown.Facts];
 
     /// <inheritdoc/>
-    public ImmutableArray<string> Facts => _thrown is null && World is INarrator<TWorld> teller ? teller.Facts : [];
+    public ImmutableArray<string> Facts => _thrown is null && World is INarrator<TWorld> narrator ? narrator.Facts : [];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves) => World.Moves(moves);
@@ -50,8 +50,11 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
     public string Dump() => Playable.Dump();
 
     /// <inheritdoc/>
-    public Verdict? Explain() => _thrown is null ? Playable.Explain() : new("A server's code fails.",
-        new("A server must handle every input."), new("Yet this step has no result.", $"Here, {_thrown.Facts}"));
+    public Verdict? Explain() => _thrown is null
+        ? Playable.Explain()
+        : new("A server's code fails.",
+            new("A server must handle every input."),
+            new("Yet this step has no result.", $"Here, {_thrown.Facts}"));
 
     private IPlayable<TWorld> Playable => (IPlayable<TWorld>)World;
 
@@ -59,11 +62,11 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
     {
         try
         {
-            return take(World, move) is { } after ? new(after, IsJudged) : null;
+            return take(World, move) is { } after ? new(after, ReportsExceptions) : null;
         }
-        catch (Exception e) when (Thrown.IsByCore(e))
+        catch (Exception e) when (Thrown.IsCoreFailure(e))
         {
-            return IsJudged ? this with { _thrown = Thrown.Of(e) } : this;
+            return ReportsExceptions ? this with { _thrown = Thrown.Of(e) } : this;
         }
     }
 
@@ -75,7 +78,8 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(Guarded<TWorld> before, Move move, int number) =>
-        _thrown is null ? RunEvent.OfStep(before.World, move, World, number)
+        _thrown is null
+            ? RunEvent.OfStep(before.World, move, World, number)
             : RunEvent.OfTrail(Trail, move.Owner + 1, number);
 }
 
@@ -83,15 +87,15 @@ public sealed record Guarded<TWorld>(TWorld World, bool IsJudged = true)
 public static class Thrown
 {
     /// <summary>The invariant name under which simulations report an exception from a state machine.</summary>
-    public const string Claim = "TOTAL";
+    public const string InvariantId = "TOTAL";
 
     /// <summary>Returns whether a bug in a protocol's state machine could have caused this exception. Other exceptions,
     /// such as <c>OutOfMemoryException</c>, abort the simulation.</summary>
-    public static bool IsByCore(Exception e) =>
+    public static bool IsCoreFailure(Exception e) =>
         e is not (OutOfMemoryException or OperationCanceledException or ThreadInterruptedException or TimeoutException);
 
     /// <summary>Converts an exception that a state machine has thrown into a report of a broken invariant.</summary>
     public static Broken Of(Exception e) =>
-        new(Claim, "a core accepts every input in every state that it can reach",
+        new(InvariantId, "a core accepts every input in every state that it can reach",
             $"the core threw an exception: {e.Message.ReplaceLineEndings(" ")}");
 }

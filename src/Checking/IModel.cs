@@ -38,8 +38,8 @@ public interface IModel<TState>
 
     /// <summary>Computes the state after an event. Returns false if the event can't happen in the given
     /// state.</summary>
-    /// <remarks>Only models that call <see cref="Successors{TState}.Pass"/> need this method. The caller
-    /// <paramref name="by"/> has the <see cref="Successors{TState}.Scratch"/> that the model may use.</remarks>
+    /// <remarks>Only models that call <see cref="Successors{TState}.Pass"/> need this method. The model may use the
+    /// <see cref="Successors{TState}.Scratch"/> of <paramref name="by"/>.</remarks>
     bool TryTake(in TState state, Move move, Successors<TState> by, out TState next)
     {
         next = state;

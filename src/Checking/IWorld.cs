@@ -3,8 +3,8 @@ namespace Reference.Checking;
 /// <summary>One event in a simulation, for example a message that arrives, a write that reaches the disk, an alarm or a
 /// crash.</summary>
 /// <param name="Kind">The kind of event, as an index into <see cref="IWorld{TSelf}.Kinds"/>.</param>
-/// <param name="Owner">The node where the event happens, counted from 0. Under Coyote, one operation carries out all
-/// events of an owner.</param>
+/// <param name="Owner">The node where the event happens, counted from 0. Coyote can give each node a task that carries
+/// out the node's events.</param>
 /// <param name="Other">A second number that each simulation defines, for example the node that sent the
 /// message.</param>
 /// <param name="Detail">A third number that each simulation defines.</param>
@@ -65,7 +65,7 @@ public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
 
     /// <summary>Returns a hash of the whole state of the simulation. The explorer treats two states with the same hash
     /// as one state.</summary>
-    /// <remarks>The hash includes the history that the checker keeps.</remarks>
+    /// <remarks>The hash must include any record of past events that the invariants read.</remarks>
     ulong Fingerprint(ulong seed);
 }
 

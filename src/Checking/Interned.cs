@@ -6,12 +6,11 @@ namespace Reference.Checking;
 /// and time.</summary>
 public sealed class Part<T>(T value, int number, ulong hash) where T : IFingerprinted
 {
-    private ulong[]? _images;
+    private ulong[]? _renamedHashes;
 
     public T Value => value;
 
-    /// <summary>A number that identifies the interned value. Different values of the same type never have the same
-    /// number.</summary>
+    /// <summary>A number that identifies the value within its <see cref="Interned{T}"/> table.</summary>
     /// <remarks>The numbers depend on the order in which parts were first seen.</remarks>
     public int Number => number;
 
@@ -21,8 +20,10 @@ public sealed class Part<T>(T value, int number, ulong hash) where T : IFingerpr
     /// <summary>Applies each of the given renamings to a copy of this value, and returns the hashes of the copies. A
     /// renaming is a permutation of the node ids.</summary>
     /// <remarks>The first result is cached, so all calls must pass the same renamings.</remarks>
-    public ulong[] Images<TRenaming>(ImmutableArray<TRenaming> renamings, Func<TRenaming, T, T> rename, ulong seed) =>
-        Volatile.Read(ref _images) ?? (_images = [.. renamings.Select(r => Fingerprint.Of(rename(r, value), seed))]);
+    public ulong[] RenamedHashes<TRenaming>(
+        ImmutableArray<TRenaming> renamings, Func<TRenaming, T, T> rename, ulong seed) =>
+        Volatile.Read(ref _renamedHashes)
+            ?? (_renamedHashes = [.. renamings.Select(r => Fingerprint.Of(rename(r, value), seed))]);
 }
 
 /// <summary>Stores equal values only once, to save memory. Many threads may use this table at the same time.</summary>
@@ -39,29 +40,29 @@ public sealed class Interned<T>(ulong seed) where T : IFingerprinted
     public Part<T> Of(T value)
     {
         var hash = Fingerprint.Of(value, seed);
-        return _parts.TryGetValue(hash, out var part) ? part
-            : _parts.GetOrAdd(hash, static (h, at) => new(at.value, Interlocked.Increment(ref at.Item2._count), h),
-                (value, this));
+        if (_parts.TryGetValue(hash, out var part)) return part;
+        return _parts.GetOrAdd(
+            hash, static (h, at) => new(at.value, Interlocked.Increment(ref at.Item2._count), h), (value, this));
     }
 }
 
 /// <summary>A cache of computed results. The key of a result consists of three numbers, and many threads may use the
 /// cache at the same time.</summary>
-public sealed class Remembered<T>
+public sealed class SharedMemo<T>
 {
     private readonly ConcurrentDictionary<Key, T> _known = new();
 
-    /// <summary>Returns the cached value for the key (<c>one</c>, <c>other</c>, <c>more</c>). If the value is missing,
-    /// computes it with <c>make</c> and caches it.</summary>
-    public T Of<TArgument>(int one, int other, long more, Func<TArgument, T> make, TArgument argument)
+    /// <summary>Returns the cached value for a key of three numbers. If the value is missing, computes it with
+    /// <c>make</c> and caches it.</summary>
+    public T Of<TArgument>(int one, int other, long extra, Func<TArgument, T> make, TArgument argument)
     {
-        var key = new Key((long)one << 32 | (uint)other, more);
+        var key = new Key((long)one << 32 | (uint)other, extra);
         return _known.TryGetValue(key, out var known) ? known : _known.GetOrAdd(key, make(argument));
     }
 
-    private readonly record struct Key(long Numbers, long More)
+    private readonly record struct Key(long Numbers, long Extra)
     {
         public override int GetHashCode() =>
-            (int)(((ulong)Numbers * 0x9E3779B97F4A7C15 ^ (ulong)More * 0xD1342543DE82EF95) >> 32);
+            (int)(((ulong)Numbers * 0x9E3779B97F4A7C15 ^ (ulong)Extra * 0xD1342543DE82EF95) >> 32);
     }
 }

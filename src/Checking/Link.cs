@@ -14,10 +14,10 @@ public abstract record Packet : IFingerprinted
     public sealed record Carries(IFingerprinted Message) : Packet;
 
     /// <summary>The only instance of <see cref="Up"/>.</summary>
-    public static readonly Packet IsUp = new Up();
+    public static readonly Packet Opened = new Up();
 
     /// <summary>The only instance of <see cref="Down"/>.</summary>
-    public static readonly Packet IsDown = new Down();
+    public static readonly Packet Closed = new Down();
 
     /// <summary>Adds this packet to a fingerprint. A packet that carries a message is identified by that message
     /// alone.</summary>
@@ -51,36 +51,41 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
     public bool CanConnect => !Open0 && !Open1 && To0.IsEmpty && To1.IsEmpty;
 
     /// <summary>Whether the connection can break. Only a connection that is open or about to open can break.</summary>
-    public bool CanBreak => (Open0 || Open1 || !To0.IsEmpty || !To1.IsEmpty) && !EndsDown(0) && !EndsDown(1);
+    public bool CanBreak => (Open0 || Open1 || !To0.IsEmpty || !To1.IsEmpty) && !IsClosing(0) && !IsClosing(1);
 
     /// <summary>Begins to open the connection. A packet will tell each of the two nodes that the connection is
     /// open.</summary>
-    public Link Connect() => this with { To0 = [Packet.IsUp], To1 = [Packet.IsUp] };
+    public Link Connect() => this with { To0 = [Packet.Opened], To1 = [Packet.Opened] };
 
     /// <summary>Sends a message from the node at one end to the node at the other end. The message is lost if the
     /// connection is closed or closing.</summary>
-    public Link Send(int end, IFingerprinted message) => !IsOpen(end) || EndsDown(0) || EndsDown(1)
-        ? this : With(1 - end, Queue(1 - end).Add(new Packet.Carries(message)));
+    public Link Send(int end, IFingerprinted message) => !IsOpen(end) || IsClosing(0) || IsClosing(1)
+        ? this
+        : With(1 - end, Queue(1 - end).Add(new Packet.Carries(message)));
 
     /// <summary>Returns the connection after the node at one end has received its next packet.</summary>
-    public Link Taken(int end)
+    public Link AfterReceive(int end)
     {
         var link = With(end, Queue(end).RemoveFirst(1));
-        return Queue(end)[0] switch { Packet.Up => link.With(end, true), Packet.Down => link.With(end, false),
-            _ => link };
+        return Queue(end)[0] switch
+        {
+            Packet.Up => link.With(end, true),
+            Packet.Down => link.With(end, false),
+            _ => link,
+        };
     }
 
     /// <summary>Closes the connection at the given end. Packets on their way to that end are lost, but packets already
     /// sent from it may still arrive.</summary>
-    public Link Close(int end) => IsOpen(end) ? With(end, false).With(end, [Packet.IsDown]).Ended(1 - end) : this;
+    public Link Close(int end) => IsOpen(end) ? With(end, false).With(end, [Packet.Closed]).WithDown(1 - end) : this;
 
     /// <summary>Breaks the connection. <c>keepTo0</c> and <c>keepTo1</c> say whether packets in flight still reach end
     /// 0 and end 1 of the connection, respectively.</summary>
     public Link Break(bool keepTo0, bool keepTo1)
     {
-        var link = keepTo0 ? this : With(0, Lost(0));
-        if (!keepTo1) link = link.With(1, link.Lost(1));
-        return link.Ended(0).Ended(1);
+        var link = keepTo0 ? this : With(0, AfterLoss(0));
+        if (!keepTo1) link = link.With(1, link.AfterLoss(1));
+        return link.WithDown(0).WithDown(1);
     }
 
     /// <summary>Closes the connection because the node at one end has crashed. If <c>keep</c> is true, messages that
@@ -90,18 +95,18 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
         var other = 1 - end;
         var wasThere = IsOpen(other) || !Queue(other).IsEmpty;
         var link = With(end, []).With(end, false);
-        if (!keep) link = link.With(other, link.Lost(other));
-        return wasThere ? link.Ended(other) : link;
+        if (!keep) link = link.With(other, link.AfterLoss(other));
+        return wasThere ? link.WithDown(other) : link;
     }
 
-    /// <summary>Drops the packets that are on their way to the given end of the connection. Keeps only a pending
-    /// <c>Up</c> packet, which announces that the connection has opened.</summary>
-    private Sequence<Packet> Lost(int end) => !IsOpen(end) && Queue(end).Count > 0 && Queue(end)[0] is Packet.Up
-        ? [Packet.IsUp] : [];
+    /// <summary>Returns what remains of one end's queue when the packets in flight are lost. Only a pending <c>Up</c>
+    /// packet remains.</summary>
+    private Sequence<Packet> AfterLoss(int end) =>
+        !IsOpen(end) && Queue(end).Count > 0 && Queue(end)[0] is Packet.Up ? [Packet.Opened] : [];
 
-    private Link Ended(int end) => EndsDown(end) ? this : With(end, Queue(end).Add(Packet.IsDown));
+    private Link WithDown(int end) => IsClosing(end) ? this : With(end, Queue(end).Add(Packet.Closed));
 
-    private bool EndsDown(int end) => Queue(end) is { IsEmpty: false } queue && queue[queue.Count - 1] is Packet.Down;
+    private bool IsClosing(int end) => Queue(end) is { IsEmpty: false } queue && queue[queue.Count - 1] is Packet.Down;
 
     private Link With(int end, Sequence<Packet> queue) =>
         end == 0 ? this with { To0 = queue } : this with { To1 = queue };

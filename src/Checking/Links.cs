@@ -9,12 +9,12 @@ public sealed partial record Links(
     public static Links None(int nodes) => new(nodes, [.. Enumerable.Repeat(Link.None, nodes * (nodes - 1) / 2)]);
 
     /// <summary>Returns the index in <c>All</c> at which the connection between two nodes is stored.</summary>
-    public static int Place(int a, int b) => a < b ? b * (b - 1) / 2 + a : a * (a - 1) / 2 + b;
+    public static int IndexOf(int a, int b) => a < b ? b * (b - 1) / 2 + a : a * (a - 1) / 2 + b;
 
     /// <summary>Returns which end of the connection with <c>peer</c> belongs to <c>node</c>: end 0 or end 1.</summary>
     public static int End(int node, int peer) => node < peer ? 0 : 1;
 
-    public Link Between(int a, int b) => All[Place(a, b)];
+    public Link Between(int a, int b) => All[IndexOf(a, b)];
 
     /// <summary>Returns the packets that are on their way from one node to another, in the order of their
     /// arrival.</summary>
@@ -40,12 +40,13 @@ public sealed partial record Links(
     /// <summary>Removes the next packet in flight from one node to another. Returns the updated connections and the
     /// removed packet.</summary>
     public (Links Links, Packet Packet) Take(int from, int to) =>
-        (With(from, to, Between(from, to).Taken(End(to, from))), Queue(from, to)[0]);
+        (With(from, to, Between(from, to).AfterReceive(End(to, from))), Queue(from, to)[0]);
 
     /// <inheritdoc cref="Link.Close"/>
     public Links Close(int node, int peer) => With(node, peer, Between(node, peer).Close(End(node, peer)));
 
-    /// <inheritdoc cref="Link.Break"/>
+    /// <summary>Breaks the connection between two nodes. <c>keepToB</c> and <c>keepToA</c> say whether packets in
+    /// flight still reach node <c>b</c> and node <c>a</c>.</summary>
     public Links Break(int a, int b, bool keepToB, bool keepToA) =>
         With(a, b, Between(a, b).Break(keepTo0: a < b ? keepToA : keepToB, keepTo1: a < b ? keepToB : keepToA));
 
@@ -59,6 +60,6 @@ public sealed partial record Links(
     }
 
     /// <summary>Replaces the connection between two nodes. All other connections stay as they are.</summary>
-    public Links With(int a, int b, Link link) => ReferenceEquals(link, Between(a, b))
-        ? this : this with { All = All.SetItem(Place(a, b), link) };
+    public Links With(int a, int b, Link link) =>
+        ReferenceEquals(link, Between(a, b)) ? this : this with { All = All.SetItem(IndexOf(a, b), link) };
 }

@@ -9,7 +9,7 @@ namespace Reference.Checking;
 public sealed record NodeAction(int Node, string Verb, string Rest, Importance Importance, int To = 0)
 {
     /// <summary>The action as a verb phrase to display after the node's name, for example "removes member 2".</summary>
-    public string Predicate => $"{(Verb.EndsWith('y') ? $"{Verb[..^1]}ie" : Verb)}s {Rest}";
+    public string Phrase => $"{(Verb.EndsWith('y') ? $"{Verb[..^1]}ie" : Verb)}s {Rest}";
 
     public static NodeAction Message(int from, int to, string text, Importance importance) =>
         new(from, "send", text, importance, to);

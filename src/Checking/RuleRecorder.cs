@@ -12,13 +12,13 @@ public sealed class RuleLog
 
     /// <summary>Counts one use of the given protocol rules. <c>rules</c> contains their ids, separated by
     /// spaces.</summary>
-    public void Note(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
+    public void Record(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
 
     /// <summary>Records that a state machine has applied the given protocol rules. Each rule is counted as used, and is
     /// added to the list <see cref="Steps"/>.</summary>
-    public void NoteStep(string rules)
+    public void RecordStep(string rules)
     {
-        Note(rules);
+        Record(rules);
         if (!_steps.Contains(rules)) _steps.Add(rules);
     }
 
@@ -44,14 +44,19 @@ public static class RuleRecorder
     /// <summary>Finds a state machine's overridable methods that implement protocol rules. Returns each method with the
     /// rule ids from its <c>Rule</c> attributes.</summary>
     public static IEnumerable<(MethodInfo Method, ImmutableArray<string> Rules)> RuleMethods(Type core) =>
-        core.GetMethods(Members).Where(m => m.IsVirtual && !m.IsFinal && !m.IsGenericMethodDefinition
-            && (m.IsPublic || m.IsFamily || m.IsFamilyOrAssembly))
-            .Select(m => (Method: m, Rules: m.GetCustomAttributes<RuleAttribute>(inherit: true).Select(r => r.Id)
-                .Distinct().ToImmutableArray())).Where(m => !m.Rules.IsEmpty)
+        core.GetMethods(Members)
+            .Where(m => m.IsVirtual && !m.IsFinal && !m.IsGenericMethodDefinition
+                && (m.IsPublic || m.IsFamily || m.IsFamilyOrAssembly))
+            .Select(m =>
+            {
+                var ids = m.GetCustomAttributes<RuleAttribute>(inherit: true).Select(r => r.Id);
+                return (Method: m, Rules: ids.Distinct().ToImmutableArray());
+            })
+            .Where(m => !m.Rules.IsEmpty)
             .OrderBy(m => m.Method.Name, StringComparer.Ordinal);
 
     /// <summary>Returns a copy of a state machine that records in <c>log</c> which protocol rules it applies.</summary>
-    public static TCore Over<TCore>(TCore core, RuleLog log) where TCore : class
+    public static TCore Wrap<TCore>(TCore core, RuleLog log) where TCore : class
     {
         Type recorder;
         lock (Recorders) recorder = Recorders.GetValue(core.GetType(), Emit);
@@ -82,8 +87,8 @@ public static class RuleRecorder
             il.Emit(OpCodes.Ldarg_0);
             il.Emit(OpCodes.Ldfld, log);
             il.Emit(OpCodes.Ldstr, string.Join(' ', rules));
-            il.Emit(OpCodes.Call, typeof(RuleLog)
-                .GetMethod(Emitted.IsStep(method.ReturnType) ? nameof(RuleLog.NoteStep) : nameof(RuleLog.Note))!);
+            var logMethod = Emitted.IsStep(method.ReturnType) ? nameof(RuleLog.RecordStep) : nameof(RuleLog.Record);
+            il.Emit(OpCodes.Call, typeof(RuleLog).GetMethod(logMethod)!);
             Emitted.CallBase(il, method);
             il.Emit(OpCodes.Ret);
         }
@@ -109,16 +114,16 @@ public static class Emitted
     {
         var type = Module.DefineType($"{name}_{Interlocked.Increment(ref _last)}",
             TypeAttributes.Public | TypeAttributes.Class, parent);
-        foreach (var constructor in parent.GetConstructors()) PassOn(type, constructor);
+        foreach (var constructor in parent.GetConstructors()) ForwardConstructor(type, constructor);
         return type;
     }
 
-    private static void PassOn(TypeBuilder type, ConstructorInfo constructor)
+    private static void ForwardConstructor(TypeBuilder type, ConstructorInfo constructor)
     {
-        var takes = constructor.GetParameters();
+        var parameters = constructor.GetParameters();
         var il = type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard,
-            [.. takes.Select(p => p.ParameterType)]).GetILGenerator();
-        for (var argument = 0; argument <= takes.Length; argument++) il.Emit(OpCodes.Ldarg, (short)argument);
+            [.. parameters.Select(p => p.ParameterType)]).GetILGenerator();
+        for (var argument = 0; argument <= parameters.Length; argument++) il.Emit(OpCodes.Ldarg, (short)argument);
         il.Emit(OpCodes.Call, constructor);
         il.Emit(OpCodes.Ret);
     }

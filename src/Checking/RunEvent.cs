@@ -40,7 +40,9 @@ public sealed partial record RunEvent(int Move, RunEventKind Kind, int Node, int
     /// supplies its own entries. For other simulations, the entries are parsed from the step's text
     /// description.</summary>
     public static IEnumerable<RunEvent> OfStep<TWorld>(TWorld before, Move move, TWorld after, int number)
-        where TWorld : class, IWorld<TWorld> => after is INarrator<TWorld> teller ? teller.Tell(before, move, number)
+        where TWorld : class, IWorld<TWorld> =>
+        after is INarrator<TWorld> narrator
+            ? narrator.Tell(before, move, number)
             : OfTrail(after.Trail, move.Owner + 1, number);
 
     /// <summary>Turns lines of text into events for a diagram. For example, the line <c>1→2 PING</c> becomes a message

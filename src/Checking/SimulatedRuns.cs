@@ -63,15 +63,16 @@ public static class SimulatedRuns
             for (var goal = 0; goal < reached.Length; goal++)
                 if ((world.Reached >> goal & 1) != 0) reached[goal]++;
         }
-        return new(run, steps, clock.Elapsed.TotalSeconds, TWorld.Goals.Select((g, i) => (g, reached[i]))
-            .ToImmutableSortedDictionary(p => p.g, p => p.Item2, StringComparer.Ordinal), chain ? hash.Value
-            : 0, found);
+        var seconds = clock.Elapsed.TotalSeconds;
+        var runsByGoal = TWorld.Goals.Select((g, i) => (Goal: g, Runs: reached[i]))
+            .ToImmutableSortedDictionary(p => p.Goal, p => p.Runs, StringComparer.Ordinal);
+        return new(run, steps, seconds, runsByGoal, chain ? hash.Value : 0, found);
     }
 
-    /// <summary>Starts the simulation anew, and repeats the events of an earlier run. Events that can't happen are
-    /// skipped. The run ends at the first broken invariant.</summary>
-    public static (TWorld World, ImmutableArray<Move> Done) Do<TWorld>(Func<TWorld> make, IEnumerable<Move> moves,
-        Action<Move, TWorld>? see = null) where TWorld : class, IWorld<TWorld>
+    /// <summary>Creates the simulation, and repeats the events of an earlier run. Events that can't happen are skipped.
+    /// The run ends at the first broken invariant.</summary>
+    public static (TWorld World, ImmutableArray<Move> Done) Replay<TWorld>(Func<TWorld> make, IEnumerable<Move> moves,
+        Action<Move, TWorld>? onStep = null) where TWorld : class, IWorld<TWorld>
     {
         var world = make();
         var done = ImmutableArray.CreateBuilder<Move>();
@@ -80,7 +81,7 @@ public static class SimulatedRuns
             if (world.After(move) is not { } after) continue;
             world = after;
             done.Add(move);
-            see?.Invoke(move, world);
+            onStep?.Invoke(move, world);
             if (world.Broken is not null) break;
         }
         return (world, done.ToImmutable());
@@ -94,7 +95,7 @@ public static class SimulatedRuns
     {
         Guarded<TWorld> Start() => new(make());
         var best = Shorten(Start, finding.Moves, world => world.Broken?.Invariant == finding.Broken.Invariant);
-        return finding with { Moves = best, Broken = Do(Start, best).World.Broken! };
+        return finding with { Moves = best, Broken = Replay(Start, best).World.Broken! };
     }
 
     /// <summary>Removes unnecessary events from a run. The condition <c>holds</c> must still be true at the end of the
@@ -105,7 +106,7 @@ public static class SimulatedRuns
         Func<TWorld, bool> holds, int longestForPairs = 60) where TWorld : class, IWorld<TWorld>
     {
         List<TWorld> states = [make()]; // all states of the shortest run found so far
-        var best = Do(() => states[0], moves, (_, state) => states.Add(state)).Done;
+        var best = Replay(() => states[0], moves, (_, state) => states.Add(state)).Done;
         for (var before = int.MaxValue; best.Length < before;)
         {
             before = best.Length;
@@ -124,7 +125,7 @@ public static class SimulatedRuns
         {
             var same = fewer.AsSpan().CommonPrefixLength(best.AsSpan());
             var tried = states[..(same + 1)];
-            var (world, rest) = Do(() => states[same], fewer[same..], (_, state) => tried.Add(state));
+            var (world, rest) = Replay(() => states[same], fewer[same..], (_, state) => tried.Add(state));
             if (same + rest.Length < best.Length && holds(world)) (best, states) = ([.. best[..same], .. rest], tried);
         }
     }
@@ -138,18 +139,19 @@ public static class SimulatedRuns
     internal static void DrawWeights<TWorld>(ref Draws draws, int[] weights) where TWorld : class, IWorld<TWorld>
     {
         for (var kind = 0; kind < weights.Length; kind++)
-            weights[kind] = TWorld.Kinds[kind][0] == '!' ? FaultWeights[draws.Below(FaultWeights.Length)]
-                : LiveWeights[draws.Below(LiveWeights.Length)];
+            weights[kind] = TWorld.Kinds[kind][0] == '!'
+                ? FaultWeights[draws.Below(FaultWeights.Length)]
+                : NormalWeights[draws.Below(NormalWeights.Length)];
     }
 
-    internal static int Total(List<Move> moves, int[] weights)
+    internal static int TotalWeight(List<Move> moves, int[] weights)
     {
         var total = 0;
         foreach (var move in moves) total += weights[move.Kind];
         return total;
     }
 
-    internal static Move At(List<Move> moves, int[] weights, int at)
+    internal static Move MoveAt(List<Move> moves, int[] weights, int at)
     {
         foreach (var move in moves)
             if ((at -= weights[move.Kind]) < 0) return move;
@@ -166,7 +168,7 @@ public static class SimulatedRuns
         {
             return world.After(move);
         }
-        catch (Exception e) when (Thrown.IsByCore(e))
+        catch (Exception e) when (Thrown.IsCoreFailure(e))
         {
             thrown = e;
             return world;
@@ -174,9 +176,10 @@ public static class SimulatedRuns
     }
 
     private static Move Pick(ref Draws draws, List<Move> moves, int[] weights) =>
-        Total(moves, weights) is > 0 and var total ? At(moves, weights, draws.Below(total))
+        TotalWeight(moves, weights) is > 0 and var total
+            ? MoveAt(moves, weights, draws.Below(total))
             : moves[draws.Below(moves.Count)];
 
-    private static readonly int[] LiveWeights = [4, 16, 16, 64];
+    private static readonly int[] NormalWeights = [4, 16, 16, 64];
     private static readonly int[] FaultWeights = [0, 1, 1, 4, 8];
 }

@@ -26,14 +26,14 @@ public abstract class Stage
 
     /// <summary>Replays the given events, skipping any that are impossible. Returns the violated invariant, if any, and
     /// the events that were executed.</summary>
-    public abstract (Broken? Broken, ImmutableArray<Move> Done) Do(IEnumerable<Move> moves);
+    public abstract (Broken? Broken, ImmutableArray<Move> Done) Replay(IEnumerable<Move> moves);
 
     /// <summary>Passes this simulation to a visitor. For example, the visitor can run the simulation with Microsoft
     /// Coyote.</summary>
     public abstract T Accept<T>(IStageVisitor<T> visitor);
 
     /// <summary>Repeats a run, and describes each of its events in words.</summary>
-    public abstract Narration Tell(IEnumerable<Move> moves);
+    public abstract Narration Narrate(IEnumerable<Move> moves);
 }
 
 /// <summary>Implement this interface to write your own tool for running simulations. The tool then works with every
@@ -68,9 +68,9 @@ public sealed class Stage<TWorld>(Func<TWorld> make) : Stage where TWorld : clas
     public override Finding Shrink(Finding finding) => SimulatedRuns.Shrink(make, finding);
 
     /// <inheritdoc/>
-    public override (Broken? Broken, ImmutableArray<Move> Done) Do(IEnumerable<Move> moves)
+    public override (Broken? Broken, ImmutableArray<Move> Done) Replay(IEnumerable<Move> moves)
     {
-        var (world, done) = SimulatedRuns.Do(() => new Guarded<TWorld>(make()), moves);
+        var (world, done) = SimulatedRuns.Replay(() => new Guarded<TWorld>(make()), moves);
         return (world.Broken, done);
     }
 
@@ -78,20 +78,20 @@ public sealed class Stage<TWorld>(Func<TWorld> make) : Stage where TWorld : clas
     public override T Accept<T>(IStageVisitor<T> visitor) => visitor.Visit(make, Nodes);
 
     /// <inheritdoc/>
-    public override Narration Tell(IEnumerable<Move> moves)
+    public override Narration Narrate(IEnumerable<Move> moves)
     {
-        var told = ImmutableArray.CreateBuilder<RunEvent>();
+        var events = ImmutableArray.CreateBuilder<RunEvent>();
         var world = new Guarded<TWorld>(make());
         var number = 0;
         foreach (var move in moves)
         {
             if (world.After(move) is not { } after) continue;
             number++;
-            told.AddRange(after.Tell(world, move, number));
+            events.AddRange(after.Tell(world, move, number));
             world = after;
             if (after.Broken is not null) break;
         }
         var facts = world.Facts is { IsEmpty: false } some ? some : world.Broken is { } broken ? [broken.Facts] : [];
-        return new(told.ToImmutable(), world.Broken, facts);
+        return new(events.ToImmutable(), world.Broken, facts);
     }
 }

@@ -17,7 +17,7 @@ public sealed class StateSet(int capacityBits)
         var slots = _slots;
         var mask = (ulong)slots.LongLength - 1;
         if (fingerprint == 0) fingerprint = 1;
-        for (var at = Place(fingerprint, _bits); ; at = (at + 1) & mask)
+        for (var at = SlotOf(fingerprint, _bits); ; at = (at + 1) & mask)
         {
             var there = Volatile.Read(ref slots[at]);
             if (there == fingerprint) return false;
@@ -43,5 +43,5 @@ public sealed class StateSet(int capacityBits)
         });
     }
 
-    private static ulong Place(ulong fingerprint, int bits) => (fingerprint * 0x9E3779B97F4A7C15) >> (64 - bits);
+    private static ulong SlotOf(ulong fingerprint, int bits) => (fingerprint * 0x9E3779B97F4A7C15) >> (64 - bits);
 }

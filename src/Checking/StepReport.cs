@@ -33,7 +33,7 @@ public sealed class StepReport(int number)
         var wrong = done.Except(expected).MaxBy(action => action.Importance);
         if (wrong?.Importance < omitted?.Importance) wrong = null;
 
-        var remark = omitted is null ? "  (against the rule)" : $"  (the correct code {omitted.Predicate})";
+        var remark = omitted is null ? "  (against the rule)" : $"  (the correct code {omitted.Phrase})";
         foreach (var action in done)
         {
             if (action == wrong) Add(action with { Importance = Importance.High }, RunEventKind.Difference, remark);
@@ -61,7 +61,7 @@ public sealed class StepReport(int number)
     {
         if (action.Importance == Importance.Hidden) return;
         var (node, from, text) =
-            action.To > 0 ? (action.To, action.Node, action.Rest) : (action.Node, 0, action.Predicate);
+            action.To > 0 ? (action.To, action.Node, action.Rest) : (action.Node, 0, action.Phrase);
         _events.Add((new(number, kind, node, from, text + remark, []) { Brief = text }, action.Importance));
     }
 
@@ -74,7 +74,7 @@ public sealed class StepReport(int number)
         {
             takeStep();
         }
-        catch (Exception e) when (Thrown.IsByCore(e))
+        catch (Exception e) when (Thrown.IsCoreFailure(e))
         {
             // After an injected bug, even correct code may throw. The report keeps the events recorded so far.
         }

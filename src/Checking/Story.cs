@@ -4,6 +4,6 @@ namespace Reference.Checking;
 public static class Story
 {
     /// <summary>Repeats a run that breaks an invariant, and draws the run as a sequence diagram.</summary>
-    public static void Tell(Stage stage, Finding finding, TextWriter to) =>
+    public static void Print(Stage stage, Finding finding, TextWriter to) =>
         Diagram.Write(Counterexample.Of(stage, finding, "walk"), to);
 }

@@ -54,7 +54,7 @@ public sealed class Memo<T>
     public bool TryGet(ulong key, out T value)
     {
         var mask = _keys.Length - 1;
-        for (var at = Place(key, mask); ; at = (at + 1) & mask)
+        for (var at = SlotOf(key, mask); ; at = (at + 1) & mask)
         {
             var there = _keys[at];
             if (there == key)
@@ -69,7 +69,7 @@ public sealed class Memo<T>
     }
 
     /// <summary>Stores the result for a key. The cache must not contain a result for this key yet.</summary>
-    public void Keep(ulong key, T value)
+    public void Add(ulong key, T value)
     {
         if (2 * ++_count > _keys.Length) Grow();
         Put(key, value);
@@ -86,10 +86,10 @@ public sealed class Memo<T>
     private void Put(ulong key, T value)
     {
         var mask = _keys.Length - 1;
-        var at = Place(key, mask);
+        var at = SlotOf(key, mask);
         while (_keys[at] != 0) at = (at + 1) & mask;
         (_keys[at], _values[at]) = (key, value);
     }
 
-    private static int Place(ulong key, int mask) => (int)((key * 0x9E3779B97F4A7C15) >> 32) & mask;
+    private static int SlotOf(ulong key, int mask) => (int)((key * 0x9E3779B97F4A7C15) >> 32) & mask;
 }

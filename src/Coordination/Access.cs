@@ -57,7 +57,8 @@ public static class Access
     [Rule("COORD-ACL-4")]
     public static AclList Mask(AclList acl) =>
         acl.Entries.Any(e => e.Scheme == "digest")
-            ? new([.. acl.Entries.Select(e => e.Scheme == "digest" ? e with { Id = UserOf(e.Id) + ":x" } : e)]) : acl;
+            ? new([.. acl.Entries.Select(e => e.Scheme == "digest" ? e with { Id = UserOf(e.Id) + ":x" } : e)])
+            : acl;
 
     /// <summary>Returns the identity that a client proves with its credentials, or null if the scheme is unknown. For
     /// the scheme <c>digest</c>, the credentials are <c>user:password</c>.</summary>

@@ -58,8 +58,9 @@ public sealed class AclList(ImmutableArray<Acl> entries) : IEquatable<AclList>, 
 
     /// <inheritdoc/>
     public bool Equals(AclList? other) =>
-        other is not null && (ReferenceEquals(this, other) || Hash == other.Hash && Entries.AsSpan()
-            .SequenceEqual(other.Entries.AsSpan()));
+        other is not null
+        && (ReferenceEquals(this, other)
+            || Hash == other.Hash && Entries.AsSpan().SequenceEqual(other.Entries.AsSpan()));
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as AclList);

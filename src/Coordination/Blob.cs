@@ -38,7 +38,7 @@ public readonly partial struct Blob : IEquatable<Blob>, IFingerprinted
 
     /// <summary>Returns whether two secrets are equal. The comparison doesn't stop at the first difference, so its
     /// duration doesn't help an attacker to guess the secret.</summary>
-    public bool IsSecret(Blob other)
+    public bool FixedTimeEquals(Blob other)
     {
         if (Length != other.Length) return false;
         var difference = 0;

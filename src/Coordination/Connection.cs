@@ -30,7 +30,7 @@ public enum ConnectionTrigger
 /// from this class.</summary>
 public static class ConnectionPhases
 {
-    private static readonly ConnectionPhase?[,] Table = Read();
+    private static readonly ConnectionPhase?[,] Table = BuildTable();
 
     /// <summary>Returns the next phase of a connection, given its current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The event isn't allowed in this phase.</exception>
@@ -48,7 +48,7 @@ public static class ConnectionPhases
         return machine;
     }
 
-    private static ConnectionPhase?[,] Read()
+    private static ConnectionPhase?[,] BuildTable()
     {
         var phases = Enum.GetValues<ConnectionPhase>();
         var triggers = Enum.GetValues<ConnectionTrigger>();

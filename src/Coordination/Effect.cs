@@ -20,9 +20,8 @@ public sealed partial record AnswerConnect(ConnectionId Connection, SessionId Se
     : Effect
 {
     /// <inheritdoc/>
-    public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture,
-            $"{Connection} CONNECTED session {Session} timeout {TimeoutMs} ms");
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture,
+        $"{Connection} CONNECTED session {Session} timeout {TimeoutMs} ms");
 }
 
 /// <summary>Sends a client the response to a request.</summary>
@@ -73,7 +72,7 @@ public sealed partial record SendServer(ServerId To, Message Message) : Effect
     public override string ToString() => $"→{To} {Message}";
 }
 
-/// <summary>Sets a timer. When the timer fires, the server gets the input <see cref="AlarmRang"/>. If the timer is
+/// <summary>Sets a timer. When the timer fires, the server gets the input <see cref="AlarmFired"/>. If the timer is
 /// already set, the new time replaces the old time.</summary>
 public sealed partial record SetAlarm(Alarm Alarm, int InMs) : Effect
 {

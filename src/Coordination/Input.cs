@@ -6,7 +6,8 @@ namespace Reference.Coordination;
 /// request.</summary>
 public abstract partial record Input : IFingerprinted;
 
-/// <summary>ZAB has elected a leader, and this server leads or follows. The server can now serve clients.</summary>
+/// <summary>This server is ZAB's established leader, or has synchronized with that leader. The server can now serve
+/// clients.</summary>
 public sealed partial record Activated(int Epoch, ServerId Leader, Moment At) : Input
 {
     /// <inheritdoc/>
@@ -45,18 +46,17 @@ public sealed partial record Restored(ServiceState Service) : Input
 /// <param name="TimeoutMs">The session timeout that the client asks for, in milliseconds.</param>
 /// <param name="Session">The session that the client wants to continue, or none if it wants a new session.</param>
 /// <param name="Password">The password of the session that the client wants to continue.</param>
-/// <param name="DrawA">64 random bits. The service makes the id and the password of a new session from DrawA and
-/// DrawB.</param>
-/// <param name="DrawB">64 more random bits.</param>
+/// <param name="RandomA">64 random bits. The service makes the id and the password of a new session from <c>RandomA</c>
+/// and <c>RandomB</c>.</param>
+/// <param name="RandomB">64 more random bits.</param>
 /// <param name="At">The time of this input.</param>
 public sealed partial record ConnectRequested(
     ConnectionId Connection, string Address, long LastZxidSeen, int TimeoutMs, SessionId Session, Blob Password,
-        ulong DrawA, ulong DrawB, Moment At) : Input
+    ulong RandomA, ulong RandomB, Moment At) : Input
 {
     /// <inheritdoc/>
-    public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture,
-            $"{Connection} CONNECT session {Session} seen 0x{LastZxidSeen:x} timeout {TimeoutMs} ms");
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture,
+        $"{Connection} CONNECT session {Session} seen 0x{LastZxidSeen:x} timeout {TimeoutMs} ms");
 }
 
 /// <summary>A client's request has arrived. The requests on one connection arrive in the order in which the client sent
@@ -100,7 +100,7 @@ public enum Alarm
 
 /// <summary>A timer of the coordination service has fired. The service works correctly even if timers fire too early or
 /// too late.</summary>
-public sealed partial record AlarmRang(Alarm Alarm, Moment At) : Input
+public sealed partial record AlarmFired(Alarm Alarm, Moment At) : Input
 {
     /// <inheritdoc/>
     public override string ToString() => $"RANG {Alarm} {At}";

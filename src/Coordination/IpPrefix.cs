@@ -13,8 +13,8 @@ public static class IpPrefix
     [Rule("COORD-ACL-5")]
     public static bool Contains(string prefix, string address)
     {
-        if (!Parse(prefix, out var wanted, out var bits) || Address(address) is not { } actual
-            || actual.Length != wanted.Length) return false;
+        if (!Parse(prefix, out var wanted, out var bits)) return false;
+        if (Address(address) is not { } actual || actual.Length != wanted.Length) return false;
         var whole = bits / 8;
         if (!wanted.AsSpan(0, whole).SequenceEqual(actual.AsSpan(0, whole))) return false;
         return bits % 8 == 0 || (wanted[whole] ^ actual[whole]) >> (8 - bits % 8) == 0;
@@ -26,8 +26,8 @@ public static class IpPrefix
         address = Address(slash < 0 ? prefix : prefix[..slash]) ?? [];
         bits = address.Length * 8;
         if (address.Length == 0) return false;
-        return slash < 0
-            || int.TryParse(prefix.AsSpan(slash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out bits)
+        if (slash < 0) return true;
+        return int.TryParse(prefix.AsSpan(slash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out bits)
             && bits <= address.Length * 8;
     }
 
@@ -65,7 +65,7 @@ public static class IpPrefix
 
     /// <summary>Returns the bytes of a part of an IPv6 address, such as <c>fe80:1:2</c>. Returns null if the text isn't
     /// valid.</summary>
-    /// <remarks>A part between the colons of an IPv6 address may also be a dotted IPv4 address.</remarks>
+    /// <remarks>The text may end with a dotted IPv4 address, as in <c>ffff:10.1.2.3</c>.</remarks>
     private static byte[]? Groups(string text)
     {
         if (text.Length == 0) return [];

@@ -14,8 +14,7 @@ public abstract partial record Message : IFingerprinted;
 /// <param name="Identities">The client's address, and the identities that it has proved.</param>
 /// <param name="Request">The write that the leader must check.</param>
 public sealed partial record Forward(SessionId Session, ConnectionId Connection, int Xid,
-    ImmutableArray<Identity> Identities,
-    WriteRequest Request) : Message
+    ImmutableArray<Identity> Identities, WriteRequest Request) : Message
 {
     /// <inheritdoc/>
     public override string ToString() =>

@@ -17,7 +17,7 @@ public sealed partial class Node : IFingerprinted
     /// <summary>Creates a znode without children.</summary>
     public Node(
         Blob data, AclList acl, long czxid, long mzxid, long pzxid, long ctimeMs, long mtimeMs, int version,
-            int aversion, int creations, long ephemeralOwner)
+        int aversion, int creations, long ephemeralOwner)
         : this(data, Fingerprint.Of(data), acl, czxid, mzxid, pzxid, ctimeMs, mtimeMs, version, aversion, creations,
             ephemeralOwner, NoChildren)
     {
@@ -26,8 +26,7 @@ public sealed partial class Node : IFingerprinted
     [SuppressMessage("Major Code Smell", "S107", Justification = "A znode has so many fields.")]
     private Node(
         Blob data, ulong dataHash, AclList acl, long czxid, long mzxid, long pzxid, long ctimeMs, long mtimeMs,
-            int version, int aversion, int creations, long ephemeralOwner,
-        ImmutableSortedSet<string> children)
+        int version, int aversion, int creations, long ephemeralOwner, ImmutableSortedSet<string> children)
     {
         Data = data;
         _dataHash = dataHash;
@@ -91,8 +90,8 @@ public sealed partial class Node : IFingerprinted
 
     /// <summary>The znode's metadata, such as its version and the size of its data.</summary>
     public Stat Stat =>
-        new(Czxid, Mzxid, CtimeMs, MtimeMs, Version, 2 * Creations - Children.Count, Aversion, IsEphemeral
-            ? EphemeralOwner : 0, Data.Length, Children.Count, Pzxid);
+        new(Czxid, Mzxid, CtimeMs, MtimeMs, Version, 2 * Creations - Children.Count, Aversion,
+            IsEphemeral ? EphemeralOwner : 0, Data.Length, Children.Count, Pzxid);
 
     internal Node WithData(Blob data, int version, long zxid, long wallMs) =>
         new(data, Fingerprint.Of(data), Acl, Czxid, zxid, Pzxid, CtimeMs, wallMs, version, Aversion, Creations,
@@ -102,7 +101,8 @@ public sealed partial class Node : IFingerprinted
         new(Data, _dataHash, acl, Czxid, Mzxid, Pzxid, CtimeMs, MtimeMs, Version, aversion, Creations, EphemeralOwner,
             Children);
 
-    /// <summary>Returns a copy of this znode with one more child.</summary>
+    /// <summary>Returns a copy of this znode with one more child, and counts the creation in
+    /// <c>Creations</c>.</summary>
     internal Node WithChild(string name, long zxid) =>
         new(Data, _dataHash, Acl, Czxid, Mzxid, zxid, CtimeMs, MtimeMs, Version, Aversion, Creations + 1,
             EphemeralOwner, Children.Add(name));
@@ -111,9 +111,9 @@ public sealed partial class Node : IFingerprinted
         new(Data, _dataHash, Acl, Czxid, Mzxid, zxid, CtimeMs, MtimeMs, Version, Aversion, Creations, EphemeralOwner,
             Children.Remove(name));
 
-    /// <summary>Sets the children of a znode while a snapshot is loaded. The znode's version numbers stay the
-    /// same.</summary>
-    internal Node Holding(ImmutableSortedSet<string> children) =>
+    /// <summary>Returns a copy of this znode with the given children, for loading a snapshot. The copy keeps the zxids
+    /// and <c>Creations</c>.</summary>
+    internal Node WithChildren(ImmutableSortedSet<string> children) =>
         new(Data, _dataHash, Acl, Czxid, Mzxid, Pzxid, CtimeMs, MtimeMs, Version, Aversion, Creations, EphemeralOwner,
             children);
 }

@@ -31,11 +31,10 @@ internal readonly struct RandomizedHash : IPathHash
 
 /// <summary>An immutable map from paths to znodes. A change creates a new map, which shares most of its memory with the
 /// old map.</summary>
-/// <remarks>The map is a hash trie. Each branch has 16 places and stores only the used ones (Bagwell, "Ideal Hash
-/// Trees", 2001). The place of an entry depends on the hash of its path, which differs in each process. So the order
-/// of entries means nothing, and the map can't be enumerated: <see cref="Tree.Nodes"/> follows the children's names
-/// instead. With ten thousand znodes, a change copies about half a kilobyte. A balanced tree would copy twice as much
-/// and compare more paths.</remarks>
+/// <remarks>The map is a hash trie. Each branch has 16 slots and stores only the used ones (Bagwell, "Ideal Hash
+/// Trees", 2001). An entry's slot depends on the hash of its path, which differs in each process. So the map can't be
+/// enumerated, and <see cref="Tree.Nodes"/> follows the children's names instead. With ten thousand znodes, a change
+/// copies about half a kilobyte. A balanced tree would copy twice as much and compare more paths.</remarks>
 internal sealed class PathMap<THash> where THash : struct, IPathHash
 {
     private const int Bits = 4, Mask = (1 << Bits) - 1, HashBits = 32;
@@ -60,8 +59,8 @@ internal sealed class PathMap<THash> where THash : struct, IPathHash
                 if (branch.Find(hash >> shift & Mask) is not { } next) return null;
                 at = next;
             }
-            else return at is Entry entry ? entry.Path == path ? entry : null
-                : Array.Find((Entry[])at, e => e.Path == path);
+            else if (at is Entry entry) return entry.Path == path ? entry : null;
+            else return Array.Find((Entry[])at, e => e.Path == path);
         }
     }
 
@@ -84,15 +83,15 @@ internal sealed class PathMap<THash> where THash : struct, IPathHash
         {
             case null: return entry;
             case Branch branch:
-                var place = hash >> shift & Mask;
-                return branch.With(place, Put(branch.Find(place), shift + Bits, entry, hash, ref added));
+                var slot = hash >> shift & Mask;
+                return branch.With(slot, Put(branch.Find(slot), shift + Bits, entry, hash, ref added));
             case Entry other when other.Path == entry.Path:
                 added = false;
                 return entry;
             case Entry other when shift >= HashBits: return new[] { other, entry };
             case Entry other:
-                return Put(new Branch(0, []).With(THash.Of(other.Path) >> shift & Mask, other), shift, entry, hash,
-                    ref added);
+                var split = new Branch(0, []).With(THash.Of(other.Path) >> shift & Mask, other);
+                return Put(split, shift, entry, hash, ref added);
             default:
                 var same = (Entry[])at;
                 added = !Array.Exists(same, e => e.Path == entry.Path);
@@ -103,53 +102,54 @@ internal sealed class PathMap<THash> where THash : struct, IPathHash
     private static object? Remove(object at, int shift, string path, int hash)
     {
         if (at is Entry) return null;
-        if (at is Entry[] same) return same.Length == 2 ? same.Single(e => e.Path != path)
-            : same.Where(e => e.Path != path).ToArray();
+        if (at is Entry[] same)
+            return same.Length == 2 ? same.Single(e => e.Path != path) : same.Where(e => e.Path != path).ToArray();
 
         var branch = (Branch)at;
-        var place = hash >> shift & Mask;
-        return Remove(branch.Find(place)!, shift + Bits, path, hash) is { } left ? branch.With(place, left)
-            : branch.Without(place, shift > 0);
+        var slot = hash >> shift & Mask;
+        return Remove(branch.Find(slot)!, shift + Bits, path, hash) is { } left
+            ? branch.With(slot, left)
+            : branch.Without(slot, shift > 0);
     }
 
     /// <summary>An inner node of the hash trie behind <c>PathMap</c>. Each of the node's sixteen slots can hold map
     /// entries or a child node.</summary>
-    /// <remarks>Only used places are stored. A place has an entry, another branch, or an array of entries with equal
+    /// <remarks>Only used slots are stored. A slot holds an entry, another branch, or an array of entries with equal
     /// hashes.</remarks>
-    private sealed class Branch(int places, object[] held)
+    private sealed class Branch(int usedSlots, object[] children)
     {
-        public object? Find(int place) => (places >> place & 1) == 0 ? null : held[IndexOf(place)];
+        public object? Find(int slot) => (usedSlots >> slot & 1) == 0 ? null : children[IndexOf(slot)];
 
-        public Branch With(int place, object what)
+        public Branch With(int slot, object child)
         {
-            var index = IndexOf(place);
-            if ((places >> place & 1) != 0)
+            var index = IndexOf(slot);
+            if ((usedSlots >> slot & 1) != 0)
             {
-                var copy = held.AsSpan().ToArray();
-                copy[index] = what;
-                return new(places, copy);
+                var copy = children.AsSpan().ToArray();
+                copy[index] = child;
+                return new(usedSlots, copy);
             }
-            var grown = new object[held.Length + 1];
-            held.AsSpan(0, index).CopyTo(grown);
-            grown[index] = what;
-            held.AsSpan(index).CopyTo(grown.AsSpan(index + 1));
-            return new(places | 1 << place, grown);
+            var grown = new object[children.Length + 1];
+            children.AsSpan(0, index).CopyTo(grown);
+            grown[index] = child;
+            children.AsSpan(index).CopyTo(grown.AsSpan(index + 1));
+            return new(usedSlots | 1 << slot, grown);
         }
 
         /// <summary>Returns a copy of this tree node with one child removed. Returns null if that child was the only
         /// one.</summary>
         /// <remarks>If only entries of one hash are left, they replace the branch, except at the root.</remarks>
-        public object? Without(int place, bool mayCollapse)
+        public object? Without(int slot, bool mayCollapse)
         {
-            if (held.Length == 1) return null;
-            var index = IndexOf(place);
-            if (mayCollapse && held.Length == 2 && held[1 - index] is not Branch) return held[1 - index];
-            var shrunk = new object[held.Length - 1];
-            held.AsSpan(0, index).CopyTo(shrunk);
-            held.AsSpan(index + 1).CopyTo(shrunk.AsSpan(index));
-            return new Branch(places & ~(1 << place), shrunk);
+            if (children.Length == 1) return null;
+            var index = IndexOf(slot);
+            if (mayCollapse && children.Length == 2 && children[1 - index] is not Branch) return children[1 - index];
+            var shrunk = new object[children.Length - 1];
+            children.AsSpan(0, index).CopyTo(shrunk);
+            children.AsSpan(index + 1).CopyTo(shrunk.AsSpan(index));
+            return new Branch(usedSlots & ~(1 << slot), shrunk);
         }
 
-        private int IndexOf(int place) => BitOperations.PopCount((uint)places & (1u << place) - 1);
+        private int IndexOf(int slot) => BitOperations.PopCount((uint)usedSlots & (1u << slot) - 1);
     }
 }

@@ -36,7 +36,7 @@ public enum RoleTrigger
 /// class.</summary>
 public static class Roles
 {
-    private static readonly Role?[,] Table = Read();
+    private static readonly Role?[,] Table = BuildTable();
 
     /// <summary>Returns the next role of a server, given its current role and an event.</summary>
     /// <exception cref="InvalidOperationException">The event isn't allowed in this role.</exception>
@@ -57,7 +57,7 @@ public static class Roles
         return machine;
     }
 
-    private static Role?[,] Read()
+    private static Role?[,] BuildTable()
     {
         var roles = Enum.GetValues<Role>();
         var triggers = Enum.GetValues<RoleTrigger>();

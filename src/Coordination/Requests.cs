@@ -157,7 +157,7 @@ public sealed partial record MultiReadRequest(ImmutableArray<Request> Operations
     public override string ToString() => $"multiRead [{string.Join("; ", Operations)}]";
 }
 
-/// <summary>The changes that a permanent watch reports. The values are the numbers that ZooKeeper's protocol
+/// <summary>The changes that a persistent watch reports. The values are the numbers that ZooKeeper's protocol
 /// uses.</summary>
 public enum WatchMode
 {
@@ -180,7 +180,7 @@ public enum WatcherType
     Any = 3,
     /// <summary>Selects the watches that cover a single znode and stay set after they fire.</summary>
     Persistent = 4,
-    /// <summary>The permanent watches that cover a whole subtree of znodes.</summary>
+    /// <summary>The persistent watches that cover a whole subtree of znodes.</summary>
     PersistentRecursive = 5,
 }
 
@@ -232,7 +232,7 @@ public sealed partial record SetWatchesRequest(
 
 /// <summary>Sends credentials that prove an identity of the client. If the server doesn't accept the credentials, the
 /// server closes the connection.</summary>
-/// <remarks>The error is AuthFailed.</remarks>
+/// <remarks>Before it closes the connection, the server responds with the error AuthFailed.</remarks>
 public sealed partial record AuthRequest(string Scheme, Blob Credentials) : Request
 {
     /// <inheritdoc/>

@@ -90,8 +90,8 @@ public sealed partial record SyncResult(string Path) : Result
     public override string ToString() => $"synced {Path}";
 }
 
-/// <summary>The results of a multi request, one for each operation. If the request failed, each result is an
-/// <see cref="ErrorResult"/>.</summary>
+/// <summary>The results of a <c>multi</c> or <c>multiRead</c> request, one for each operation. If a <c>multi</c> fails,
+/// each result is an <see cref="ErrorResult"/>.</summary>
 public sealed partial record MultiResult(ImmutableArray<Result> Results) : Result
 {
     /// <inheritdoc/>

@@ -18,15 +18,18 @@ public partial class Server
 
         var caller = new Connection(
             i.Connection, ConnectionPhase.Opening, i.Session, i.Password, 0, i.LastZxidSeen,
-                [new Identity("ip", i.Address)], Sequence<Pending>.Empty);
+            [new Identity("ip", i.Address)], Sequence<Pending>.Empty);
         if (i.Session != SessionId.None)
-            return Tell(With(s, caller), s.Leader, new Revalidate(i.Connection, i.Session, i.Password), i.At);
+            return Send(With(s, caller), s.Leader, new Revalidate(i.Connection, i.Session, i.Password), i.At);
 
-        var request =
-            new OpenSessionRequest(Math.Clamp(i.TimeoutMs, settings.MinSessionTimeoutMs, settings.MaxSessionTimeoutMs),
-                PasswordOf(i.DrawA, i.DrawB));
-        caller = caller
-            with { Session = SessionOf(i.DrawA, i.DrawB), Password = request.Password, TimeoutMs = request.TimeoutMs };
+        var timeoutMs = Math.Clamp(i.TimeoutMs, settings.MinSessionTimeoutMs, settings.MaxSessionTimeoutMs);
+        var request = new OpenSessionRequest(timeoutMs, PasswordOf(i.RandomA, i.RandomB));
+        caller = caller with
+        {
+            Session = SessionOf(i.RandomA, i.RandomB),
+            Password = request.Password,
+            TimeoutMs = request.TimeoutMs,
+        };
         return Submit(s, caller, 0, request, i.At);
     }
 
@@ -41,13 +44,14 @@ public partial class Server
     protected virtual Step OnRevalidate(ServerState s, ServerId from, Revalidate m, Moment at)
     {
         if (s.Leadership is not { } l) return new(s, [], "this server doesn't lead");
-        if (!l.Proposed.Sessions.TryGetValue(m.Session, out var session) || !session.Password.IsSecret(m.Password))
-            return Tell(s, from, new Revalidated(m.Connection, m.Session, 0), at);
+        if (!l.Proposed.Sessions.TryGetValue(m.Session, out var session)
+            || !session.Password.FixedTimeEquals(m.Password))
+            return Send(s, from, new Revalidated(m.Connection, m.Session, 0), at);
 
         var moved = l.Owners.TryGetValue(m.Session, out var owner) && owner != from;
         s = s with { Leadership = Touch(l, m.Session, at) with { Owners = l.Owners.SetItem(m.Session, from) } };
-        var told = moved ? Tell(s, owner, new Moved(m.Session), at) : new(s, []);
-        return told.Then(after => Tell(after, from, new Revalidated(m.Connection, m.Session, session.TimeoutMs), at));
+        var step = moved ? Send(s, owner, new Moved(m.Session), at) : new(s, []);
+        return step.Then(after => Send(after, from, new Revalidated(m.Connection, m.Session, session.TimeoutMs), at));
     }
 
     /// <summary>The leader has decided whether a client is allowed to continue its session at this server. This server
@@ -56,8 +60,9 @@ public partial class Server
     protected virtual Step OnRevalidated(ServerState s, ServerId from, Revalidated m)
     {
         if (s.Role == Role.Inactive || from != s.Leader) return new(s, [], "the sender isn't this server's leader");
-        if (!s.Connections.TryGetValue(m.Connection, out var c) || c.Phase != ConnectionPhase.Opening
-            || c.Session != m.Session) return new(s, [], "no client waits for this message");
+        if (!s.Connections.TryGetValue(m.Connection, out var c)
+            || c.Phase != ConnectionPhase.Opening || c.Session != m.Session)
+            return new(s, [], "no client waits for this message");
 
         var effects = ImmutableArray.CreateBuilder<Effect>();
         s = m.TimeoutMs > 0 ? Open(s, c with { TimeoutMs = m.TimeoutMs }, effects) : Refuse(s, c, effects);
@@ -72,24 +77,29 @@ public partial class Server
         if (s.Role == Role.Inactive || from != s.Leader) return new(s, [], "the sender isn't this server's leader");
 
         var effects = ImmutableArray.CreateBuilder<Effect>();
-        s = CloseSessionsConnection(s, m.Session, "the session has moved to another server", effects);
+        s = CloseConnectionOf(s, m.Session, "the session has moved to another server", effects);
         return new(s, effects.DrainToImmutable());
     }
 
     /// <summary>Forgets a connection that has ended. The session stays open, because the client can connect
     /// again.</summary>
     private static Step OnConnectionClosed(ServerState s, ConnectionClosed i) =>
-        s.Connections.TryGetValue(i.Connection, out var c) ? new(Without(s, c), [])
+        s.Connections.TryGetValue(i.Connection, out var c)
+            ? new(Without(s, c), [])
             : new(s, [], "the connection is unknown");
 
     /// <summary>Tells a client that its session is confirmed. If the session also has an older connection, the server
     /// closes the older connection.</summary>
     private static ServerState Open(ServerState s, Connection c, ImmutableArray<Effect>.Builder effects)
     {
-        s = CloseSessionsConnection(s, c.Session, "the session has moved to another connection", effects);
+        s = CloseConnectionOf(s, c.Session, "the session has moved to another connection", effects);
         effects.Add(new AnswerConnect(c.Id, c.Session, c.TimeoutMs, c.Password));
         s = With(s, c with { Phase = ConnectionPhases.After(c.Phase, ConnectionTrigger.SessionConfirmed) });
-        return s with { Attached = s.Attached.SetItem(c.Session, c.Id), Heard = s.Heard.Add(c.Session) };
+        return s with
+        {
+            Attached = s.Attached.SetItem(c.Session, c.Id),
+            TouchedSessions = s.TouchedSessions.Add(c.Session),
+        };
     }
 
     /// <summary>Closes the connection of a client whose session doesn't exist, or whose password is wrong.</summary>
@@ -99,7 +109,7 @@ public partial class Server
         return Close(s, c, "the session doesn't exist, or its password is wrong", effects);
     }
 
-    private static ServerState CloseSessionsConnection(ServerState s, SessionId session, string why,
+    private static ServerState CloseConnectionOf(ServerState s, SessionId session, string why,
         ImmutableArray<Effect>.Builder effects) =>
         s.Attached.TryGetValue(session, out var id) ? Close(s, s.Connections[id], why, effects) : s;
 
@@ -116,25 +126,26 @@ public partial class Server
     private static ServerState Without(ServerState s, Connection c) => s with
     {
         Connections = s.Connections.Remove(c.Id),
-        Attached = s.Attached.TryGetValue(c.Session, out var id) && id == c.Id ? s.Attached.Remove(c.Session)
+        Attached = s.Attached.TryGetValue(c.Session, out var id) && id == c.Id
+            ? s.Attached.Remove(c.Session)
             : s.Attached,
         Watches = s.Watches.RemoveAll(c.Id),
     };
 
     /// <summary>Returns a new session id. The id begins with this server's number, and doesn't reveal the session's
     /// password.</summary>
-    private SessionId SessionOf(ulong drawA, ulong drawB)
+    private SessionId SessionOf(ulong randomA, ulong randomB)
     {
-        var fingerprint = new Fingerprint(drawA);
-        fingerprint.Add(drawB);
+        var fingerprint = new Fingerprint(randomA);
+        fingerprint.Add(randomB);
         return new((long)((ulong)settings.Me.Value << 56 | fingerprint.Value >> 8 | 1));
     }
 
-    private static Blob PasswordOf(ulong drawA, ulong drawB)
+    private static Blob PasswordOf(ulong randomA, ulong randomB)
     {
         var bytes = new byte[16];
-        BinaryPrimitives.WriteUInt64BigEndian(bytes, drawA);
-        BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(8), drawB);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, randomA);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(8), randomB);
         return Blob.Wrap(bytes);
     }
 }

@@ -3,7 +3,7 @@ namespace Reference.Coordination;
 public partial class Server
 {
     /// <summary>Creates the initial state of a new leader, and restarts the timeout of every client session.</summary>
-    private Leadership Lead(ServiceState committed, Moment at)
+    private Leadership NewLeadership(ServiceState committed, Moment at)
     {
         var due = committed.Sessions.ToImmutableSortedDictionary(s => s.Key, s => DeadlineOnActivation(s.Value, at));
         return new(committed, Sequence<Proposal>.Empty, due, [.. due.Select(d => (d.Value, d.Key))],
@@ -15,24 +15,28 @@ public partial class Server
     [Rule("COORD-SESSION-3")]
     protected virtual long DeadlineOnActivation(Session session, Moment at) => Deadline(session.TimeoutMs, at);
 
-    /// <summary>The leader checks a client's write, and turns it into a transaction. A refused write becomes a
-    /// transaction, too.</summary>
+    /// <summary>The leader checks a client's write, and turns it into a transaction. A refused write also becomes a
+    /// transaction, so that the client gets its responses in order.</summary>
     [Rule("COORD-PREP-1")]
     protected virtual Step OnForward(ServerState s, ServerId from, Forward m, Moment at)
     {
         if (s.Leadership is not { } l) return new(s, [], "this server doesn't lead");
 
         var header = new Header(m.Session, from, m.Connection, m.Xid, at.WallMs);
-        var error = m.Request is OpenSessionRequest ? ErrorCode.Ok : MayWrite(l, from, m.Session);
-        var judged = error == ErrorCode.Ok ? Judge(s, l, header, m.Identities, m.Request)
+        var error = m.Request is OpenSessionRequest ? ErrorCode.Ok : CheckSession(l, from, m.Session);
+        var prepared = error == ErrorCode.Ok
+            ? PrepareWrite(s, l, header, m.Identities, m.Request)
             : new(new Fail(error, -1), l.Proposed);
-        return Propose(s, l, judged, header, at);
+        return Propose(s, l, prepared, header, at);
     }
 
     /// <summary>Returns an error if the session has ended or has moved to another server.</summary>
-    private ErrorCode MayWrite(Leadership l, ServerId from, SessionId session) =>
-        !IsOpen(l.Proposed, session) ? ErrorCode.SessionExpired : IsElsewhere(l, from, session) ? ErrorCode.SessionMoved
-            : ErrorCode.Ok;
+    private ErrorCode CheckSession(Leadership l, ServerId from, SessionId session)
+    {
+        if (!IsOpen(l.Proposed, session)) return ErrorCode.SessionExpired;
+        if (HasSessionMoved(l, from, session)) return ErrorCode.SessionMoved;
+        return ErrorCode.Ok;
+    }
 
     /// <summary>Returns whether a session is still open. The leader treats a session as closed as soon as it has
     /// proposed the transaction that ends the session.</summary>
@@ -42,25 +46,24 @@ public partial class Server
     /// <summary>Returns whether a write was forwarded by a server that no longer owns the client's session. The leader
     /// refuses such a write.</summary>
     [Rule("COORD-MOVE-3")]
-    protected virtual bool IsElsewhere(Leadership l, ServerId from, SessionId session) =>
+    protected virtual bool HasSessionMoved(Leadership l, ServerId from, SessionId session) =>
         l.Owners.TryGetValue(session, out var owner) && owner != from;
 
     /// <summary>Proposes a transaction. The leader checks later writes as if this transaction were already
     /// committed.</summary>
-    private Step Propose(ServerState s, Leadership l, Judged judged, Header header, Moment at)
+    private Step Propose(ServerState s, Leadership l, PreparedWrite prepared, Header header, Moment at)
     {
-        var transaction = new Transaction(header, judged.Operation);
-        var applied = Apply(judged.On, NextZxid(s, l.Proposed), transaction);
-        l = judged.Operation switch
+        var transaction = new Transaction(header, prepared.Operation);
+        var applied = Apply(prepared.BaseState, NextZxid(s, l.Proposed), transaction);
+        l = prepared.Operation switch
         {
             CreateSession o => Register(l, header, o.TimeoutMs, at),
-            CloseSession => l with { Due = l.Due.Remove(header.Session), Owners = l.Owners.Remove(header.Session) },
+            CloseSession =>
+                l with { Deadlines = l.Deadlines.Remove(header.Session), Owners = l.Owners.Remove(header.Session) },
             _ => l,
         };
-        return new(s
-            with { Leadership = l
-                with { Proposed = applied.State, Outstanding = l.Outstanding.Add(new(transaction, applied)) } },
-            [new Propose(transaction)]);
+        l = l with { Proposed = applied.State, Outstanding = l.Outstanding.Add(new(transaction, applied)) };
+        return new(s with { Leadership = l }, [new Propose(transaction)]);
     }
 
     /// <summary>Predicts the zxid that ZAB will give to the leader's next transaction.</summary>
@@ -75,9 +78,9 @@ public partial class Server
         if (s.Role == Role.Inactive) return new(s, [], "this server belongs to no epoch");
 
         var again = new SetAlarm(Alarm.Heartbeat, settings.HeartbeatMs);
-        if (s.Heard.IsEmpty && s.Leadership is null) return new(s, [again]);
-        var told = Tell(s with { Heard = [] }, s.Leader, new Touched([.. s.Heard]), at);
-        return told.Then(after => ExpireDue(after, at)).Then(again);
+        if (s.TouchedSessions.IsEmpty && s.Leadership is null) return new(s, [again]);
+        var reported = Send(s with { TouchedSessions = [] }, s.Leader, new Touched([.. s.TouchedSessions]), at);
+        return reported.Then(after => ExpireDue(after, at)).Then(again);
     }
 
     /// <summary>A server has reported its active clients. The leader restarts the timeouts of their sessions.</summary>
@@ -90,16 +93,17 @@ public partial class Server
     /// <summary>Ends each session whose client has been silent for too long.</summary>
     private Step ExpireDue(ServerState s, Moment at)
     {
-        // The leader may look too early: a deadline moves each time a server hears from the session.
+        // A check can come before the deadline, because client activity extends the deadline but not the check.
         var step = new Step(s, []);
-        while (step.State.Leadership is { Looks.IsEmpty: false } l && l.Looks.Min is var look && look.AtMs <= at.NowMs)
+        while (step.State.Leadership is { ExpiryChecks.IsEmpty: false } l
+            && l.ExpiryChecks.Min is var check && check.AtMs <= at.NowMs)
         {
-            var looks = l.Looks.Remove(look);
-            var isOpen = l.Due.TryGetValue(look.Session, out var due);
+            var checks = l.ExpiryChecks.Remove(check);
+            var isOpen = l.Deadlines.TryGetValue(check.Session, out var due);
             var isSilent = isOpen && due <= at.NowMs;
-            if (isOpen && !isSilent) looks = looks.Add((due, look.Session));
-            step = step with { State = step.State with { Leadership = l with { Looks = looks } } };
-            if (isSilent) step = step.Then(after => Expire(after, look.Session, at));
+            if (isOpen && !isSilent) checks = checks.Add((due, check.Session));
+            step = step with { State = step.State with { Leadership = l with { ExpiryChecks = checks } } };
+            if (isSilent) step = step.Then(after => Expire(after, check.Session, at));
         }
         return step;
     }
@@ -110,8 +114,8 @@ public partial class Server
     protected virtual Step Expire(ServerState s, SessionId session, Moment at)
     {
         var l = s.Leadership!;
-        return Propose(s, l, new(new CloseSession(), l.Proposed), new(session, Me, ConnectionId.None, 0, at.WallMs),
-            at);
+        var header = new Header(session, Me, ConnectionId.None, 0, at.WallMs);
+        return Propose(s, l, new(new CloseSession(), l.Proposed), header, at);
     }
 
     /// <summary>The leader deletes each container znode whose last child has been deleted.</summary>
@@ -124,23 +128,26 @@ public partial class Server
         foreach (var path in s.Committed.Tree.Containers)
             if (step.State.Leadership is { } l
                 && l.Proposed.Tree.Find(path) is { IsContainer: true, Creations: > 0, Children.IsEmpty: true })
-                step =
-                    step.Then(after => Propose(after, l, new(new DeleteContainer(path), l.Proposed),
-                        new(SessionId.None, Me, ConnectionId.None, 0, at.WallMs), at));
+                step = step.Then(after => Propose(after, l, new(new DeleteContainer(path), l.Proposed),
+                    new(SessionId.None, Me, ConnectionId.None, 0, at.WallMs), at));
         return step.Then(new SetAlarm(Alarm.Containers, settings.ContainerCheckMs));
     }
 
     private Leadership Register(Leadership l, Header header, int timeoutMs, Moment at)
     {
         var due = Deadline(timeoutMs, at);
-        return l
-            with { Due = l.Due.SetItem(header.Session, due), Looks = l.Looks.Add((due, header.Session)),
-                Owners = l.Owners.SetItem(header.Session, header.Origin) };
+        return l with
+        {
+            Deadlines = l.Deadlines.SetItem(header.Session, due),
+            ExpiryChecks = l.ExpiryChecks.Add((due, header.Session)),
+            Owners = l.Owners.SetItem(header.Session, header.Origin),
+        };
     }
 
     private Leadership Touch(Leadership l, SessionId session, Moment at) =>
-        l.Due.ContainsKey(session)
-            ? l with { Due = l.Due.SetItem(session, Deadline(l.Proposed.Sessions[session].TimeoutMs, at)) } : l;
+        l.Deadlines.ContainsKey(session)
+            ? l with { Deadlines = l.Deadlines.SetItem(session, Deadline(l.Proposed.Sessions[session].TimeoutMs, at)) }
+            : l;
 
     /// <summary>Returns the time at which a session expires if its client stays silent. This time includes one extra
     /// heartbeat interval, because followers report client activity to the leader with a delay.</summary>

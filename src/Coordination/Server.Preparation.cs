@@ -2,8 +2,8 @@ namespace Reference.Coordination;
 
 /// <summary>The result of the leader's validation of a client's write request.</summary>
 /// <param name="Operation">The operation that all servers apply, or a <see cref="Fail"/> for a refused write.</param>
-/// <param name="On">The state to which the leader applies the operation.</param>
-public readonly record struct Judged(Operation Operation, ServiceState On);
+/// <param name="BaseState">The state to which the leader applies the operation.</param>
+public readonly record struct PreparedWrite(Operation Operation, ServiceState BaseState);
 
 public partial class Server
 {
@@ -12,34 +12,35 @@ public partial class Server
     /// <summary>The leader checks whether a write will be valid once all earlier writes are applied. All servers can
     /// then apply the write without checking it again.</summary>
     [Rule("COORD-PREP-2")]
-    private Judged Judge(ServerState s, Leadership l, Header header, ImmutableArray<Identity> callers,
+    private PreparedWrite PrepareWrite(ServerState s, Leadership l, Header header, ImmutableArray<Identity> callers,
         WriteRequest request) =>
         request is MultiRequest multi
-            ? PrepareMulti(l, StateToJudgeBy(s, l), header, callers, multi)
-            : new(Prepare(StateToJudgeBy(s, l), header.Session, callers, request), l.Proposed);
+            ? PrepareMulti(l, ValidationState(s, l), header, callers, multi)
+            : new(Prepare(ValidationState(s, l), header.Session, callers, request), l.Proposed);
 
     /// <summary>Returns the state against which the leader checks a write. This state includes earlier writes that
     /// aren't committed yet.</summary>
     [Rule("COORD-PREP-2")]
-    protected virtual ServiceState StateToJudgeBy(ServerState s, Leadership l) => l.Proposed;
+    protected virtual ServiceState ValidationState(ServerState s, Leadership l) => l.Proposed;
 
     /// <summary>The leader checks the operations of a multi request one after another. If one operation fails, none of
     /// them takes effect.</summary>
     /// <remarks>The leader checks each operation against the result of the operations before it.</remarks>
     [Rule("COORD-PREP-3")]
-    protected virtual Judged PrepareMulti(Leadership l, ServiceState by, Header header,
+    protected virtual PreparedWrite PrepareMulti(Leadership l, ServiceState state, Header header,
         ImmutableArray<Identity> callers, MultiRequest request)
     {
-        var partly = by;
+        var partialState = state;
         var operations = ImmutableArray.CreateBuilder<Operation>(request.Operations.Length);
         foreach (var one in request.Operations)
         {
             var operation = one is CreateRequest or DeleteRequest or SetDataRequest or CheckRequest
-                ? Prepare(partly, header.Session, callers, one) : Refused(ErrorCode.Unimplemented);
+                ? Prepare(partialState, header.Session, callers, one)
+                : Refused(ErrorCode.Unimplemented);
             if (operation is Fail fail)
-                return new(fail with { At = operations.Count }, StateAfterFailedMulti(l.Proposed, partly));
+                return new(fail with { At = operations.Count }, StateAfterFailedMulti(l.Proposed, partialState));
             operations.Add(operation);
-            partly = Apply(partly, partly.LastZxid + 1, new(header, operation)).State;
+            partialState = Apply(partialState, partialState.LastZxid + 1, new(header, operation)).State;
         }
         return new(new Multi(operations.DrainToImmutable()), l.Proposed);
     }
@@ -47,21 +48,21 @@ public partial class Server
     /// <summary>Returns the state from before a failed multi request, without the request's partial changes. The leader
     /// validates later writes against this state.</summary>
     [Rule("COORD-PREP-3")]
-    protected virtual ServiceState StateAfterFailedMulti(ServiceState before, ServiceState partly) => before;
+    protected virtual ServiceState StateAfterFailedMulti(ServiceState before, ServiceState partialState) => before;
 
     /// <summary>The leader turns a client's write request into an operation, which all servers will apply. If the
     /// leader refuses the request, the operation is a <see cref="Fail"/> with the reason.</summary>
-    private Operation Prepare(ServiceState by, SessionId caller, ImmutableArray<Identity> callers,
+    private Operation Prepare(ServiceState state, SessionId caller, ImmutableArray<Identity> callers,
         WriteRequest request) => request switch
     {
-        CreateRequest r => PrepareCreate(by.Tree, caller, callers, r),
-        DeleteRequest r => PrepareDelete(by.Tree, callers, r),
-        SetDataRequest r => PrepareSetData(by.Tree, callers, r),
-        SetAclRequest r => PrepareSetAcl(by.Tree, callers, r),
-        CheckRequest r => PrepareCheck(by.Tree, callers, r),
-        DeleteContainerRequest r => PrepareDeleteContainer(by.Tree, callers, r),
+        CreateRequest r => PrepareCreate(state.Tree, caller, callers, r),
+        DeleteRequest r => PrepareDelete(state.Tree, callers, r),
+        SetDataRequest r => PrepareSetData(state.Tree, callers, r),
+        SetAclRequest r => PrepareSetAcl(state.Tree, callers, r),
+        CheckRequest r => PrepareCheck(state.Tree, callers, r),
+        DeleteContainerRequest r => PrepareDeleteContainer(state.Tree, callers, r),
         SyncRequest => PrepareSync(),
-        OpenSessionRequest r => PrepareOpenSession(by, caller, r),
+        OpenSessionRequest r => PrepareOpenSession(state, caller, r),
         CloseSessionRequest => new CloseSession(),
         _ => Refused(ErrorCode.Unimplemented),
     };
@@ -117,8 +118,9 @@ public partial class Server
     [Rule("COORD-PREP-7")]
     protected virtual Operation PrepareSetData(Tree tree, ImmutableArray<Identity> callers, SetDataRequest r)
     {
-        if (Changeable(tree, callers, r.Path, Permissions.Write, out var refused) is not { } node) return refused!;
-        return IsExpected(r.Version, node.Version) ? new SetData(r.Path, r.Data, node.Version + 1)
+        if (FindPermitted(tree, callers, r.Path, Permissions.Write, out var refused) is not { } node) return refused!;
+        return IsExpected(r.Version, node.Version)
+            ? new SetData(r.Path, r.Data, node.Version + 1)
             : Refused(ErrorCode.BadVersion);
     }
 
@@ -129,8 +131,9 @@ public partial class Server
     {
         if (!Paths.IsValid(r.Path)) return Refused(ErrorCode.BadArguments);
         if (Access.Resolve(r.Acl, callers) is not { } acl) return Refused(ErrorCode.InvalidAcl);
-        if (Changeable(tree, callers, r.Path, Permissions.Admin, out var refused) is not { } node) return refused!;
-        return IsExpected(r.Version, node.Aversion) ? new SetAcl(r.Path, acl, node.Aversion + 1)
+        if (FindPermitted(tree, callers, r.Path, Permissions.Admin, out var refused) is not { } node) return refused!;
+        return IsExpected(r.Version, node.Aversion)
+            ? new SetAcl(r.Path, acl, node.Aversion + 1)
             : Refused(ErrorCode.BadVersion);
     }
 
@@ -139,7 +142,7 @@ public partial class Server
     [Rule("COORD-PREP-7")]
     protected virtual Operation PrepareCheck(Tree tree, ImmutableArray<Identity> callers, CheckRequest r)
     {
-        if (Changeable(tree, callers, r.Path, Permissions.Read, out var refused) is not { } node) return refused!;
+        if (FindPermitted(tree, callers, r.Path, Permissions.Read, out var refused) is not { } node) return refused!;
         return IsExpected(r.Version, node.Version) ? new Check(r.Path) : Refused(ErrorCode.BadVersion);
     }
 
@@ -166,8 +169,9 @@ public partial class Server
 
     /// <summary>The leader begins a session, unless another session has the same id.</summary>
     [Rule("COORD-SESSION-1")]
-    protected virtual Operation PrepareOpenSession(ServiceState by, SessionId session, OpenSessionRequest r) =>
-        by.Sessions.ContainsKey(session) ? Refused(ErrorCode.SessionExpired)
+    protected virtual Operation PrepareOpenSession(ServiceState state, SessionId session, OpenSessionRequest r) =>
+        state.Sessions.ContainsKey(session)
+            ? Refused(ErrorCode.SessionExpired)
             : new CreateSession(r.TimeoutMs, r.Password);
 
     /// <summary>Creates a <c>Fail</c> operation, which the leader proposes in place of a rejected write. Applying this
@@ -177,13 +181,14 @@ public partial class Server
 
     private static bool IsExpected(int expected, int actual) => expected == -1 || expected == actual;
 
-    private static Node? Changeable(Tree tree, ImmutableArray<Identity> callers, string path, Permissions wanted,
+    private static Node? FindPermitted(Tree tree, ImmutableArray<Identity> callers, string path, Permissions wanted,
         out Fail? refused)
     {
         var node = tree.Find(path);
         refused = !Paths.IsValid(path) ? Refused(ErrorCode.BadArguments)
             : node is null ? Refused(ErrorCode.NoNode)
-            : Access.Allows(node.Acl, wanted, callers) ? null : Refused(ErrorCode.NoAuth);
+            : !Access.Allows(node.Acl, wanted, callers) ? Refused(ErrorCode.NoAuth)
+            : null;
         return refused is null ? node : null;
     }
 }

@@ -18,14 +18,12 @@ public partial class Server
             MultiReadRequest r => (new MultiResult([.. r.Operations.Select(one => ReadOne(s, c, one))]), false),
             GetEphemeralsRequest r => (GetEphemerals(s, c, r), false),
             GetAllChildrenNumberRequest r => (GetAllChildrenNumber(s, c, r), false),
-            WhoAmIRequest =>
-                (new WhoAmIResult([.. c.Identities.Select(i => i.Scheme == "digest"
-                    ? i with { Id = Access.UserOf(i.Id) } : i)]), false),
-            CheckWatchesRequest r => (HasWatches(s, c, r.Path, r.Type), false),
-            RemoveWatchesRequest r => (HasWatches(s, c, r.Path, r.Type), true),
-            AddWatchRequest r =>
-                (r.Mode is WatchMode.Persistent or WatchMode.PersistentRecursive ? WatchAddedResult.Instance
-                    : new ErrorResult(ErrorCode.MarshallingError), true),
+            WhoAmIRequest => (WhoAmI(c), false),
+            CheckWatchesRequest r => (CheckWatches(s, c, r.Path, r.Type), false),
+            RemoveWatchesRequest r => (CheckWatches(s, c, r.Path, r.Type), true),
+            AddWatchRequest { Mode: WatchMode.Persistent or WatchMode.PersistentRecursive } =>
+                (WatchAddedResult.Instance, true),
+            AddWatchRequest => (new ErrorResult(ErrorCode.MarshallingError), true),
             SetWatchesRequest => (DoneResult.Instance, true),
             RefusedRequest r => (new ErrorResult(r.Error), false),
             _ => ((Result)new ErrorResult(ErrorCode.Unimplemented), false),
@@ -46,9 +44,8 @@ public partial class Server
             ExistsRequest r => s.Watches.Add(WatchKind.Data, r.Path, c.Id),
             GetDataRequest r when result is DataResult => s.Watches.Add(WatchKind.Data, r.Path, c.Id),
             GetChildrenRequest r when result is ChildrenResult => s.Watches.Add(WatchKind.Child, r.Path, c.Id),
-            AddWatchRequest r when result is WatchAddedResult =>
-                s.Watches.Add(r.Mode == WatchMode.Persistent ? WatchKind.Persistent
-                    : WatchKind.Recursive, r.Path, c.Id),
+            AddWatchRequest r when result is WatchAddedResult => s.Watches.Add(
+                r.Mode == WatchMode.Persistent ? WatchKind.Persistent : WatchKind.Recursive, r.Path, c.Id),
             RemoveWatchesRequest r when result is DoneResult =>
                 Kinds(r.Type).Aggregate(s.Watches, (w, kind) => w.Remove(kind, r.Path, c.Id)),
             SetWatchesRequest r => SetWatches(s, c, r, effects),
@@ -63,11 +60,10 @@ public partial class Server
     protected virtual Watches SetWatches(ServerState s, Connection c, SetWatchesRequest r,
         ImmutableArray<Effect>.Builder effects)
     {
-        var watches = s.Watches;
-        foreach (var path in r.Data) Set(WatchKind.Data, path, MissedOfData(s.Committed.Tree.Find(path), r.SeenZxid));
-        foreach (var path in r.Exist) Set(WatchKind.Data, path, MissedOfExistence(s.Committed.Tree.Find(path)));
-        foreach (var path in r.Child)
-            Set(WatchKind.Child, path, MissedOfChildren(s.Committed.Tree.Find(path), r.SeenZxid));
+        var (watches, tree) = (s.Watches, s.Committed.Tree);
+        foreach (var path in r.Data) Set(WatchKind.Data, path, MissedDataEvent(tree.Find(path), r.SeenZxid));
+        foreach (var path in r.Exist) Set(WatchKind.Data, path, MissedExistsEvent(tree.Find(path)));
+        foreach (var path in r.Child) Set(WatchKind.Child, path, MissedChildEvent(tree.Find(path), r.SeenZxid));
         foreach (var path in r.Persistent) Set(WatchKind.Persistent, path, null);
         foreach (var path in r.PersistentRecursive) Set(WatchKind.Recursive, path, null);
         return watches;
@@ -82,18 +78,18 @@ public partial class Server
     /// <summary>For a watch on a znode's data, returns the event that the client has missed while it was disconnected.
     /// Returns null if the data hasn't changed.</summary>
     [Rule("COORD-WATCH-3")]
-    protected virtual WatchEventType? MissedOfData(Node? node, long seenZxid) =>
+    protected virtual WatchEventType? MissedDataEvent(Node? node, long seenZxid) =>
         node is null ? WatchEventType.Deleted : node.Mzxid > seenZxid ? WatchEventType.DataChanged : null;
 
     /// <summary>For a watch on a znode that didn't exist, returns the event that the client has missed while it was
     /// disconnected. Returns null if the znode still doesn't exist.</summary>
     [Rule("COORD-WATCH-3")]
-    protected virtual WatchEventType? MissedOfExistence(Node? node) => node is null ? null : WatchEventType.Created;
+    protected virtual WatchEventType? MissedExistsEvent(Node? node) => node is null ? null : WatchEventType.Created;
 
     /// <summary>For a watch on a znode's children, returns the event that the client has missed while it was
     /// disconnected. Returns null if the list of children hasn't changed.</summary>
     [Rule("COORD-WATCH-3")]
-    protected virtual WatchEventType? MissedOfChildren(Node? node, long seenZxid) =>
+    protected virtual WatchEventType? MissedChildEvent(Node? node, long seenZxid) =>
         node is null ? WatchEventType.Deleted : node.Pzxid > seenZxid ? WatchEventType.ChildrenChanged : null;
 
     private static Result ReadOne(ServerState s, Connection c, Request request) => request switch
@@ -104,43 +100,54 @@ public partial class Server
     };
 
     private static Result GetData(ServerState s, Connection c, GetDataRequest r) =>
-        Readable(s, c, r.Path, Permissions.Read, out var error) is { } node ? new DataResult(node.Data, node.Stat)
+        FindReadable(s, c, r.Path, Permissions.Read, out var error) is { } node
+            ? new DataResult(node.Data, node.Stat)
             : error!;
 
     private static Result Exists(ServerState s, ExistsRequest r) =>
         s.Committed.Tree.Find(r.Path) is { } node ? new StatResult(node.Stat) : new ErrorResult(ErrorCode.NoNode);
 
     private static Result GetChildren(ServerState s, Connection c, GetChildrenRequest r) =>
-        Readable(s, c, r.Path, Permissions.Read, out var error) is { } node
-            ? new ChildrenResult(node.Children, r.WantsStat ? node.Stat : null) : error!;
-
-    private static Result GetAcl(ServerState s, Connection c, GetAclRequest r) =>
-        Readable(s, c, r.Path, Permissions.Read | Permissions.Admin, out var error) is { } node
-            ? new AclResult(Access.Allows(node.Acl, Permissions.Admin, c.Identities) ? node.Acl
-                : Access.Mask(node.Acl), node.Stat)
+        FindReadable(s, c, r.Path, Permissions.Read, out var error) is { } node
+            ? new ChildrenResult(node.Children, r.WantsStat ? node.Stat : null)
             : error!;
 
+    private static Result GetAcl(ServerState s, Connection c, GetAclRequest r)
+    {
+        var node = FindReadable(s, c, r.Path, Permissions.Read | Permissions.Admin, out var error);
+        if (node is null) return error!;
+        var isAdmin = Access.Allows(node.Acl, Permissions.Admin, c.Identities);
+        return new AclResult(isAdmin ? node.Acl : Access.Mask(node.Acl), node.Stat);
+    }
+
     private static Result GetAllChildrenNumber(ServerState s, Connection c, GetAllChildrenNumberRequest r) =>
-        Readable(s, c, r.Path, Permissions.Read, out var error) is not null
-            ? new CountResult(s.Committed.Tree.CountBelow(r.Path)) : error!;
+        FindReadable(s, c, r.Path, Permissions.Read, out var error) is not null
+            ? new CountResult(s.Committed.Tree.CountBelow(r.Path))
+            : error!;
 
-    private static PathsResult GetEphemerals(ServerState s, Connection c, GetEphemeralsRequest r) =>
-        new(
-            [.. s.Committed.Tree.Ephemerals.GetValueOrDefault(c.Session)?.Where(path =>
-                path.StartsWith(r.Prefix ?? "/", StringComparison.Ordinal)) ?? []]);
+    private static PathsResult GetEphemerals(ServerState s, Connection c, GetEphemeralsRequest r)
+    {
+        var owned = s.Committed.Tree.Ephemerals.GetValueOrDefault(c.Session);
+        return new([.. owned?.Where(path => path.StartsWith(r.Prefix ?? "/", StringComparison.Ordinal)) ?? []]);
+    }
 
-    private static Node? Readable(ServerState s, Connection c, string path, Permissions wanted, out ErrorResult? error)
+    private static WhoAmIResult WhoAmI(Connection c) =>
+        new([.. c.Identities.Select(i => i.Scheme == "digest" ? i with { Id = Access.UserOf(i.Id) } : i)]);
+
+    private static Node? FindReadable(ServerState s, Connection c, string path, Permissions wanted,
+        out ErrorResult? error)
     {
         var node = s.Committed.Tree.Find(path);
-        error = node is null ? new(ErrorCode.NoNode) : Access.Allows(node.Acl, wanted, c.Identities) ? null
-            : new(ErrorCode.NoAuth);
+        error = node is null ? new(ErrorCode.NoNode)
+            : !Access.Allows(node.Acl, wanted, c.Identities) ? new(ErrorCode.NoAuth)
+            : null;
         return error is null ? node : null;
     }
 
     /// <summary>Checks whether the connection has a watch of this type on the path. If it has no such watch, returns
     /// the error NoWatcher.</summary>
     [Rule("COORD-WATCH-4")]
-    private static Result HasWatches(ServerState s, Connection c, string path, WatcherType type) =>
+    private static Result CheckWatches(ServerState s, Connection c, string path, WatcherType type) =>
         !Enum.IsDefined(type) ? new ErrorResult(ErrorCode.MarshallingError)
         : Kinds(type).Any(kind => s.Watches.Has(kind, path, c.Id)) ? DoneResult.Instance
         : new ErrorResult(ErrorCode.NoWatcher);

@@ -12,7 +12,7 @@ public partial class Server
         if (c.Phase == ConnectionPhase.Opening)
             return new(Without(s, c), [new Close(c.Id, "the client sent a request before its session was confirmed")]);
 
-        s = Hear(s, c.Session);
+        s = MarkActive(s, c.Session);
         if (i.Request is AuthRequest auth) return OnAuth(s, c, i.Xid, auth);
         if (i.Request is WriteRequest write)
             return Submit(s, write is CloseSessionRequest ? Closing(c) : c, i.Xid, write, i.At);
@@ -28,14 +28,17 @@ public partial class Server
     [Rule("COORD-ORDER-1")]
     protected virtual bool MustWait(Connection c) => !c.Waiting.IsEmpty;
 
-    /// <summary>Checks a client's credentials. If they are valid, all later requests of this client have the identity
-    /// that the credentials prove.</summary>
+    /// <summary>Adds the identity that a client's credentials prove to the client's connection. If the server doesn't
+    /// know the authentication scheme, it closes the connection.</summary>
     [Rule("COORD-ACL-3")]
     protected virtual Step OnAuth(ServerState s, Connection c, int xid, AuthRequest request)
     {
         if (Access.Authenticate(request.Scheme, request.Credentials, c.Address) is not { } identity)
-            return new(Without(s, c), [Reply(s, c, xid, new ErrorResult(ErrorCode.AuthFailed)),
-                new Close(c.Id, "the server doesn't know the client's authentication scheme")]);
+            return new(Without(s, c),
+            [
+                Reply(s, c, xid, new ErrorResult(ErrorCode.AuthFailed)),
+                new Close(c.Id, "the server doesn't know the client's authentication scheme"),
+            ]);
 
         if (!c.Identities.Contains(identity)) s = With(s, c with { Identities = c.Identities.Add(identity) });
         return new(s, [Reply(s, c, xid, DoneResult.Instance)]);
@@ -44,18 +47,18 @@ public partial class Server
     /// <summary>Forwards a write to the leader. The client gets its response when this server has applied the write's
     /// transaction.</summary>
     private Step Submit(ServerState s, Connection c, int xid, WriteRequest request, Moment at) =>
-        Tell(With(s, c with { Waiting = c.Waiting.Add(new(xid, request)) }), s.Leader,
+        Send(With(s, c with { Waiting = c.Waiting.Add(new(xid, request)) }), s.Leader,
             new Forward(c.Session, c.Id, xid, c.Identities, request), at);
 
-    /// <summary>Responds to the client's write request that produced the given transaction. Then answers the reads that
-    /// were queued behind that write.</summary>
+    /// <summary>If a client of this server waits for the given transaction, responds to the client's write. Then
+    /// answers the reads that were queued behind that write.</summary>
     [Rule("COORD-ORDER-1")]
     protected virtual ServerState Answer(ServerState s, Transaction transaction, Applied applied,
         ImmutableArray<Effect>.Builder effects)
     {
         var header = transaction.Header;
-        if (header.Origin != Me || !s.Connections.TryGetValue(header.Connection, out var c)
-            || c.Session != header.Session || c.Waiting.IsEmpty) return s;
+        if (header.Origin != Me || !s.Connections.TryGetValue(header.Connection, out var c)) return s;
+        if (c.Session != header.Session || c.Waiting.IsEmpty) return s;
         var first = c.Waiting[0];
         if (first.Xid != header.Xid || first.Request is not WriteRequest write) return s;
 
@@ -80,20 +83,17 @@ public partial class Server
     /// <summary>Returns the content of the response to a write.</summary>
     private static Result ResultOf(WriteRequest request, Operation operation, ImmutableArray<Stat> stats) =>
         (request, operation) switch
-    {
-        (MultiRequest r, Fail { At: >= 0 } o) =>
-            new MultiResult(
-                [.. r.Operations.Select((_, i) => new ErrorResult(i < o.At ? ErrorCode.Ok : i == o.At ? o.Error
-                    : ErrorCode.RuntimeInconsistency))]),
-        (_, Fail o) => new ErrorResult(o.Error),
-        (MultiRequest r, Multi o) =>
-            new MultiResult([.. r.Operations.Select((one, i) => one is CheckRequest ? DoneResult.Instance
-                : ResultOf(one, o.Operations[i], [stats[i]]))]),
-        (CreateRequest r, Create o) => new CreatedResult(o.Path, r.WantsStat ? stats[0] : null),
-        (SetDataRequest or SetAclRequest or CheckRequest, _) => new StatResult(stats[0]),
-        (SyncRequest r, _) => new SyncResult(r.Path),
-        _ => DoneResult.Instance,
-    };
+        {
+            (MultiRequest r, Fail { At: >= 0 } o) => new MultiResult([.. r.Operations.Select((_, i) =>
+                new ErrorResult(i < o.At ? ErrorCode.Ok : i == o.At ? o.Error : ErrorCode.RuntimeInconsistency))]),
+            (_, Fail o) => new ErrorResult(o.Error),
+            (MultiRequest r, Multi o) => new MultiResult([.. r.Operations.Select((one, i) =>
+                one is CheckRequest ? DoneResult.Instance : ResultOf(one, o.Operations[i], [stats[i]]))]),
+            (CreateRequest r, Create o) => new CreatedResult(o.Path, r.WantsStat ? stats[0] : null),
+            (SetDataRequest or SetAclRequest or CheckRequest, _) => new StatResult(stats[0]),
+            (SyncRequest r, _) => new SyncResult(r.Path),
+            _ => DoneResult.Instance,
+        };
 
     private static Connection Closing(Connection c) =>
         c with { Phase = ConnectionPhases.After(c.Phase, ConnectionTrigger.CloseAsked) };
@@ -101,9 +101,9 @@ public partial class Server
     private static Reply Reply(ServerState s, Connection c, int xid, Result result) =>
         new(c.Id, xid, s.Committed.LastZxid, result);
 
-    private static ServerState Hear(ServerState s, SessionId session)
+    private static ServerState MarkActive(ServerState s, SessionId session)
     {
-        var heard = s.Heard.Add(session);
-        return ReferenceEquals(heard, s.Heard) ? s : s with { Heard = heard };
+        var heard = s.TouchedSessions.Add(session);
+        return ReferenceEquals(heard, s.TouchedSessions) ? s : s with { TouchedSessions = heard };
     }
 }

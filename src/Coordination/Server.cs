@@ -23,7 +23,7 @@ public partial class Server(Settings settings)
 
     /// <summary>Returns the state of a server that has just started. The server has no leader yet, and serves no
     /// clients.</summary>
-    public ServerState Begin(ServiceState service) => new() { Committed = service };
+    public ServerState InitialState(ServiceState service) => new() { Committed = service };
 
     /// <summary>Gives one input to the server. Returns the server's new state, and the effects to carry out.</summary>
     public Step Take(ServerState s, Input input) => input switch
@@ -36,7 +36,7 @@ public partial class Server(Settings settings)
         Requested i => OnRequested(s, i),
         ConnectionClosed i => OnConnectionClosed(s, i),
         Received i => OnReceived(s, i.From, i.Message, i.At),
-        AlarmRang i => OnAlarmRang(s, i),
+        AlarmFired i => OnAlarmFired(s, i),
         _ => throw new InvalidOperationException($"the service can't handle the input {input}"),
     };
 
@@ -52,15 +52,15 @@ public partial class Server(Settings settings)
         _ => throw new InvalidOperationException($"the service can't handle the message {message}"),
     };
 
-    private Step OnAlarmRang(ServerState s, AlarmRang i) => i.Alarm switch
+    private Step OnAlarmFired(ServerState s, AlarmFired i) => i.Alarm switch
     {
         Alarm.Heartbeat => OnHeartbeat(s, i.At),
         Alarm.Containers => OnContainers(s, i.At),
         _ => throw new InvalidOperationException($"the service has no alarm {i.Alarm}"),
     };
 
-    /// <summary>This server begins to serve clients, because ZAB has elected a leader. A new leader also restarts the
-    /// timeout of every session.</summary>
+    /// <summary>This server begins to serve clients, because ZAB has established a leader. A new leader also restarts
+    /// the timeout of every session.</summary>
     [Rule("COORD-ROLE-1")]
     protected virtual Step OnActivated(ServerState s, Activated i)
     {
@@ -70,12 +70,12 @@ public partial class Server(Settings settings)
             Role = Roles.After(s.Role, leads ? RoleTrigger.BecameLeader : RoleTrigger.FoundLeader),
             Epoch = i.Epoch,
             Leader = i.Leader,
-            Leadership = leads ? Lead(s.Committed, i.At) : null,
+            Leadership = leads ? NewLeadership(s.Committed, i.At) : null,
         };
+        var heartbeat = new SetAlarm(Alarm.Heartbeat, settings.HeartbeatMs);
         return leads
-            ? new(active, [new SetAlarm(Alarm.Heartbeat, settings.HeartbeatMs),
-                new SetAlarm(Alarm.Containers, settings.ContainerCheckMs)])
-            : new(active, [new SetAlarm(Alarm.Heartbeat, settings.HeartbeatMs)]);
+            ? new(active, [heartbeat, new SetAlarm(Alarm.Containers, settings.ContainerCheckMs)])
+            : new(active, [heartbeat]);
     }
 
     /// <summary>This server no longer leads, or has lost its leader. It closes all client connections, because it can't
@@ -91,32 +91,34 @@ public partial class Server(Settings settings)
 
     /// <summary>Replaces this server's znodes and sessions with those in a snapshot.</summary>
     [Rule("COORD-APPLY-2")]
-    protected virtual Step OnRestored(ServerState s, Restored i) =>
-        new(s with { Role = Roles.After(s.Role, RoleTrigger.TookSnapshot), Committed = i.Service, LastApplied = null },
-            []);
+    protected virtual Step OnRestored(ServerState s, Restored i)
+    {
+        var role = Roles.After(s.Role, RoleTrigger.TookSnapshot);
+        return new(s with { Role = role, Committed = i.Service, LastApplied = null }, []);
+    }
 
     /// <summary>Applies a committed transaction. The server first sends watch events, and then responds to the client
     /// that waits for the transaction.</summary>
     [Rule("COORD-ORDER-2")]
     protected virtual Step OnDelivered(ServerState s, Delivered i)
     {
-        if (!IsNews(s, i.Zxid)) return new(s, [], "the restored snapshot already contains this transaction");
+        if (!IsUnapplied(s, i.Zxid)) return new(s, [], "the restored snapshot already contains this transaction");
 
         var effects = ImmutableArray.CreateBuilder<Effect>(0);
-        var (applied, leadership) = TakeIn(s, i);
+        var (applied, leadership) = ApplyDelivered(s, i);
         var watches = s.Watches;
         foreach (var change in applied.Changes) watches = watches.Fire(change, effects);
         s = s with { Committed = applied.State, LastApplied = applied, Leadership = leadership, Watches = watches };
         s = Answer(s, i.Transaction, applied, effects);
         if (i.Transaction.Operation is CloseSession)
-            s = CloseSessionsConnection(s, i.Transaction.Header.Session, "the session has ended", effects);
+            s = CloseConnectionOf(s, i.Transaction.Header.Session, "the session has ended", effects);
         return new(s, effects.DrainToImmutable());
     }
 
     /// <summary>Returns whether this server hasn't applied the transaction yet. A server must not apply a transaction
     /// twice.</summary>
     [Rule("COORD-APPLY-2")]
-    protected virtual bool IsNews(ServerState s, long zxid) => zxid > s.Committed.LastZxid;
+    protected virtual bool IsUnapplied(ServerState s, long zxid) => zxid > s.Committed.LastZxid;
 
     /// <summary>Applies a transaction to the state of the service. The result must be the same on every
     /// server.</summary>
@@ -126,21 +128,22 @@ public partial class Server(Settings settings)
 
     /// <summary>Applies a committed transaction. A leader usually reuses the result that it computed when it proposed
     /// the transaction.</summary>
-    private (Applied, Leadership?) TakeIn(ServerState s, Delivered i)
+    private (Applied, Leadership?) ApplyDelivered(ServerState s, Delivered i)
     {
         if (s.Leadership is not { } l) return (Apply(s.Committed, i.Zxid, i.Transaction), null);
 
         // ZAB may also deliver an empty transaction of its own, which the leader's service hasn't proposed.
         var isOwn = !l.Outstanding.IsEmpty && l.Outstanding[0].Transaction.Header == i.Transaction.Header;
         var outstanding = isOwn ? l.Outstanding.RemoveFirst(1) : l.Outstanding;
-        var applied = isOwn && l.Outstanding[0].Applied.State.LastZxid == i.Zxid ? l.Outstanding[0].Applied
+        var applied = isOwn && l.Outstanding[0].Applied.State.LastZxid == i.Zxid
+            ? l.Outstanding[0].Applied
             : Apply(s.Committed, i.Zxid, i.Transaction);
-        return (applied, l
-            with { Outstanding = outstanding, Proposed = outstanding.IsEmpty ? applied.State : l.Proposed });
+        var proposed = outstanding.IsEmpty ? applied.State : l.Proposed;
+        return (applied, l with { Outstanding = outstanding, Proposed = proposed });
     }
 
     /// <summary>Sends a message to a server. If this server itself is the receiver, it handles the message
     /// immediately.</summary>
-    private Step Tell(ServerState s, ServerId to, Message message, Moment at) =>
+    private Step Send(ServerState s, ServerId to, Message message, Moment at) =>
         to == Me ? OnReceived(s, Me, message, at) : new(s, [new SendServer(to, message)]);
 }

@@ -4,52 +4,54 @@ public sealed partial record ServiceHistory
 {
     [Rule("COORD-INV-10")]
     public static readonly Invariant<ServiceHistory> ReplicasAreEqual = new("COORD-INV-10",
-        "after the same transaction, every server has the same state", w => w.Parted == 0);
+        "after the same transaction, every server has the same state", w => w.DivergedAtZxid == 0);
 
     [Rule("COORD-INV-11")]
     public static readonly Invariant<ServiceHistory> SequentialNamesNeverRepeat = new("COORD-INV-11",
-        "a znode never gets two children with the same sequential name", w => w.Repeated is null);
+        "a znode never gets two children with the same sequential name", w => w.RepeatedPath is null);
 
     [Rule("COORD-INV-12")]
     public static readonly Invariant<ServiceHistory> ReadsNeverGoBack = new("COORD-INV-12",
-        "a session never reads an older state than before", w => w.WentBack == SessionId.None);
+        "a session never reads an older state than before", w => w.StaleReader == SessionId.None);
 
     [Rule("COORD-INV-13")]
     public static readonly Invariant<ServiceHistory> ResponsesKeepTheRequestOrder = new("COORD-INV-13",
-        "a connection gets its responses in the order of its requests", w =>
-            w.Conversations.Values.All(c => c.InOrder));
+        "a connection gets its responses in the order of its requests",
+        w => w.Conversations.Values.All(c => c.InOrder));
 
     [Rule("COORD-INV-14")]
     public static readonly Invariant<ServiceHistory> OnlySilentSessionsExpire = new("COORD-INV-14",
-        "a leader expires a session only after the session was silent for its whole timeout under this leader", w =>
-            w.Latest is not { Input: AlarmRang { Alarm: Alarm.Heartbeat } alarm } latest
+        "a leader expires a session only after the session was silent for its whole timeout under this leader",
+        w => w.Latest is not { Input: AlarmFired { Alarm: Alarm.Heartbeat } alarm } latest
             || latest.Step.Effects.OfType<Propose>().All(p =>
                 p.Transaction.Operation is not CloseSession
-                || !w.HeardMs.TryGetValue((latest.Server, p.Transaction.Header.Session), out var heardMs)
+                || !w.LastHeardMs.TryGetValue((latest.Server, p.Transaction.Header.Session), out var heardMs)
                 || alarm.At.NowMs - heardMs
                     >= latest.Before.Leadership!.Proposed.Sessions[p.Transaction.Header.Session].TimeoutMs));
 
     [Rule("COORD-INV-15")]
     public static readonly Invariant<ServiceHistory> NoWatchEventIsMissed = new("COORD-INV-15",
         "a client that sets a watch again gets an event at once if the znode has changed since, and otherwise the "
-            + "watch", w =>
+            + "watch",
+        w =>
         {
-            if (w.Latest is not { Input: Requested { Request: SetWatchesRequest r } i, Step: { Ignored: null } step }
-                || !step.Effects.OfType<Reply>().Any()) return true;
+            if (w.Latest is not { Input: Requested { Request: SetWatchesRequest r } i, Step: { Ignored: null } step })
+                return true;
+            if (!step.Effects.OfType<Reply>().Any()) return true;
             var tree = step.State.Committed.Tree;
-            return r.Data.All(path => Told(path) || tree.Find(path)?.Mzxid <= r.SeenZxid && Has(WatchKind.Data, path))
-                && r.Exist.All(path => Told(path) || tree.Find(path) is null && Has(WatchKind.Data, path))
-                && r.Child.All(path => Told(path) || tree.Find(path)?.Pzxid <= r.SeenZxid
-                    && Has(WatchKind.Child, path));
+            return r.Data.All(p => IsNotified(p) || tree.Find(p)?.Mzxid <= r.SeenZxid && Has(WatchKind.Data, p))
+                && r.Exist.All(p => IsNotified(p) || tree.Find(p) is null && Has(WatchKind.Data, p))
+                && r.Child.All(p => IsNotified(p) || tree.Find(p)?.Pzxid <= r.SeenZxid && Has(WatchKind.Child, p));
 
-            bool Told(string path) =>
+            bool IsNotified(string path) =>
                 step.Effects.Any(e => e is Notify n && n.Path == path && n.Connection == i.Connection);
             bool Has(WatchKind kind, string path) => step.State.Watches.Has(kind, path, i.Connection);
         });
 
     [Rule("COORD-INV-16")]
     public static readonly Invariant<ServiceHistory> EventsComeBeforeResponses = new("COORD-INV-16",
-        "a server sends a transaction's watch events before any response that shows the transaction", w =>
+        "a server sends a transaction's watch events before any response that shows the transaction",
+        w =>
         {
             if (w.Latest is not { Input: Delivered, Step: { Ignored: null } step, Before: var before }) return true;
             var events = ImmutableArray.CreateBuilder<Effect>();
@@ -60,8 +62,10 @@ public sealed partial record ServiceHistory
 
     /// <summary>The invariants that involve more than one server, or more than one step of a simulated run.</summary>
     public static readonly ImmutableArray<Invariant<ServiceHistory>> Invariants =
-        [ReplicasAreEqual, SequentialNamesNeverRepeat, ReadsNeverGoBack, ResponsesKeepTheRequestOrder,
-            OnlySilentSessionsExpire, NoWatchEventIsMissed, EventsComeBeforeResponses];
+    [
+        ReplicasAreEqual, SequentialNamesNeverRepeat, ReadsNeverGoBack, ResponsesKeepTheRequestOrder,
+        OnlySilentSessionsExpire, NoWatchEventIsMissed, EventsComeBeforeResponses,
+    ];
 
     /// <summary>Events that must happen in at least one simulated run. If no session expired in any run, for example,
     /// the invariants about expired sessions would never be tested.</summary>
@@ -70,28 +74,30 @@ public sealed partial record ServiceHistory
         new("a watch fired", w => w.Latest is { Input: Delivered } l && l.Step.Effects.Any(e => e is Notify)),
         new("a reconnected client got a missed event",
             w => w.Latest is { Input: Requested { Request: SetWatchesRequest } } l
-            && l.Step.Effects.Any(e => e is Notify)),
-        new("a session expired", w => w.Latest is { Input: AlarmRang } l
-            && l.Step.Effects.Any(e => e is Propose { Transaction.Operation: CloseSession })),
+                && l.Step.Effects.Any(e => e is Notify)),
+        new("a session expired",
+            w => w.Latest is { Input: AlarmFired } l
+                && l.Step.Effects.Any(e => e is Propose { Transaction.Operation: CloseSession })),
         new("a session closed",
-            w =>
-            w.Latest is { Input: Delivered { Transaction: { Operation: CloseSession, Header.Xid: not 0 } },
-                Step.Ignored: null }),
+            w => w.Latest is { Input: Delivered d, Step.Ignored: null }
+                && d.Transaction is { Operation: CloseSession, Header.Xid: not 0 }),
         new("a session moved", w => w.Latest is { } l && l.Step.Effects.Any(e => e is SendServer { Message: Moved })),
         new("a multi failed",
             w => w.Latest is { Input: Delivered { Transaction.Operation: Fail { At: >= 0 } }, Step.Ignored: null }),
         new("a multi succeeded",
             w => w.Latest is { Input: Delivered { Transaction.Operation: Multi }, Step.Ignored: null }),
-        new("a read waited for a write", w => w.Latest is { Input: Requested { Request: not WriteRequest } i } l
-            && l.Step.State.Connections.TryGetValue(i.Connection, out var c) && c.Waiting.Count > 1),
+        new("a read waited for a write",
+            w => w.Latest is { Input: Requested { Request: not WriteRequest } i } l
+                && l.Step.State.Connections.TryGetValue(i.Connection, out var c) && c.Waiting.Count > 1),
         new("a leader had several outstanding transactions",
             w => w.Latest?.Step.State.Leadership is { Outstanding.Count: > 1 }),
-        new("a client had seen newer data than its server", w => w.Latest is { Input: ConnectRequested i } l
-            && i.LastZxidSeen > l.Before.Committed.LastZxid && l.Before.Role != Role.Inactive),
+        new("a client had seen newer data than its server",
+            w => w.Latest is { Input: ConnectRequested i } l
+                && i.LastZxidSeen > l.Before.Committed.LastZxid && l.Before.Role != Role.Inactive),
         new("a container was deleted",
             w => w.Latest is { Input: Delivered { Transaction.Operation: DeleteContainer }, Step.Ignored: null }),
         new("a sequential znode was created", w => w.CreatedAt.Count > 0),
-        new("a deposed server closed its connections", w => w.Latest is { Input: Deposed } l
-            && !l.Step.Effects.IsEmpty),
+        new("a deposed server closed its connections",
+            w => w.Latest is { Input: Deposed } l && !l.Step.Effects.IsEmpty),
     ];
 }

@@ -84,7 +84,7 @@ public sealed partial class ServiceState : IFingerprinted
                 changes.AddRange(applied.Changes);
                 stats.Add(applied.Stats[0]);
             }
-            return new(state.At(zxid), changes.ToImmutable(), stats.ToImmutable());
+            return new(state.WithZxid(zxid), changes.ToImmutable(), stats.ToImmutable());
         }
         return ApplyOne(zxid, transaction.Header, operation);
     }
@@ -92,41 +92,40 @@ public sealed partial class ServiceState : IFingerprinted
     private Applied ApplyOne(long zxid, Header header, Operation operation) => operation switch
     {
         Create o =>
-            On(o.Path, Tree.Create(o.Path, o.Data, o.Acl, o.EphemeralOwner, zxid, header.WallMs), zxid,
+            ResultWithEvent(o.Path, Tree.Create(o.Path, o.Data, o.Acl, o.EphemeralOwner, zxid, header.WallMs), zxid,
                 WatchEventType.Created, o.Sequential),
         SetData o =>
-            On(o.Path, Tree.SetData(o.Path, o.Data, o.Version, zxid, header.WallMs), zxid, WatchEventType.DataChanged,
-                false),
-        Delete o => On(o.Path, Tree.Delete(o.Path, zxid), zxid, WatchEventType.Deleted, false),
-        DeleteContainer o => On(o.Path, Tree.Delete(o.Path, zxid), zxid, WatchEventType.Deleted, false),
-        SetAcl o => Unwatched(o.Path, Tree.SetAcl(o.Path, o.Acl, o.Aversion), zxid),
-        Check o => Unwatched(o.Path, Tree, zxid),
-        CreateSession o => Quiet(Open(header.Session, new(o.TimeoutMs, o.Password), zxid)),
-        CloseSession when Sessions.TryGetValue(header.Session, out var session) => End(header.Session, session, zxid),
-        CloseSession or Fail or Barrier => Quiet(At(zxid)),
+            ResultWithEvent(o.Path, Tree.SetData(o.Path, o.Data, o.Version, zxid, header.WallMs), zxid,
+                WatchEventType.DataChanged, false),
+        Delete o => ResultWithEvent(o.Path, Tree.Delete(o.Path, zxid), zxid, WatchEventType.Deleted, false),
+        DeleteContainer o => ResultWithEvent(o.Path, Tree.Delete(o.Path, zxid), zxid, WatchEventType.Deleted, false),
+        SetAcl o => ResultWithoutEvent(o.Path, Tree.SetAcl(o.Path, o.Acl, o.Aversion), zxid),
+        Check o => ResultWithoutEvent(o.Path, Tree, zxid),
+        CreateSession o => ResultWithoutZnode(WithSession(header.Session, new(o.TimeoutMs, o.Password), zxid)),
+        CloseSession when Sessions.TryGetValue(header.Session, out var session) =>
+            EndSession(header.Session, session, zxid),
+        CloseSession or Fail or Barrier => ResultWithoutZnode(WithZxid(zxid)),
         _ => throw new InvalidOperationException($"a transaction can't contain the operation {operation}"),
     };
 
-    /// <summary>Returns the result of an operation that changes a znode and can cause watch events.</summary>
-    private Applied On(string path, Tree tree, long zxid, WatchEventType type, bool sequential) =>
+    private Applied ResultWithEvent(string path, Tree tree, long zxid, WatchEventType type, bool sequential) =>
         new(new(tree, Sessions, _sessionsHash, zxid), [new(type, path, sequential)],
             [tree.Find(path)?.Stat ?? default]);
 
-    /// <summary>Returns the result of an operation that changes a znode without triggering any watch.</summary>
-    private Applied Unwatched(string path, Tree tree, long zxid) =>
+    /// <summary>Returns the result of <c>setACL</c> or <c>check</c>. These operations trigger no watch.</summary>
+    private Applied ResultWithoutEvent(string path, Tree tree, long zxid) =>
         new(new(tree, Sessions, _sessionsHash, zxid), [], [tree.Find(path)?.Stat ?? default]);
 
-    /// <summary>Returns the result of an operation that has nothing to do with znodes.</summary>
-    private static Applied Quiet(ServiceState state) => new(state, [], [default]);
+    private static Applied ResultWithoutZnode(ServiceState state) => new(state, [], [default]);
 
-    private ServiceState At(long zxid) => new(Tree, Sessions, _sessionsHash, zxid);
+    private ServiceState WithZxid(long zxid) => new(Tree, Sessions, _sessionsHash, zxid);
 
-    private ServiceState Open(SessionId id, Session session, long zxid) =>
+    private ServiceState WithSession(SessionId id, Session session, long zxid) =>
         new(Tree, Sessions.Add(id, session), _sessionsHash + HashOf(id, session), zxid);
 
     /// <summary>Ends a session and deletes its ephemeral znodes.</summary>
     [Rule("COORD-SESSION-4")]
-    private Applied End(SessionId id, Session session, long zxid)
+    private Applied EndSession(SessionId id, Session session, long zxid)
     {
         var tree = Tree;
         var paths = Tree.Ephemerals.GetValueOrDefault(id);
@@ -136,8 +135,8 @@ public sealed partial class ServiceState : IFingerprinted
             tree = tree.Delete(path, zxid);
             changes.Add(new(WatchEventType.Deleted, path, false));
         }
-        return new(new(tree, Sessions.Remove(id), _sessionsHash - HashOf(id, session), zxid), changes.ToImmutable(),
-            [default]);
+        var state = new ServiceState(tree, Sessions.Remove(id), _sessionsHash - HashOf(id, session), zxid);
+        return new(state, changes.ToImmutable(), [default]);
     }
 
     /// <inheritdoc/>

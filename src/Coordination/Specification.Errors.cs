@@ -15,7 +15,7 @@ public sealed partial record Specification
         OpenSessionRequest => Unless(!Sessions.Contains(caller.Session), SessionExpired),
         _ when !Sessions.Contains(caller.Session) => SessionExpired,
         CreateRequest r => Unless(Enum.IsDefined(r.Mode) && r.Path.Contains('/'), BadArguments)
-            ?? Unless(caller.Stored(r.Acl) is not null, InvalidAcl)
+            ?? Unless(caller.ResolveAcl(r.Acl) is not null, InvalidAcl)
             ?? Needs(caller, Permissions.Create, ParentOf(r.Path))
             ?? Unless(IsPath(PathOf(r)), BadArguments)
             ?? Unless(!Znodes.ContainsKey(PathOf(r)), NodeExists)
@@ -34,7 +34,7 @@ public sealed partial record Specification
             ?? Needs(caller, Permissions.Write, r.Path)
             ?? Expects(r.Version, Znodes[r.Path].Stat.Version),
         SetAclRequest r => Unless(IsPath(r.Path), BadArguments)
-            ?? Unless(caller.Stored(r.Acl) is not null, InvalidAcl)
+            ?? Unless(caller.ResolveAcl(r.Acl) is not null, InvalidAcl)
             ?? Needs(caller, Permissions.Admin, r.Path)
             ?? Expects(r.Version, Znodes[r.Path].Stat.Aversion),
         CheckRequest r => Unless(IsPath(r.Path), BadArguments)
@@ -43,7 +43,8 @@ public sealed partial record Specification
         _ => null,
     };
 
-    /// <summary>Returns an error unless the znode exists and its ACL gives the client the permission.</summary>
+    /// <summary>Returns NoNode if the znode doesn't exist, NoAuth if the client lacks the permission, and null
+    /// otherwise.</summary>
     private ErrorCode? Needs(Caller caller, Permissions permission, string path) =>
         Find(path) is { } znode ? Unless(caller.May(permission, znode.Acl), NoAuth) : NoNode;
 

@@ -10,7 +10,7 @@ public sealed partial record Specification
         params ImmutableArray<(WatchEventType Type, string Path)> Changes);
 
     /// <summary>Applies the write of a client that has all permissions, and summarizes the response.</summary>
-    public (Specification After, Outcome Outcome) Do(SessionId session, WriteRequest request, long zxid,
+    public (Specification After, Outcome Outcome) Apply(SessionId session, WriteRequest request, long zxid,
         long wallMs = 0)
     {
         var written = Write(new(session), request, zxid, wallMs);
@@ -24,12 +24,12 @@ public sealed partial record Specification
         return request switch
         {
             OpenSessionRequest => new(this with { Sessions = Sessions.Add(caller.Session) }, DoneResult.Instance),
-            CloseSessionRequest => End(caller.Session, zxid),
+            CloseSessionRequest => EndSession(caller.Session, zxid),
             CreateRequest r => Create(caller, r, zxid, wallMs),
             DeleteRequest r => Delete(r.Path, zxid),
             DeleteContainerRequest r => Delete(r.Path, zxid),
             SetDataRequest r => SetData(r.Path, r.Data, zxid, wallMs),
-            SetAclRequest r => SetAcl(r.Path, caller.Stored(r.Acl)!),
+            SetAclRequest r => SetAcl(r.Path, caller.ResolveAcl(r.Acl)!),
             CheckRequest r => new(this, new StatResult(Znodes[r.Path].Stat)),
             MultiRequest r => AllOrNothing(caller, r.Operations, zxid, wallMs),
             SyncRequest r => new(this, new SyncResult(r.Path)),
@@ -38,7 +38,7 @@ public sealed partial record Specification
     }
 
     /// <summary>Ends a session and deletes its ephemeral znodes.</summary>
-    public Written End(SessionId session, long zxid)
+    public Written EndSession(SessionId session, long zxid)
     {
         var after = OwnedBy(session).Aggregate(this, (model, path) => model.Delete(path, zxid).After);
         return new(after with { Sessions = Sessions.Remove(session) }, DoneResult.Instance,
@@ -48,7 +48,7 @@ public sealed partial record Specification
     /// <summary>Deletes a znode without any checks.</summary>
     public Written Delete(string path, long zxid)
     {
-        var after = (this with { Znodes = Znodes.Remove(path) }).CountChildren(ParentOf(path), -1, zxid);
+        var after = (this with { Znodes = Znodes.Remove(path) }).AdjustChildCount(ParentOf(path), -1, zxid);
         return new(after, DoneResult.Instance, (WatchEventType.Deleted, path));
     }
 
@@ -58,8 +58,8 @@ public sealed partial record Specification
         var owner = r.Mode is CreateMode.Ephemeral or CreateMode.EphemeralSequential ? caller.Session.Value : 0;
         var stat = new Stat(Czxid: zxid, Mzxid: zxid, CtimeMs: wallMs, MtimeMs: wallMs, Version: 0, Cversion: 0,
             Aversion: 0, EphemeralOwner: owner, DataLength: r.Data.Span.Length, NumChildren: 0, Pzxid: zxid);
-        var znode = new Znode(r.Data, caller.Stored(r.Acl)!, stat, Creations: 0, r.Mode == CreateMode.Container);
-        return new(With(path, znode).CountChildren(ParentOf(path), +1, zxid),
+        var znode = new Znode(r.Data, caller.ResolveAcl(r.Acl)!, stat, Creations: 0, r.Mode == CreateMode.Container);
+        return new(With(path, znode).AdjustChildCount(ParentOf(path), +1, zxid),
             new CreatedResult(path, r.WantsStat ? stat : null), (WatchEventType.Created, path));
     }
 
@@ -84,7 +84,8 @@ public sealed partial record Specification
         foreach (var operation in operations)
         {
             var one = operation is CreateRequest or DeleteRequest or SetDataRequest or CheckRequest
-                ? after.Write(caller, operation, zxid, wallMs) : new(after, new ErrorResult(ErrorCode.Unimplemented));
+                ? after.Write(caller, operation, zxid, wallMs)
+                : new(after, new ErrorResult(ErrorCode.Unimplemented));
             if (one.Result is ErrorResult error)
                 return new(this, FailedMulti(results.Count, error, operations.Length - results.Count - 1));
             after = one.After;
@@ -102,7 +103,7 @@ public sealed partial record Specification
     ]);
 
     /// <summary>Updates the metadata of a znode that has gained a child (+1) or lost a child (−1).</summary>
-    private Specification CountChildren(string path, int added, long zxid)
+    private Specification AdjustChildCount(string path, int added, long zxid)
     {
         var (znode, old) = (Znodes[path], Znodes[path].Stat);
         var stat = old with { NumChildren = old.NumChildren + added, Cversion = old.Cversion + 1, Pzxid = zxid };
@@ -112,7 +113,8 @@ public sealed partial record Specification
     /// <summary>Returns the path of a new znode, including its sequence number if the client asks for one.</summary>
     private string PathOf(CreateRequest r) =>
         r.Mode is CreateMode.PersistentSequential or CreateMode.EphemeralSequential
-            ? string.Create(CultureInfo.InvariantCulture, $"{r.Path}{Find(ParentOf(r.Path))?.Creations:D10}") : r.Path;
+            ? string.Create(CultureInfo.InvariantCulture, $"{r.Path}{Find(ParentOf(r.Path))?.Creations:D10}")
+            : r.Path;
 
     private Specification With(string path, Znode znode) => this with { Znodes = Znodes.SetItem(path, znode) };
 }

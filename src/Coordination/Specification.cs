@@ -24,14 +24,14 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
 
         /// <summary>Converts an ACL from this client's request into the ACL that the server stores. Returns null if the
         /// ACL is invalid.</summary>
-        public virtual AclList? Stored(AclList acl) => acl;
+        public virtual AclList? ResolveAcl(AclList acl) => acl;
     }
 
     /// <summary>Returns a model with the znodes and the sessions of the given state.</summary>
     /// <remarks>The model omits <c>/zookeeper</c> and the znodes below it, so that an exhaustive search needs less
     /// memory.</remarks>
     public static Specification Of(ServiceState service) => new(
-        service.Tree.Nodes.Where(n => !IsOwn(n.Key))
+        service.Tree.Nodes.Where(n => !IsBuiltIn(n.Key))
             .ToImmutableSortedDictionary(n => n.Key, n => Znode.Of(n.Value), StringComparer.Ordinal),
         [.. service.Sessions.Keys]);
 
@@ -44,12 +44,12 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
 
     /// <summary>Returns whether the real service has the same znodes and sessions as this model. The comparison ignores
     /// <c>/zookeeper</c> and the znodes below it.</summary>
-    public bool Describes(ServiceState service)
+    public bool Matches(ServiceState service)
     {
         var count = 0;
         foreach (var (path, node) in service.Tree.Nodes)
         {
-            if (IsOwn(path)) continue;
+            if (IsBuiltIn(path)) continue;
             count++;
             if (Find(path) != Znode.Of(node)) return false;
         }
@@ -91,11 +91,12 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
 
     /// <inheritdoc/>
     public override string ToString() =>
-        string.Join(", ", Znodes.Where(z => z.Key != "/").Select(z => $"{z.Key} {Versioned(z.Value.Stat.Version)}"
+        string.Join(", ", Znodes.Where(z => z.Key != "/").Select(z =>
+            $"{z.Key} {VersionText(z.Value.Stat.Version)}"
             + (z.Value.Stat.EphemeralOwner == 0 ? "" : $" of {new SessionId(z.Value.Stat.EphemeralOwner)}")))
         + $" with sessions {string.Join(", ", Sessions)}";
 
-    internal static string Versioned(int version) =>
+    internal static string VersionText(int version) =>
         string.Create(System.Globalization.CultureInfo.InvariantCulture, $"v{version}");
 
     private string[] ChildrenOf(string path) =>
@@ -106,6 +107,6 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
     private static bool IsForbidden(char c) => char.IsControl(c) || char.IsSurrogate(c) || c >= '\ufff0'
         || char.GetUnicodeCategory(c) == System.Globalization.UnicodeCategory.PrivateUse;
 
-    private static bool IsOwn(string path) =>
+    private static bool IsBuiltIn(string path) =>
         path == "/zookeeper" || path.StartsWith("/zookeeper/", StringComparison.Ordinal);
 }

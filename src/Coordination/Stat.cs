@@ -17,4 +17,4 @@ namespace Reference.Coordination;
 /// is the czxid.</param>
 public readonly partial record struct Stat(
     long Czxid, long Mzxid, long CtimeMs, long MtimeMs, int Version, int Cversion, int Aversion, long EphemeralOwner,
-        int DataLength, int NumChildren, long Pzxid) : IFingerprinted;
+    int DataLength, int NumChildren, long Pzxid) : IFingerprinted;

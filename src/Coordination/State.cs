@@ -30,7 +30,7 @@ public sealed partial record ServerState : IFingerprinted
     public Watches Watches { get; init; } = Watches.None;
 
     /// <summary>The sessions whose clients have sent requests since this server's last report to the leader.</summary>
-    public ImmutableSortedSet<SessionId> Heard { get; init; } = [];
+    public ImmutableSortedSet<SessionId> TouchedSessions { get; init; } = [];
 
     /// <summary>Data that this server needs only while it leads. The value is null if this server doesn't
     /// lead.</summary>
@@ -57,14 +57,15 @@ public sealed partial record Proposal(Transaction Transaction, Applied Applied) 
 /// <param name="Proposed">The committed state with all outstanding transactions applied. The leader checks new writes
 /// against this state.</param>
 /// <param name="Outstanding">The transactions that are proposed and not delivered yet, in order.</param>
-/// <param name="Due">When each session expires if its client stays silent, on the clock of
+/// <param name="Deadlines">When each session expires if its client stays silent, on the clock of
 /// <see cref="Moment.NowMs"/>.</param>
-/// <param name="Looks">When the leader next looks at each session's deadline. The time may be too early but never too
-/// late, so the leader needn't change this set whenever it hears from a session.</param>
-/// <param name="Owners">The server to which each session's client is connected.</param>
+/// <param name="ExpiryChecks">When the leader next checks each session's deadline. A check may come before the
+/// deadline, so the leader needn't update this set whenever a deadline is extended.</param>
+/// <param name="Owners">The server at which each session was last opened or resumed. A new leader starts without
+/// entries.</param>
 public sealed partial record Leadership(
     ServiceState Proposed,
     Sequence<Proposal> Outstanding,
-    ImmutableSortedDictionary<SessionId, long> Due,
-    ImmutableSortedSet<(long AtMs, SessionId Session)> Looks,
+    ImmutableSortedDictionary<SessionId, long> Deadlines,
+    ImmutableSortedSet<(long AtMs, SessionId Session)> ExpiryChecks,
     ImmutableSortedDictionary<SessionId, ServerId> Owners) : IFingerprinted;

@@ -22,9 +22,8 @@ public sealed partial record Transaction(Header Header, Operation Operation) : I
 /// <param name="Xid">The client's number for the request.</param>
 /// <param name="WallMs">The time on the leader's clock when it checked the request. Every server uses it as ctime and
 /// mtime.</param>
-public readonly partial record struct Header(SessionId Session, ServerId Origin, ConnectionId Connection, int Xid,
-    long WallMs)
-    : IFingerprinted
+public readonly partial record struct Header(
+    SessionId Session, ServerId Origin, ConnectionId Connection, int Xid, long WallMs) : IFingerprinted
 {
     /// <inheritdoc/>
     public override string ToString() =>
@@ -123,12 +122,12 @@ public sealed partial record Multi(ImmutableArray<Operation> Operations) : Opera
 /// the client gets its responses in order.</summary>
 /// <param name="Error">The reason for the refusal.</param>
 /// <param name="At">The position of the refused operation in a multi, counted from 0. It is −1 if the request wasn't a
-/// multi.</param>
+/// multi, or if the session has ended or moved.</param>
 public sealed partial record Fail(ErrorCode Error, int At) : Operation
 {
     /// <inheritdoc/>
-    public override string ToString() => At < 0 ? $"FAIL {Error}"
-        : string.Create(CultureInfo.InvariantCulture, $"FAIL {Error} at {At}");
+    public override string ToString() =>
+        At < 0 ? $"FAIL {Error}" : string.Create(CultureInfo.InvariantCulture, $"FAIL {Error} at {At}");
 }
 
 /// <summary>An empty operation that implements a client's <c>sync</c> request. By the time a server applies this

@@ -58,7 +58,7 @@ public sealed partial class Tree : IFingerprinted
     public Node? Find(string path) => _nodes.Find(path)?.Node;
 
     /// <summary>All znodes, in the same order on every server. Each parent comes before its children.</summary>
-    public IEnumerable<KeyValuePair<string, Node>> Nodes => From("/");
+    public IEnumerable<KeyValuePair<string, Node>> Nodes => Subtree("/");
 
     /// <summary>Builds a tree from a list of znodes. In this list, each parent must come before its children.</summary>
     /// <exception cref="ArgumentException">A znode comes before its parent, or two znodes have the same
@@ -78,8 +78,8 @@ public sealed partial class Tree : IFingerprinted
                 throw new ArgumentException($"The znode {path} occurs twice.", nameof(nodes));
             size += path.Length + node.Data.Length;
             if (node.IsEphemeral)
-                ephemerals[new(node.EphemeralOwner)] = ephemerals.GetValueOrDefault(new(node.EphemeralOwner), NoPaths)
-                    .Add(path);
+                ephemerals[new(node.EphemeralOwner)] =
+                    ephemerals.GetValueOrDefault(new(node.EphemeralOwner), NoPaths).Add(path);
             if (node.IsContainer) containers.Add(path);
             if (path == "/") continue;
 
@@ -92,7 +92,7 @@ public sealed partial class Tree : IFingerprinted
         ulong hash = 0;
         foreach (var (path, node) in given)
         {
-            var entry = new Entry(path, node.Holding(children[path].ToImmutable()));
+            var entry = new Entry(path, node.WithChildren(children[path].ToImmutable()));
             all = all.With(entry);
             hash += entry.Fingerprint;
         }
@@ -102,7 +102,7 @@ public sealed partial class Tree : IFingerprinted
     /// <summary>Creates a znode and adds it to the children of its parent. Returns the new tree.</summary>
     internal Tree Create(string path, Blob data, AclList acl, long owner, long zxid, long wallMs)
     {
-        var parent = There(Paths.Parent(path));
+        var parent = GetEntry(Paths.Parent(path));
         var grown = new Entry(parent.Path, parent.Node.WithChild(Paths.Name(path), zxid));
         var created = new Entry(path, new(data, acl, zxid, zxid, zxid, wallMs, wallMs, 0, 0, 0, owner));
         if (_nodes.Find(path) is not null)
@@ -120,8 +120,8 @@ public sealed partial class Tree : IFingerprinted
     /// <summary>Deletes a znode, and returns the new tree. The znode must have no children.</summary>
     internal Tree Delete(string path, long zxid)
     {
-        var gone = There(path);
-        var parent = There(Paths.Parent(path));
+        var gone = GetEntry(path);
+        var parent = GetEntry(Paths.Parent(path));
         var shrunk = new Entry(parent.Path, parent.Node.WithoutChild(Paths.Name(path), zxid));
         return new(
             _nodes.Without(path).With(shrunk),
@@ -133,18 +133,18 @@ public sealed partial class Tree : IFingerprinted
 
     internal Tree SetData(string path, Blob data, int version, long zxid, long wallMs)
     {
-        var entry = There(path);
+        var entry = GetEntry(path);
         return Replace(entry, entry.Node.WithData(data, version, zxid, wallMs));
     }
 
     internal Tree SetAcl(string path, AclList acl, int aversion)
     {
-        var entry = There(path);
+        var entry = GetEntry(path);
         return Replace(entry, entry.Node.WithAcl(acl, aversion));
     }
 
     /// <summary>Counts all znodes below a znode.</summary>
-    public int CountBelow(string path) => path == "/" ? Count - 1 : From(path).Count() - 1;
+    public int CountBelow(string path) => path == "/" ? Count - 1 : Subtree(path).Count() - 1;
 
     /// <summary>Creates one of ZooKeeper's built-in znodes. Its zxids and timestamps are 0, because it exists before
     /// the first transaction.</summary>
@@ -152,7 +152,7 @@ public sealed partial class Tree : IFingerprinted
         new(path, new(Blob.Of([]), acl, 0, 0, 0, 0, 0, 0, 0, 0, 0));
 
     [Rule("COORD-INV-21")]
-    private Entry There(string path) => _nodes.Find(path)
+    private Entry GetEntry(string path) => _nodes.Find(path)
         ?? throw new InvalidOperationException($"a transaction needs {path}, which doesn't exist");
 
     private Tree Replace(Entry before, Node node)
@@ -179,12 +179,12 @@ public sealed partial class Tree : IFingerprinted
         return fingerprint.Value;
     }
 
-    private IEnumerable<KeyValuePair<string, Node>> From(string path)
+    private IEnumerable<KeyValuePair<string, Node>> Subtree(string path)
     {
-        var node = There(path).Node;
+        var node = GetEntry(path).Node;
         yield return new(path, node);
         foreach (var name in node.Children)
-            foreach (var below in From(Paths.Child(path, name)))
+            foreach (var below in Subtree(Paths.Child(path, name)))
                 yield return below;
     }
 }

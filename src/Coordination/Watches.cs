@@ -29,7 +29,7 @@ public sealed partial class Watches : IFingerprinted
 
     public static readonly Watches None = new(
         ImmutableDictionary.Create<string, ImmutableArray<ImmutableSortedSet<ConnectionId>>>(StringComparer.Ordinal),
-            ImmutableSortedDictionary<ConnectionId, ImmutableSortedSet<string>>.Empty, 0, 0, 0);
+        ImmutableSortedDictionary<ConnectionId, ImmutableSortedSet<string>>.Empty, 0, 0, 0);
 
     // For each path, one set of connections for each kind of watch.
     [NotInFingerprint("the hash counts each watch")]
@@ -38,7 +38,7 @@ public sealed partial class Watches : IFingerprinted
 
     private Watches(
         ImmutableDictionary<string, ImmutableArray<ImmutableSortedSet<ConnectionId>>> byPath,
-            ImmutableSortedDictionary<ConnectionId, ImmutableSortedSet<string>> byConnection,
+        ImmutableSortedDictionary<ConnectionId, ImmutableSortedSet<string>> byConnection,
         int count, int recursiveCount, ulong hash)
     {
         _byPath = byPath;
@@ -55,7 +55,6 @@ public sealed partial class Watches : IFingerprinted
     /// <summary>The number of watches.</summary>
     public int Count { get; }
 
-    /// <summary>The number of recursive watches.</summary>
     [NotInFingerprint("follows from the watches")]
     internal int RecursiveCount { get; }
 
@@ -108,7 +107,8 @@ public sealed partial class Watches : IFingerprinted
 
     /// <summary>Creates the watch events for a changed znode, and returns the remaining watches. A watch that reports
     /// only one change is removed after its event.</summary>
-    /// <remarks>Each connection gets only one event.</remarks>
+    /// <remarks>A connection gets one event for each path, even if several of its watches match. Creating or deleting a
+    /// znode also causes an event for the znode's parent.</remarks>
     [Rule("COORD-WATCH-1")]
     public Watches Fire(Change change, ImmutableArray<Effect>.Builder events)
     {
@@ -129,18 +129,18 @@ public sealed partial class Watches : IFingerprinted
     private Watches FireAt(string path, WatchEventType type, bool data, bool child,
         ImmutableArray<Effect>.Builder events)
     {
-        var whom = Of(WatchKind.Persistent, path);
-        if (data) whom = whom.Union(Of(WatchKind.Data, path));
-        if (child) whom = whom.Union(Of(WatchKind.Child, path));
+        var watchers = Of(WatchKind.Persistent, path);
+        if (data) watchers = watchers.Union(Of(WatchKind.Data, path));
+        if (child) watchers = watchers.Union(Of(WatchKind.Child, path));
         if (RecursiveCount > 0 && type != WatchEventType.ChildrenChanged)
             for (var above = path; ; above = Paths.Parent(above))
             {
-                whom = whom.Union(Of(WatchKind.Recursive, above));
+                watchers = watchers.Union(Of(WatchKind.Recursive, above));
                 if (above == "/") break;
             }
 
         var left = this;
-        foreach (var connection in whom)
+        foreach (var connection in watchers)
         {
             events.Add(new Notify(connection, type, path));
             if (data) left = left.Remove(WatchKind.Data, path, connection);

@@ -32,7 +32,7 @@ public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int 
     }
 
     /// <summary>Returns whether a file contains a saved simulation report, judging by the start of the file.</summary>
-    public static bool IsIn(string path)
+    public static bool IsReport(string path)
     {
         using var file = File.OpenText(path);
         var head = new char[HeadLength];

@@ -18,18 +18,18 @@ public sealed partial class EnsembleLoop
 
     /// <summary>When the log reaches this size in bytes, the server writes a snapshot, even if the log has few
     /// transactions.</summary>
-    private const long LargestLog = 32L << 20;
+    private const long MaxLogBytes = 32L << 20;
 
     /// <summary>A transaction that changes nothing. It stands for the empty transactions that ZAB sometimes adds to the
     /// log.</summary>
-    private static readonly Service.Transaction Nothing =
+    private static readonly Service.Transaction EmptyTransaction =
         new(new(Service.SessionId.None, default, Service.ConnectionId.None, 0, 0), new Service.Barrier());
 
     private readonly ArrayBufferWriter<byte> _encoding = new();
-    private readonly Queue<(Payload Payload, Service.Transaction Transaction, long ProposedUs)> _own = [];
-    private readonly int _snapshotDue;
+    private readonly Queue<(Payload Payload, Service.Transaction Transaction, long ProposedUs)> _ownProposals = [];
+    private readonly int _snapshotInterval;
     private int _sinceSnapshot;
-    private bool _takesSnapshot;
+    private bool _isTakingSnapshot;
     private long _snapshotBytes;
 
     private void Take(Input input)
@@ -63,7 +63,7 @@ public sealed partial class EnsembleLoop
                 Take(new Service.Delivered(e.Zxid.Value, TransactionOf(e.Txn)));
                 break;
             case SetAlarm e:
-                if (e.Alarm == Alarm.ElectionResend) TellWhyThereIsNoLeader();
+                if (e.Alarm == Alarm.ElectionResend) LogWhyThereIsNoLeader();
                 _alarms.Set(Boxed(e.Alarm), _settings.Alarms.Of(e.Alarm));
                 break;
             default:
@@ -94,14 +94,14 @@ public sealed partial class EnsembleLoop
                 _ = TakeSnapshotAsync(e.Zxid, _service.State.Committed);
                 break;
             case Activate e:
-                _nextWordAt = null;
+                _nextWarningMs = null;
                 Interlocked.Increment(ref _epochsEntered);
                 _logger.LogInformation("epoch {Epoch} is established, led by server {Leader}", e.Epoch, e.Leader);
                 Take(new Service.Activated(e.Epoch, new(e.Leader.Value), Now()));
                 break;
             case Depose e:
                 _logger.LogInformation("left the epoch: {Why}", e.Why);
-                _own.Clear();
+                _ownProposals.Clear();
                 _proposals.Clear();
                 Take(new Service.Deposed());
                 break;
@@ -139,33 +139,34 @@ public sealed partial class EnsembleLoop
         writer.Flush();
         var payload = new Payload(_encoding.WrittenSpan.ToArray());
         _proposals.Enqueue(payload);
-        _own.Enqueue((payload, transaction, _clock.NowUs));
+        _ownProposals.Enqueue((payload, transaction, _clock.NowUs));
     }
 
     /// <summary>Returns the transaction in a payload. If this server proposed the transaction and still has it in
     /// memory, the method skips decoding the payload.</summary>
     private Service.Transaction TransactionOf(Payload payload)
     {
-        if (_own.TryPeek(out var own) && ReferenceEquals(own.Payload, payload))
+        if (_ownProposals.TryPeek(out var own) && ReferenceEquals(own.Payload, payload))
         {
-            _own.Dequeue();
+            _ownProposals.Dequeue();
             _commits.Record(own.ProposedUs, _clock.NowUs);
             return own.Transaction;
         }
-        if (payload.Bytes.IsEmpty) return Nothing;
+        if (payload.Bytes.IsEmpty) return EmptyTransaction;
         var reader = new MessagePackReader(payload.Bytes);
         return TransactionCodec.Read(ref reader);
     }
 
-    private void WantSnapshot()
+    private void RequestSnapshot()
     {
-        if (_takesSnapshot || _service.State.Committed.LastZxid <= _broadcast.State.Durable.History.Base.Value) return;
+        if (_isTakingSnapshot) return;
+        if (_service.State.Committed.LastZxid <= _broadcast.State.Durable.History.Base.Value) return;
         Take(new SnapshotWanted());
     }
 
     private async Task TakeSnapshotAsync(Zxid zxid, Service.ServiceState service)
     {
-        (_takesSnapshot, _sinceSnapshot) = (true, 0);
+        (_isTakingSnapshot, _sinceSnapshot) = (true, 0);
         _logger.LogInformation("writing a snapshot: {Service}", service);
         try
         {
@@ -180,7 +181,7 @@ public sealed partial class EnsembleLoop
 
     /// <summary>Returns how many transactions this server logs before it writes another snapshot. The number differs
     /// from server to server, so that the servers don't all write snapshots at once.</summary>
-    private static int DueAfter(EnsembleSettings settings)
+    private static int SnapshotIntervalOf(EnsembleSettings settings)
     {
         var rank = settings.Servers.Keys.TakeWhile(id => id != settings.MyId).Count();
         return (int)(settings.SnapCount * (0.5 + 0.5 * (rank + 1) / settings.Servers.Count));

@@ -10,12 +10,12 @@ namespace Reference.Ensemble;
 public sealed partial class EnsembleLoop
 {
     private List<IStepObserver<NodeState, Input, Effect>> ObserversOf(PeerSettings settings, Durable durable,
-        IStepObserver<NodeState, Input, Effect>? onlooker)
+        IStepObserver<NodeState, Input, Effect>? observer)
     {
         List<IStepObserver<NodeState, Input, Effect>> observers = [];
-        if (onlooker is not null) observers.Add(onlooker);
+        if (observer is not null) observers.Add(observer);
         if (_trace is not null)
-            observers.Add(_trace.Of(TracedCores.Broadcast, settings.Self.ToString(), settings, durable));
+            observers.Add(_trace.ObserverFor(TracedCores.Broadcast, settings.Self.ToString(), settings, durable));
         if (_settings.CheckInvariants)
             observers.Add(new InvariantCheck<NodeState, Input, Effect>("broadcast", [], NodeState.StepInvariants));
         return observers;
@@ -26,10 +26,10 @@ public sealed partial class EnsembleLoop
     {
         List<IStepObserver<Service.ServerState, Service.Input, Service.Effect>> observers = [];
         if (_trace is not null)
-            observers.Add(_trace.Of(TracedCores.Service, settings.Me.ToString(), settings, service));
+            observers.Add(_trace.ObserverFor(TracedCores.Service, settings.Me.ToString(), settings, service));
         if (_settings.CheckInvariants)
-            observers.Add(new InvariantCheck<Service.ServerState, Service.Input, Service.Effect>("service", [],
-                Service.Invariants.OfSteps));
+            observers.Add(new InvariantCheck<Service.ServerState, Service.Input, Service.Effect>(
+                "service", [], Service.Invariants.OfSteps));
         return observers;
     }
 }

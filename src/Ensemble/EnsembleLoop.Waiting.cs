@@ -8,34 +8,36 @@ namespace Reference.Ensemble;
 /// <summary>This part of the event loop tells the operator why the ensemble has no leader.</summary>
 public sealed partial class EnsembleLoop
 {
-    private const int FirstWordTicks = 5, NextWordTicks = 30;
+    private const int FirstWarningTicks = 5, NextWarningTicks = 30;
 
-    private long? _nextWordAt;
+    private long? _nextWarningMs;
 
     /// <summary>Logs why the ensemble has no leader, and what the operator can do. The first message comes after 5
     /// ticks without a leader, and further messages follow every 30 ticks. The setting <c>tickTime</c> contains the
     /// length of a tick.</summary>
-    private void TellWhyThereIsNoLeader()
+    private void LogWhyThereIsNoLeader()
     {
         var now = _clock.NowMs;
-        _nextWordAt ??= now + (long)FirstWordTicks * _settings.TickTime;
-        if (now < _nextWordAt) return;
-        _nextWordAt = now + (long)NextWordTicks * _settings.TickTime;
+        _nextWarningMs ??= now + (long)FirstWarningTicks * _settings.TickTime;
+        if (now < _nextWarningMs) return;
+        _nextWarningMs = now + (long)NextWarningTicks * _settings.TickTime;
         _logger.LogWarning("there is no leader: {Servers}. {Advice}",
-            string.Join("; ", _settings.Servers.Keys.Select(id => StandingOf(_broadcast.State, new(id)))),
+            string.Join("; ", _settings.Servers.Keys.Select(id => DescribeServer(_broadcast.State, new(id)))),
             AdviceFor(_broadcast.State));
     }
 
-    private string StandingOf(NodeState s, NodeId id)
+    private string DescribeServer(NodeState s, NodeId id)
     {
         if (id.Value == _settings.MyId)
-            return $"server {id} (this one) {InWords(s.HasVote, s.Durable.AcceptedEpoch > 0)}";
+            return $"server {id} (this one) {DescribeVote(s.HasVote, s.Durable.AcceptedEpoch > 0)}";
         if (!s.Ballots.TryGetValue(id, out var ballot)) return $"server {id} doesn't respond";
-        return $"server {id} {InWords(ballot.Standing != Standing.Joining, ballot.HasAcceptedEpoch)}";
+        return $"server {id} {DescribeVote(ballot.Standing != Standing.Joining, ballot.HasAcceptedEpoch)}";
     }
 
-    private static string InWords(bool hasVote, bool hasAcceptedEpoch) => hasVote ? "has a vote" : hasAcceptedEpoch
-        ? "lost data and has no vote yet" : "has an empty data folder and no vote yet";
+    private static string DescribeVote(bool hasVote, bool hasAcceptedEpoch) =>
+        hasVote ? "has a vote"
+        : hasAcceptedEpoch ? "lost data and has no vote yet"
+        : "has an empty data folder and no vote yet";
 
     private string AdviceFor(NodeState s)
     {

@@ -14,8 +14,8 @@ namespace Reference.Ensemble;
 /// <summary>The event loop of an ensemble server. It runs two state machines, ZAB and the coordination service, and
 /// passes data between them. The loop buffers outgoing messages and log records while it handles a batch of inputs.
 /// Each batch therefore needs only one disk sync, and one network write per receiver.</summary>
-/// <remarks>The cores, the links and the fields that change belong to the loop. Other threads give the loop an item, or
-/// read <see cref="Status"/>.</remarks>
+/// <remarks>Only the loop may use the state machines, the links and the mutable fields. Other threads add items to the
+/// loop's inbox, or read <see cref="Status"/>.</remarks>
 public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDisposable
 {
     private const int Capacity = 8192;
@@ -37,17 +37,17 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     private Published _published;
 
     public EnsembleLoop(EnsembleSettings settings, Recovered recovered, IClock clock, TraceWriter? trace,
-        IStepObserver<NodeState, Input, Effect>? onlooker, ILogger logger)
+        IStepObserver<NodeState, Input, Effect>? observer, ILogger logger)
     {
         (_settings, _clock, _trace, _logger) = (settings, clock, trace, logger);
         _loop = new($"ensemble server {settings.MyId}", Capacity, Handle, Flush);
-        _alarms = new(clock, Ring);
+        _alarms = new(clock, PostAlarm);
         _candidate = new(settings.Alarms);
         _startedMs = clock.NowMs;
-        var peerSettings =
-            new PeerSettings(new(settings.MyId),
-                [.. settings.Servers.Keys.Select(id => new NodeId(id))]) { RetainedTransactions =
-                RetainedTransactions };
+        var peerSettings = new PeerSettings(new(settings.MyId), [.. settings.Servers.Keys.Select(id => new NodeId(id))])
+        {
+            RetainedTransactions = RetainedTransactions,
+        };
         var serverSettings = new Service.Settings(new(settings.MyId))
         {
             MinSessionTimeoutMs = settings.MinSessionTimeout,
@@ -57,10 +57,10 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot) : Service.ServiceState.Initial;
         var server = new Service.Server(serverSettings);
         _broadcast = new(Peer.Recover(recovered.Durable), new Peer(peerSettings).Take,
-            ObserversOf(peerSettings, recovered.Durable, onlooker));
-        _service = new(server.Begin(service), server.Take, ObserversOf(serverSettings, service));
+            ObserversOf(peerSettings, recovered.Durable, observer));
+        _service = new(server.InitialState(service), server.Take, ObserversOf(serverSettings, service));
         _sinceSnapshot = recovered.Durable.History.Entries.Count;
-        _snapshotDue = DueAfter(settings);
+        _snapshotInterval = SnapshotIntervalOf(settings);
         _published = new(_broadcast.State, _service.State, 0, 0);
     }
 
@@ -127,30 +127,31 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     /// <inheritdoc cref="IClientPortBackend.RoomAsync"/>
     /// <remarks>The method awaits, because Coyote can't rewrite a method that returns another assembly's
     /// task.</remarks>
-    public async ValueTask RoomAsync() => await _loop.Inbox.RoomAsync().ConfigureAwait(false);
+    public async ValueTask RoomAsync() => await _loop.Inbox.WaitForRoomAsync().ConfigureAwait(false);
 
     /// <inheritdoc/>
     public void Dispose() => _alarms.Dispose();
 
-    private void Ring(object alarm)
+    private void PostAlarm(object alarm)
     {
-        object input = alarm is Alarm ofBroadcast ? new AlarmRang(ofBroadcast)
-            : new Service.AlarmRang((Service.Alarm)alarm, Now());
+        object input = alarm is Alarm ofBroadcast
+            ? new AlarmFired(ofBroadcast)
+            : new Service.AlarmFired((Service.Alarm)alarm, Now());
         _loop.Inbox.Post(new(null, input));
     }
 
     private void Handle(Item item)
     {
-        switch (item.What)
+        switch (item.Event)
         {
             case Message message when IsCurrent(item.Link):
-                _candidate.Heard(item.Link!.Peer);
+                _candidate.OnReceived(item.Link!.Peer);
                 Take(new Received(item.Link.Peer, message));
                 break;
             case Service.Message message when IsCurrent(item.Link):
                 Take(new Service.Received(new(item.Link!.Peer.Value), message, Now()));
                 break;
-            case AlarmRang { Alarm: Alarm.ElectionResend } resend:
+            case AlarmFired { Alarm: Alarm.ElectionResend } resend:
                 Take(resend);
                 CloseLinkToSilentCandidate();
                 break;
@@ -167,7 +168,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
                 Forget(item.Link!, ended.Why);
                 break;
             case SnapshotWritten written:
-                (_takesSnapshot, _snapshotBytes) = (false, written.Bytes);
+                (_isTakingSnapshot, _snapshotBytes) = (false, written.Bytes);
                 Take(new SnapshotTaken(written.Zxid));
                 break;
             case TaskCompletionSource ping:
@@ -180,7 +181,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         }
 
         while (_proposals.TryDequeue(out var proposal)) Take(new Proposed(proposal));
-        if (_sinceSnapshot >= _snapshotDue || _storage.LogSize >= LargestLog) WantSnapshot();
+        if (_sinceSnapshot >= _snapshotInterval || _storage.LogSize >= MaxLogBytes) RequestSnapshot();
     }
 
     private bool IsCurrent(PeerLink? link) => link is not null && _links.GetValueOrDefault(link.Peer) == link;
@@ -226,7 +227,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
 
     /// <summary>An item in the loop's inbox, for example a message from another server or a request from a
     /// client.</summary>
-    private readonly record struct Item(PeerLink? Link, object What);
+    private readonly record struct Item(PeerLink? Link, object Event);
 
     private sealed record LinkOpened;
 
@@ -238,6 +239,6 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
 
     /// <summary>An immutable copy of the event loop's state, which any thread can read. The event loop publishes a new
     /// copy after each batch of inputs.</summary>
-    private sealed record Published(NodeState Broadcast, Service.ServerState Service, long SnapshotBytes,
-        long LogBytes);
+    private sealed record Published(
+        NodeState Broadcast, Service.ServerState Service, long SnapshotBytes, long LogBytes);
 }

@@ -13,33 +13,30 @@ namespace Reference.Ensemble;
 /// clients.</summary>
 public sealed class EnsembleServer : IDisposable
 {
-    private readonly IDisposable _claim;
+    private readonly IDisposable _folderLock;
     private readonly EnsembleStorage _storage;
     private readonly PeerPort _peers;
     private readonly ClientPort _clients;
     private readonly EnsembleLoop _loop;
     private readonly TraceWriter? _trace;
 
-    private EnsembleServer(IDisposable claim, EnsembleSettings settings, INetwork network, IDisk disk, IClock clock,
-        ILoggerFactory loggers, Onlooker? onlooker)
+    private EnsembleServer(IDisposable folderLock, EnsembleSettings settings, INetwork network, IDisk disk,
+        IClock clock, ILoggerFactory loggers, EnsembleTestHooks? hooks)
     {
-        _claim = claim;
+        _folderLock = folderLock;
         var recovered = Recovery.Run(disk, loggers.CreateLogger("storage"));
-        _trace = settings.Trace is { } path ? TraceWriter.At(path) : null;
-        _loop = new EnsembleLoop(settings, recovered, clock, _trace, onlooker?.Steps, loggers.CreateLogger("ensemble"));
+        _trace = settings.Trace is { } path ? TraceWriter.Create(path) : null;
+        _loop = new EnsembleLoop(settings, recovered, clock, _trace, hooks?.Steps, loggers.CreateLogger("ensemble"));
         _storage = new EnsembleStorage(disk, recovered, settings.SnapRetainCount, _loop.OnPersisted, clock,
             loggers.CreateLogger("storage"));
-        _peers =
-            Listening(settings.Servers[settings.MyId].Port,
-                () => new PeerPort(settings, network, clock, _loop, _loop.OnOpened, loggers.CreateLogger("peers")));
+        _peers = OpenPort(settings.Servers[settings.MyId].Port,
+            () => new PeerPort(settings, network, clock, _loop, _loop.OnOpened, loggers.CreateLogger("peers")));
         try
         {
             var portSettings = new ClientPortSettings { Ensemble = settings };
-            _clients =
-                Listening(settings.ClientAddress.Port,
-                    () =>
-                    new ClientPort(portSettings, network, clock, _loop, onlooker?.Draw
-                        ?? SecureRandom.Next, loggers.CreateLogger("clients")));
+            var nextRandom = hooks?.NextRandom ?? SecureRandom.Next;
+            _clients = OpenPort(settings.ClientAddress.Port,
+                () => new ClientPort(portSettings, network, clock, _loop, nextRandom, loggers.CreateLogger("clients")));
         }
         catch (UserError)
         {
@@ -66,19 +63,19 @@ public sealed class EnsembleServer : IDisposable
         ILoggerFactory loggers) => Open(settings, network, disk, clock, loggers, null);
 
     /// <inheritdoc cref="Open(EnsembleSettings, INetwork, IDisk, IClock, ILoggerFactory)"/>
-    /// <param name="onlooker">A checker that observes every step of the ZAB core and supplies the random numbers, so
-    /// that it can repeat a run.</param>
+    /// <param name="hooks">Lets a test observe every step of ZAB and supply the random numbers, so that the test can
+    /// repeat a run.</param>
     internal static EnsembleServer Open(EnsembleSettings settings, INetwork network, IDisk disk, IClock clock,
-        ILoggerFactory loggers, Onlooker? onlooker)
+        ILoggerFactory loggers, EnsembleTestHooks? hooks)
     {
-        var claim = DataFolder.Claim(disk, settings.MyId, settings.Servers.Keys);
+        var folderLock = DataFolder.Lock(disk, settings.MyId, settings.Servers.Keys);
         try
         {
-            return new(claim, settings, network, disk, clock, loggers, onlooker);
+            return new(folderLock, settings, network, disk, clock, loggers, hooks);
         }
         catch
         {
-            claim.Dispose();
+            folderLock.Dispose();
             throw;
         }
     }
@@ -112,10 +109,10 @@ public sealed class EnsembleServer : IDisposable
         _storage.Dispose();
         _loop.Dispose();
         _trace?.Dispose();
-        _claim.Dispose();
+        _folderLock.Dispose();
     }
 
-    private static T Listening<T>(int port, Func<T> listen)
+    private static T OpenPort<T>(int port, Func<T> listen)
     {
         try
         {
@@ -129,6 +126,7 @@ public sealed class EnsembleServer : IDisposable
 }
 
 /// <summary>Lets a test observe each step of a server and choose the server's random numbers.</summary>
-/// <param name="Steps">Observes every step of the ZAB core.</param>
-/// <param name="Draw">Returns 64 random bits.</param>
-public sealed record Onlooker(IStepObserver<Zab.NodeState, Zab.Input, Zab.Effect> Steps, Func<ulong> Draw);
+/// <param name="Steps">Observes every step of the ZAB state machine.</param>
+/// <param name="NextRandom">Returns 64 random bits.</param>
+public sealed record EnsembleTestHooks(
+    IStepObserver<Zab.NodeState, Zab.Input, Zab.Effect> Steps, Func<ulong> NextRandom);

@@ -8,16 +8,16 @@ namespace Reference.Ensemble;
 
 /// <summary>Warms up .NET's JIT compiler at server startup by simulating an election and a change of leader. Otherwise,
 /// compilation would delay the first real change of leader.</summary>
-public static class Rehearsal
+public static class JitWarmUp
 {
-    private const int MostSteps = 5_000;
+    private const int MaxSteps = 5_000;
 
     /// <summary>Warms up the JIT compiler by simulating an election and a change of leader. This takes a few tenths of
     /// a second, and doesn't affect the real server's state.</summary>
     /// <returns>The number of leaders that were established. It should be 2.</returns>
-    public static int Run() => new Play().Run();
+    public static int Run() => new Simulation().Run();
 
-    private sealed class Play
+    private sealed class Simulation
     {
         private static readonly ImmutableSortedSet<NodeId> Members = [new(1), new(2), new(3)];
 
@@ -33,19 +33,19 @@ public static class Rehearsal
             foreach (var id in Members) _inputs.Enqueue((id, new Started()));
             foreach (var id in Members)
                 foreach (var other in Members.Remove(id)) _inputs.Enqueue((id, new Connected(other)));
-            if (Established() is not { } leader) return 0;
+            if (RunUntilIdle() is not { } leader) return 0;
             foreach (var txn in (byte[][])[[1], [2], [3]]) _inputs.Enqueue((leader, new Proposed(new(txn))));
-            Established();
+            RunUntilIdle();
             _peers.Remove(leader);
             foreach (var id in _peers.Keys) _inputs.Enqueue((id, new Disconnected(leader)));
-            return Established() is null ? 1 : 2;
+            return RunUntilIdle() is null ? 1 : 2;
         }
 
         /// <summary>Runs the simulated servers until they have nothing left to do. Returns their leader, or null if
         /// they have no leader.</summary>
-        private NodeId? Established()
+        private NodeId? RunUntilIdle()
         {
-            for (var steps = 0; steps < MostSteps && _inputs.TryDequeue(out var next); steps++)
+            for (var steps = 0; steps < MaxSteps && _inputs.TryDequeue(out var next); steps++)
             {
                 if (!_peers.TryGetValue(next.To, out var peer)) continue;
                 var step = peer.Core.Take(peer.State, next.Input);
@@ -73,7 +73,7 @@ public static class Rehearsal
                     _inputs.Enqueue((self, new Connected(e.Peer)));
                     break;
                 case SetAlarm { Alarm: Alarm.ElectionSettles } e:
-                    _inputs.Enqueue((self, new AlarmRang(e.Alarm)));
+                    _inputs.Enqueue((self, new AlarmFired(e.Alarm)));
                     break;
                 case Activate e:
                     Take(self, new Service.Activated(e.Epoch, new(e.Leader.Value), default));
@@ -103,7 +103,7 @@ public static class Rehearsal
         private static (Service.Server, Service.ServerState) ServiceOf(NodeId id)
         {
             var server = new Service.Server(new(new(id.Value)));
-            return (server, server.Begin(Service.ServiceState.Initial));
+            return (server, server.InitialState(Service.ServiceState.Initial));
         }
     }
 }

@@ -8,7 +8,7 @@ namespace Reference.Hosting;
 /// <param name="listener">The port.</param>
 /// <param name="clock">The clock that measures the time between two attempts.</param>
 /// <param name="log">The log, which says what is wrong and what to do.</param>
-public sealed class Door(IListener listener, IClock clock, ILogger log)
+public sealed class Acceptor(IListener listener, IClock clock, ILogger log)
 {
     private const long RetryMs = 100, BetweenReportsMs = 60_000;
 

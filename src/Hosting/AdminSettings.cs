@@ -12,7 +12,7 @@ public static class AdminSettings
     public static IPEndPoint? Read(Properties p)
     {
         var (address, port) = (p.Text("admin.serverAddress", "127.0.0.1"), p.Int("admin.serverPort", 0, 0, 65535));
-        if (!IPAddress.TryParse(address, out var ip)) throw p.Wrong("admin.serverAddress", address, "an IP address");
+        if (!IPAddress.TryParse(address, out var ip)) throw p.Invalid("admin.serverAddress", address, "an IP address");
         return p.Bool("admin.enableServer", true) ? new(ip, port) : null;
     }
 }

@@ -2,37 +2,37 @@ namespace Reference.Hosting;
 
 /// <summary>A set of named alarms. When the time of an alarm has come, a callback runs once. If an alarm is set again,
 /// the new time replaces the old time.</summary>
-/// <remarks>Most alarms are postponed again and again, so postponing costs little: it only stores the new time. There
-/// is only one timer, for the earliest alarm. An alarm may still ring while another thread postpones it, and the cores
-/// allow for this.</remarks>
+/// <remarks>Most alarms are postponed again and again, so postponing only stores the new time. There is only one timer,
+/// for the earliest alarm. An alarm can still fire while another thread postpones it, so the state machines must
+/// tolerate an early alarm.</remarks>
 /// <param name="clock">The clock that measures the time.</param>
-/// <param name="ring">Called when an alarm rings. It must pass the alarm to an event loop.</param>
-public sealed class Alarms<TName>(IClock clock, Action<TName> ring) : IDisposable where TName : notnull
+/// <param name="fire">Called when an alarm fires. It must pass the alarm to an event loop.</param>
+public sealed class Alarms<TName>(IClock clock, Action<TName> fire) : IDisposable where TName : notnull
 {
     private readonly object _gate = new();
     private readonly Dictionary<TName, long> _due = [];
-    private readonly PriorityQueue<TName, long> _looks = new();     // when to check each alarm: in time, or earlier
+    private readonly PriorityQueue<TName, long> _checks = new();     // when to check each alarm: at or before its time
     private CancellationTokenSource? _wait;
     private long _waitsFor;
     private bool _ended;
 
-    /// <summary>Makes an alarm ring after a number of milliseconds. If the alarm was already set, the new time replaces
-    /// the old time.</summary>
+    /// <summary>Sets an alarm to fire after a number of milliseconds. If the alarm was already set, the new time
+    /// replaces the old time.</summary>
     public void Set(TName name, long ms)
     {
         var due = clock.NowMs + Math.Min(ms, long.MaxValue / 2);    // A longer delay could overflow the sum.
         lock (_gate)
         {
             if (_ended) return;
-            var isLookedAtInTime = _due.TryGetValue(name, out var before) && before <= due;
+            var isCheckedInTime = _due.TryGetValue(name, out var before) && before <= due;
             _due[name] = due;
-            if (isLookedAtInTime) return;
-            _looks.Enqueue(name, due);
+            if (isCheckedInTime) return;
+            _checks.Enqueue(name, due);
             if (_wait is null || due < _waitsFor) StartWait(due);
         }
     }
 
-    /// <summary>Cancels an alarm. If the alarm is already due, it can still ring.</summary>
+    /// <summary>Cancels an alarm. If the alarm is already due, it can still fire.</summary>
     public void Cancel(TName name)
     {
         lock (_gate) _due.Remove(name);
@@ -63,7 +63,7 @@ public sealed class Alarms<TName>(IClock clock, Action<TName> ring) : IDisposabl
     private async Task WaitAsync(long ms, CancellationTokenSource wait)
     {
         if (!await clock.TryDelay(ms, wait.Token).ConfigureAwait(false)) return;
-        foreach (var name in TakeDue(wait)) ring(name);
+        foreach (var name in TakeDue(wait)) fire(name);
     }
 
     private List<TName> TakeDue(CancellationTokenSource wait)
@@ -72,24 +72,24 @@ public sealed class Alarms<TName>(IClock clock, Action<TName> ring) : IDisposabl
         {
             if (_wait != wait) return [];
             _wait = null;
-            List<TName> rings = [];
+            List<TName> fired = [];
             var now = clock.NowMs;
-            while (_looks.TryPeek(out var name, out var look))
+            while (_checks.TryPeek(out var name, out var checkMs))
             {
                 var isSet = _due.TryGetValue(name, out var due);
-                if (isSet && look > now) break;
-                _looks.Dequeue();
+                if (isSet && checkMs > now) break;
+                _checks.Dequeue();
                 if (!isSet) continue;
                 if (due > now)
                 {
-                    _looks.Enqueue(name, due);
+                    _checks.Enqueue(name, due);
                     continue;
                 }
                 _due.Remove(name);
-                rings.Add(name);
+                fired.Add(name);
             }
-            if (_looks.TryPeek(out _, out var next)) StartWait(next);
-            return rings;
+            if (_checks.TryPeek(out _, out var next)) StartWait(next);
+            return fired;
         }
     }
 }

@@ -13,23 +13,23 @@ namespace Reference.Hosting;
 /// <param name="log">The log, which names each closed connection and the reason.</param>
 public sealed class ClientMemory(long limit, string setting, IClock clock, ILogger log)
 {
-    /// <summary>When the server is low on memory, it disconnects clients that have been inactive for this many
-    /// milliseconds.</summary>
-    private const long PatienceMs = 2000;
+    /// <summary>When memory is low, the server disconnects clients that hold memory and have stalled for this many
+    /// milliseconds. Above the memory limit, the server doesn't wait this long.</summary>
+    private const long MaxSilenceMs = 2000;
 
     /// <summary>The records in one response can take at most one quarter of the memory that is still free.</summary>
-    private const int Share = 4;
+    private const int ShareDivisor = 4;
 
     /// <summary>One quarter of the memory limit is reserved for responses to followers and for responses without
     /// records, such as metadata.</summary>
-    private const int Reserve = 4;
+    private const int ReserveDivisor = 4;
 
-    private const long BetweenLooksMs = 50;
+    private const long ReclaimIntervalMs = 50;
 
     private readonly object _gate = new();
     private readonly IClock _clock = clock;
     private readonly HashSet<Client> _clients = [];
-    private long _used, _lookedMs = long.MinValue / 2;
+    private long _used, _lastReclaimMs = long.MinValue / 2;
 
     /// <summary>The default memory limit in bytes. It is a quarter of the memory that this process can use, but at most
     /// 256 MB.</summary>
@@ -48,33 +48,33 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         return client;
     }
 
-    private int Grant(int wanted, bool replicates)
+    private int Grant(int wanted, bool isFollower)
     {
-        var left = limit - (replicates ? 0 : limit / Reserve) - Used;
-        if (left <= limit / Reserve) Reclaim(limit / 2, PatienceMs);
-        return left <= 0 ? 0 : (int)Math.Min(wanted, Math.Max(left / Share, 1));
+        var left = limit - (isFollower ? 0 : limit / ReserveDivisor) - Used;
+        if (left <= limit / ReserveDivisor) Reclaim(limit / 2, MaxSilenceMs);
+        return left <= 0 ? 0 : (int)Math.Min(wanted, Math.Max(left / ShareDivisor, 1));
     }
 
     private void Take(long bytes)
     {
-        if (Interlocked.Add(ref _used, bytes) > limit) Reclaim(limit, patienceMs: 0);
+        if (Interlocked.Add(ref _used, bytes) > limit) Reclaim(limit, minSilenceMs: 0);
     }
 
-    /// <summary>Closes clients' connections until enough memory is free. The method begins with the clients that have
-    /// been inactive for longest.</summary>
+    /// <summary>Closes connections until the used memory falls to <paramref name="target"/> bytes. Only clients that
+    /// have stalled in the middle of a request or response are closed, longest stall first.</summary>
     [Rule("LIMIT-RESPONSE-3")]
-    private void Reclaim(long aim, long patienceMs)
+    private void Reclaim(long target, long minSilenceMs)
     {
         List<Client> silent;
         var now = _clock.NowMs;
         lock (_gate)
         {
-            if (patienceMs > 0 && now - _lookedMs < BetweenLooksMs) return;
-            _lookedMs = now;
-            var unread = _clients.Where(client => client.Held > 0 && now - client.SilentSinceMs >= patienceMs);
+            if (minSilenceMs > 0 && now - _lastReclaimMs < ReclaimIntervalMs) return;
+            _lastReclaimMs = now;
+            var unread = _clients.Where(client => client.Held > 0 && now - client.SilentSinceMs >= minSilenceMs);
             silent = [.. unread.OrderBy(client => client.SilentSinceMs)];
         }
-        var excess = Used - aim;
+        var excess = Used - target;
         foreach (var client in silent)
         {
             if (excess <= 0) return;
@@ -94,13 +94,13 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
     {
         /// <summary>The largest number of bytes that the server sends in one write. Longer data is split, so that the
         /// server notices whether a slow client still reads.</summary>
-        private const int LongestWrite = 1024 * 1024;
+        private const int MaxWriteBytes = 1024 * 1024;
 
         private const long Never = long.MaxValue;
 
         private readonly ClientMemory _memory;
         private readonly IConnection _connection;
-        private long _held, _awaited, _readsSinceMs, _writesSinceMs = Never, _wroteMs;
+        private long _held, _partialFrameBytes, _readsSinceMs, _writesSinceMs = Never, _wroteMs;
         private volatile bool _isAborted;
 
         internal Client(ClientMemory memory, IConnection connection)
@@ -126,7 +126,7 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         {
             get
             {
-                var sends = Volatile.Read(ref _awaited) > 0 ? Volatile.Read(ref _readsSinceMs) : Never;
+                var sends = Volatile.Read(ref _partialFrameBytes) > 0 ? Volatile.Read(ref _readsSinceMs) : Never;
                 return Math.Min(sends, Volatile.Read(ref _writesSinceMs));
             }
         }
@@ -136,10 +136,10 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         /// <summary>Returns how many bytes of records the next response is allowed to contain. Returns 0 if no memory
         /// is left.</summary>
         /// <param name="wanted">The number of bytes that the client asks for.</param>
-        /// <param name="replicates">Whether the client is a follower. Followers may use the memory that is reserved for
+        /// <param name="isFollower">Whether the client is a follower. Followers may use the memory that is reserved for
         /// them.</param>
         [Rule("LIMIT-RESPONSE-2")]
-        public int Grant(int wanted, bool replicates) => _memory.Grant(wanted, replicates);
+        public int Grant(int wanted, bool isFollower) => _memory.Grant(wanted, isFollower);
 
         /// <summary>Counts the bytes of a new response as used memory.</summary>
         public void Take(long bytes)
@@ -150,7 +150,7 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
 
         /// <summary>Stops counting the bytes of a response as used memory. Called when the response has been sent or
         /// the connection has closed.</summary>
-        public void Give(long bytes)
+        public void Release(long bytes)
         {
             Interlocked.Add(ref _held, -bytes);
             Interlocked.Add(ref _memory._used, -bytes);
@@ -158,11 +158,11 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
 
         /// <inheritdoc/>
         [Rule("LIMIT-REQUEST-1")]
-        public void Awaits(long bytes)
+        public void SetPartialFrameBytes(long bytes)
         {
-            var more = bytes - Interlocked.Exchange(ref _awaited, bytes);
+            var more = bytes - Interlocked.Exchange(ref _partialFrameBytes, bytes);
             if (more > 0) Take(more);
-            else if (more < 0) Give(-more);
+            else if (more < 0) Release(-more);
         }
 
         /// <inheritdoc/>
@@ -180,7 +180,7 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
                 while (bytes.Length > 0)
                 {
                     Volatile.Write(ref _writesSinceMs, _memory._clock.NowMs);
-                    var next = Math.Min(bytes.Length, LongestWrite);
+                    var next = Math.Min(bytes.Length, MaxWriteBytes);
                     await _connection.WriteAsync(bytes[..next], cancellation).ConfigureAwait(false);
                     Volatile.Write(ref _wroteMs, _memory._clock.NowMs);
                     bytes = bytes[next..];
@@ -202,7 +202,7 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         /// <inheritdoc/>
         public void Dispose()
         {
-            Awaits(0);
+            SetPartialFrameBytes(0);
             lock (_memory._gate) _memory._clients.Remove(this);
             _connection.Dispose();
         }

@@ -1,7 +1,7 @@
 namespace Reference.Hosting;
 
 /// <summary>Runs a state machine and keeps its current state. Observers can see each step.</summary>
-/// <param name="initial">The core's first state.</param>
+/// <param name="initial">The state machine's first state.</param>
 /// <param name="take">The function that returns the next state and the effects of an input.</param>
 /// <param name="observers">The observers, which see each step before its effects are carried out.</param>
 public sealed class Core<TState, TInput, TEffect>(

@@ -9,7 +9,7 @@ namespace Reference.Hosting;
 /// shows how close the limit is.</remarks>
 public static partial class Descriptors
 {
-    private const int LeastReserve = 16, LargestReserve = 256, ReservedPart = 8;
+    private const int MinReserve = 16, MaxReserve = 256, ReserveDivisor = 8;
     private const int OpenFiles = 7;        // RLIMIT_NOFILE of Linux
 
     /// <summary>The advice that error messages give when the process has too few file descriptors.</summary>
@@ -24,7 +24,7 @@ public static partial class Descriptors
 
     /// <summary>Returns how many file descriptors the server keeps for its own use, if the process can open at most
     /// <c>limit</c> descriptors.</summary>
-    public static int ReserveOf(int limit) => Math.Clamp(limit / ReservedPart, LeastReserve, LargestReserve);
+    public static int ReserveOf(int limit) => Math.Clamp(limit / ReserveDivisor, MinReserve, MaxReserve);
 
     /// <summary>Returns whether a client's connection is allowed to use this file descriptor. The highest descriptors
     /// are reserved for the server itself.</summary>

@@ -4,7 +4,7 @@ namespace Reference.Hosting;
 /// the problem, and says what the operator can do.</summary>
 public sealed class DiskException : IOException
 {
-    private const string Again = "then start this process again";
+    private const string ThenRestart = "then start this process again";
     private const string OrAnother = "or configure another folder";
     private const string NothingLost = "nothing that was acknowledged is lost";
     private const string NotAFolder = "a file is where a folder must be";
@@ -31,7 +31,8 @@ public sealed class DiskException : IOException
     public static DiskException OfFolder(string path, Exception cause)
     {
         for (var above = path; above is not null; above = Path.GetDirectoryName(above))
-            if (File.Exists(above)) return new(above, NotAFolder, $"Move the file away, {Again}, {OrAnother}", cause);
+            if (File.Exists(above))
+                return new(above, NotAFolder, $"Move the file away, {ThenRestart}, {OrAnother}", cause);
         return cause is FileNotFoundException or DirectoryNotFoundException
             ? new(path, "the folder can't be made there", "Configure another folder", cause)
             : Of(path, cause);
@@ -39,32 +40,32 @@ public sealed class DiskException : IOException
 
     /// <summary>Returns whether a <see cref="DiskException"/> can explain this error to the operator. Returns false for
     /// a missing file, because the caller handles that case.</summary>
-    public static bool Explains(Exception e) =>
+    public static bool CanExplain(Exception e) =>
         e is UnauthorizedAccessException or ArgumentOutOfRangeException
         || e is IOException and not (DiskException or FileNotFoundException or DirectoryNotFoundException);
 
     private static (string What, string Remedy) Explain(Exception e) => (Errno)CodeOf(e) switch
     {
         Errno.NoSpace or Errno.WindowsDiskFull =>
-            ("the disk is full", $"Free some space, {Again}: {NothingLost}"),
+            ("the disk is full", $"Free some space, {ThenRestart}: {NothingLost}"),
         Errno.Quota =>
-            ("the disk quota is used up", $"Free some space or raise the quota, {Again}: {NothingLost}"),
+            ("the disk quota is used up", $"Free some space or raise the quota, {ThenRestart}: {NothingLost}"),
         Errno.TooLarge =>
             ("the file may not grow further",
-            $"Raise the limit (ulimit -f, or LimitFSIZE= in a systemd unit), {Again}: {NothingLost}"),
+            $"Raise the limit (ulimit -f, or LimitFSIZE= in a systemd unit), {ThenRestart}: {NothingLost}"),
         Errno.ReadOnly =>
             ("its file system is read-only",
-            $"Mount it for writing, {Again}, {OrAnother}. If nobody made it read-only, {MaybeBroken}"),
+            $"Mount it for writing, {ThenRestart}, {OrAnother}. If nobody made it read-only, {MaybeBroken}"),
         Errno.NoPermission or Errno.NotPermitted =>
             ($"user {Environment.UserName} has no permission there",
-            $"Give the folder to that user (chown), {Again}, {OrAnother}"),
+            $"Give the folder to that user (chown), {ThenRestart}, {OrAnother}"),
         Errno.ProcessFiles or Errno.SystemFiles =>
             ("too many files are open", Descriptors.Remedy),
         Errno.InputOutput =>
             ("the disk reports an input/output error", char.ToUpperInvariant(MaybeBroken[0]) + MaybeBroken[1..]),
         Errno.Exists or Errno.NotFolder =>
-            (NotAFolder, $"Move the file away, {Again}, {OrAnother}"),
-        _ => (e.Message, "Solve this problem, " + Again),
+            (NotAFolder, $"Move the file away, {ThenRestart}, {OrAnother}"),
+        _ => (e.Message, "Solve this problem, " + ThenRestart),
     };
 
     /// <summary>Returns the operating system's error code for an exception.</summary>

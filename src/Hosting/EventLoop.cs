@@ -9,13 +9,12 @@ namespace Reference.Hosting;
 /// <param name="capacity">The number of items that may wait. If the inbox is full,
 /// <see cref="MessageQueue{T}.PostAsync"/> waits for room.</param>
 /// <param name="handle">Handles one item.</param>
-/// <param name="flush">Runs after each batch. It sends all messages of a link in one write, and syncs all appended data
-/// at once.</param>
-/// <param name="borrows">Whether an idle loop handles an item on the thread that posted it.</param>
-public sealed class EventLoop<T>(string name, int capacity, Action<T> handle, Action flush, bool borrows = true)
+/// <param name="flush">Runs after each batch, for example to send the batch's messages in one write.</param>
+/// <param name="runsInline">Whether an idle loop handles an item on the thread that posted it.</param>
+public sealed class EventLoop<T>(string name, int capacity, Action<T> handle, Action flush, bool runsInline = true)
 {
     /// <summary>The items that the loop hasn't handled yet.</summary>
-    public MessageQueue<T> Inbox { get; } = new(capacity, borrows);
+    public MessageQueue<T> Inbox { get; } = new(capacity, runsInline);
 
     /// <summary>Lets a class check that its methods are called from inside this loop.</summary>
     public LoopScope Scope { get; } = new(name);
@@ -75,7 +74,7 @@ public sealed class LoopScope(string loop)
         $"only the loop of {loop} may do this. Other code must give the loop an item, or read a published snapshot");
 
     /// <summary>Marks the current thread as running inside an event loop, until this object is disposed.</summary>
-    /// <param name="outer">The loop whose item this thread handled before, or null.</param>
+    /// <param name="outer">The loop to which this thread returns afterwards, or null.</param>
     public readonly struct Section(LoopScope? outer) : IDisposable
     {
         /// <inheritdoc/>

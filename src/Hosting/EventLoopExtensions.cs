@@ -1,7 +1,7 @@
 namespace Reference.Hosting;
 
 /// <summary>Lets other threads read values that belong to an event loop.</summary>
-public static class LoopQuestions
+public static class EventLoopExtensions
 {
     /// <summary>Runs a function on the given event loop, and returns the function's result. If the loop has ended, the
     /// returned task is cancelled.</summary>

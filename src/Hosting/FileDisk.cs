@@ -30,7 +30,7 @@ public sealed class FileDisk : IDisk, IDisposable
         get
         {
             if (!OperatingSystem.IsLinux()) return true;
-            using var next = Posix.OpenAnyhow(Root);
+            using var next = Posix.OpenIgnoringLock(Root);
             return next is not null && Descriptors.IsForLogs(next.DangerousGetHandle());
         }
     }
@@ -39,7 +39,7 @@ public sealed class FileDisk : IDisk, IDisposable
     public bool Exists(string path) => File.Exists(Full(path));
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> List(string folder) => Explained(folder, full =>
+    public IReadOnlyList<string> List(string folder) => RunOnPath(folder, full =>
     {
         if (!Directory.Exists(full)) return [];
         var names = Directory.EnumerateFileSystemEntries(full).Select(entry => Path.GetFileName(entry)!).ToArray();
@@ -51,7 +51,7 @@ public sealed class FileDisk : IDisk, IDisposable
     public void CreateFolder(string folder) => MakeFolder(Full(folder));
 
     /// <inheritdoc/>
-    public IFile Open(string path, bool create) => Explained(path, full =>
+    public IFile Open(string path, bool create) => RunOnPath(path, full =>
     {
         var mode = create ? FileMode.OpenOrCreate : FileMode.Open;
         var share = FileShare.ReadWrite | FileShare.Delete;
@@ -59,28 +59,28 @@ public sealed class FileDisk : IDisk, IDisposable
     });
 
     /// <inheritdoc/>
-    public void Rename(string from, string to) => Explained(to, full => File.Move(Full(from), full, overwrite: true));
+    public void Rename(string from, string to) => RunOnPath(to, full => File.Move(Full(from), full, overwrite: true));
 
     /// <inheritdoc/>
-    public void RenameFolder(string from, string to) => Explained(to, full => Directory.Move(Full(from), full));
+    public void RenameFolder(string from, string to) => RunOnPath(to, full => Directory.Move(Full(from), full));
 
     /// <inheritdoc/>
-    public void Delete(string path) => Explained(path, full =>
+    public void Delete(string path) => RunOnPath(path, full =>
     {
         if (File.Exists(full)) File.Delete(full);
     });
 
     /// <inheritdoc/>
-    public void DeleteFolder(string folder) => Explained(folder, full =>
+    public void DeleteFolder(string folder) => RunOnPath(folder, full =>
     {
         if (Directory.Exists(full)) Directory.Delete(full, recursive: true);
     });
 
     /// <inheritdoc/>
-    public void FlushFolder(string folder) => Explained(folder, Posix.FlushFolder);
+    public void FlushFolder(string folder) => RunOnPath(folder, Posix.FlushFolder);
 
     /// <inheritdoc/>
-    public IDisposable? TryLock(string path) => Explained(path, full =>
+    public IDisposable? TryLock(string path) => RunOnPath(path, full =>
     {
         SafeFileHandle handle;
         try
@@ -100,7 +100,7 @@ public sealed class FileDisk : IDisk, IDisposable
     /// <inheritdoc/>
     public int? LockedBy(string path)
     {
-        using var handle = Posix.OpenAnyhow(Full(path));
+        using var handle = Posix.OpenIgnoringLock(Full(path));
         if (handle is null) return null;
         Span<byte> text = stackalloc byte[16];
         var length = RandomAccess.Read(handle, text, 0);
@@ -124,20 +124,20 @@ public sealed class FileDisk : IDisk, IDisposable
         }
     }
 
-    private void Explained(string path, Action<string> act) => Explained(path, full =>
+    private void RunOnPath(string path, Action<string> act) => RunOnPath(path, full =>
     {
         act(full);
         return true;
     });
 
-    private T Explained<T>(string path, Func<string, T> act)
+    private T RunOnPath<T>(string path, Func<string, T> act)
     {
         var full = Full(path);
         try
         {
             return act(full);
         }
-        catch (Exception e) when (DiskException.Explains(e))
+        catch (Exception e) when (DiskException.CanExplain(e))
         {
             throw DiskException.Of(full, e);
         }
@@ -167,7 +167,7 @@ public sealed class FileDisk : IDisk, IDisposable
                 }
                 return total;
             }
-            catch (Exception e) when (DiskException.Explains(e))
+            catch (Exception e) when (DiskException.CanExplain(e))
             {
                 throw DiskException.Of(full, e);
             }
@@ -179,7 +179,7 @@ public sealed class FileDisk : IDisk, IDisposable
             {
                 RandomAccess.Write(handle, bytes, offset);
             }
-            catch (Exception e) when (DiskException.Explains(e))
+            catch (Exception e) when (DiskException.CanExplain(e))
             {
                 throw DiskException.Of(full, e);
             }
@@ -191,7 +191,7 @@ public sealed class FileDisk : IDisk, IDisposable
             {
                 RandomAccess.Write(handle, parts, offset);
             }
-            catch (Exception e) when (DiskException.Explains(e))
+            catch (Exception e) when (DiskException.CanExplain(e))
             {
                 throw DiskException.Of(full, e);
             }
@@ -203,7 +203,7 @@ public sealed class FileDisk : IDisk, IDisposable
             {
                 RandomAccess.SetLength(handle, length);
             }
-            catch (Exception e) when (DiskException.Explains(e))
+            catch (Exception e) when (DiskException.CanExplain(e))
             {
                 throw DiskException.Of(full, e);
             }
@@ -223,7 +223,7 @@ public sealed class FileDisk : IDisk, IDisposable
             {
                 Posix.FlushData(handle);
             }
-            catch (Exception e) when (DiskException.Explains(e))
+            catch (Exception e) when (DiskException.CanExplain(e))
             {
                 throw DiskException.Of(full, e);
             }

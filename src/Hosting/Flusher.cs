@@ -4,8 +4,8 @@ namespace Reference.Hosting;
 
 /// <summary>Syncs files to disk on a separate thread, one after another. The other threads needn't wait for the
 /// disk.</summary>
-/// <remarks>The code that awaits a sync continues on this thread. This saves an idle event loop a change of
-/// threads.</remarks>
+/// <remarks>Code that awaits a sync continues on the flusher's thread. An idle event loop can therefore handle the
+/// result without a thread switch.</remarks>
 public sealed class Flusher : IDisposable
 {
     private readonly object _gate = new();
@@ -51,7 +51,7 @@ public sealed class Flusher : IDisposable
             }
             catch (Exception e) when (e is IOException or ObjectDisposedException)
             {
-                done.SetException(DiskException.Explains(e) ? DiskException.Of(path, e) : e);
+                done.SetException(DiskException.CanExplain(e) ? DiskException.Of(path, e) : e);
                 continue;
             }
             done.SetResult();

@@ -16,9 +16,9 @@ public sealed class MalformedFrameException(string reason) : IOException(reason)
 public sealed class FrameReader(IConnection connection, int maximumLength, int capacity = 16 * 1024) : IDisposable
 {
     private const int Prefix = sizeof(int);
-    private const int TrustFactor = 64, TrustBytes = 2 * 1024 * 1024;
+    private const int GrowthFactor = 64, FastGrowthBytes = 2 * 1024 * 1024;
     // a buffer that is larger than the capacity by more than this factor returns to the pool after the long frame
-    private const int Generous = 4;
+    private const int OversizeFactor = 4;
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(capacity);
     private int _start, _end;
@@ -27,7 +27,7 @@ public sealed class FrameReader(IConnection connection, int maximumLength, int c
     public ReadOnlyMemory<byte> Buffered => _buffer.AsMemory(_start, _end - _start);
 
     /// <summary>Takes the next frame from the buffer. Returns false if the frame hasn't arrived completely. The frame
-    /// stays valid until <see cref="FillAsync"/> is called.</summary>
+    /// stays valid until <see cref="FillAsync"/> or <see cref="ReadAsync"/> is called.</summary>
     /// <exception cref="MalformedFrameException">The length of the frame is negative or too great.</exception>
     public bool TryRead(out ReadOnlyMemory<byte> frame)
     {
@@ -45,16 +45,16 @@ public sealed class FrameReader(IConnection connection, int maximumLength, int c
     /// <exception cref="IOException">The connection broke.</exception>
     public async ValueTask<bool> FillAsync(int count)
     {
-        Reserve(Credible(count));
+        Reserve(GrowthLimit(count));
         while (_end - _start < count)
         {
-            if (count > capacity) connection.Awaits(_buffer.Length);
+            if (count > capacity) connection.SetPartialFrameBytes(_buffer.Length);
             var read = await connection.ReadAsync(_buffer.AsMemory(_end), default).ConfigureAwait(false);
             if (read == 0) return false;
             _end += read;
-            if (_end - _start < count) Reserve(Credible(count));
+            if (_end - _start < count) Reserve(GrowthLimit(count));
         }
-        if (count > capacity) connection.Awaits(0);
+        if (count > capacity) connection.SetPartialFrameBytes(0);
         return true;
     }
 
@@ -82,10 +82,11 @@ public sealed class FrameReader(IConnection connection, int maximumLength, int c
 
     /// <summary>Returns the size to which the buffer may grow now. This limit depends on how many bytes have actually
     /// arrived, because a client could announce a long frame and never send it.</summary>
-    private int Credible(int count)
+    private int GrowthLimit(int count)
     {
         long had = _end - _start;
-        return (int)Math.Min(count, Math.Max(capacity, Math.Max(2 * had, Math.Min(TrustFactor * had, TrustBytes))));
+        var limit = Math.Max(2 * had, Math.Min(GrowthFactor * had, FastGrowthBytes));
+        return (int)Math.Min(count, Math.Max(capacity, limit));
     }
 
     private int Length()
@@ -101,7 +102,7 @@ public sealed class FrameReader(IConnection connection, int maximumLength, int c
     {
         var waiting = _end - _start;
         if (_buffer.Length < count) Move(count);
-        else if (_buffer.Length > Generous * capacity && Math.Max(waiting, count) <= capacity) Move(capacity);
+        else if (_buffer.Length > OversizeFactor * capacity && Math.Max(waiting, count) <= capacity) Move(capacity);
         else if (_start > 0 && (waiting == 0 || _buffer.Length - _start < count)) Compact();
 
         void Move(int size)

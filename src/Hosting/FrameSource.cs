@@ -47,7 +47,7 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
     /// grows in smaller steps.</summary>
     /// <remarks>A client can announce a long frame and never send it. The buffer therefore never grows far beyond the
     /// bytes that have arrived.</remarks>
-    private const int TrustBytes = 2 * 1024 * 1024, TrustFactor = 64;
+    private const int FastGrowthBytes = 2 * 1024 * 1024, GrowthFactor = 64;
 
     private Chunk _chunk = new(ChunkBytes);
     private int _start, _end;
@@ -64,7 +64,7 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
         if (length > maximumLength)
             throw new MalformedFrameException($"a frame has {length} bytes, more than the {maximumLength} allowed");
         var isWhole = await FillAsync(Prefix + length).ConfigureAwait(false);
-        if (length > ChunkBytes) connection.Awaits(0);
+        if (length > ChunkBytes) connection.SetPartialFrameBytes(0);
         if (!isWhole) throw new MalformedFrameException($"the connection ended inside a frame of {length} bytes");
         _chunk.Hold();
         var frame = new Frame(_chunk.Bytes.AsMemory(_start + Prefix, length), _chunk);
@@ -94,17 +94,18 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
     {
         var had = _end - _start;
         if (had == 0 && !_chunk.IsShared) _start = _end = 0;
-        var trusted = Math.Max(2L * had, Math.Min((long)TrustFactor * had, TrustBytes));
-        var wanted = (int)Math.Max(Math.Min(count, trusted), ChunkBytes);
-        if (_chunk.Bytes.Length - _start >= Math.Min(count, wanted) && _end < _chunk.Bytes.Length && !Oversized(count))
-            return;
+        var growthLimit = Math.Max(2L * had, Math.Min((long)GrowthFactor * had, FastGrowthBytes));
+        var wanted = (int)Math.Max(Math.Min(count, growthLimit), ChunkBytes);
+        var hasRoom = _chunk.Bytes.Length - _start >= Math.Min(count, wanted) && _end < _chunk.Bytes.Length;
+        if (hasRoom && !IsOversized(count)) return;
         var next = new Chunk(wanted);
-        if (count > ChunkBytes) connection.Awaits(next.Bytes.Length);
+        if (count > ChunkBytes) connection.SetPartialFrameBytes(next.Bytes.Length);
         _chunk.Bytes.AsSpan(_start, had).CopyTo(next.Bytes);
         _chunk.Release();
         (_chunk, _start, _end) = (next, 0, had);
     }
 
     /// <summary>Returns whether the buffer is empty and much larger than the next frame needs.</summary>
-    private bool Oversized(int count) => count <= ChunkBytes && _end == _start && _chunk.Bytes.Length > 4 * ChunkBytes;
+    private bool IsOversized(int count) =>
+        count <= ChunkBytes && _end == _start && _chunk.Bytes.Length > 4 * ChunkBytes;
 }

@@ -17,13 +17,13 @@ public sealed class FrameWriter(IConnection connection, Action<IOException> brok
 
     private readonly object _gate = new();
     private Bytes _filling = new(), _flushed = new(), _writing = new();
-    private int _begun;
+    private int _frameStart;
     private bool _busy, _broken;
     private TaskCompletionSource? _drained;
 
     /// <summary>The number of bytes that the caller has flushed, but that the connection hasn't sent yet. The number
     /// grows if the receiver reads too slowly.</summary>
-    public long Waiting
+    public long UnsentBytes
     {
         get
         {
@@ -34,20 +34,20 @@ public sealed class FrameWriter(IConnection connection, Action<IOException> brok
     /// <summary>Begins a frame. The caller then writes the content of the frame, and calls <see cref="End"/>.</summary>
     public void Begin()
     {
-        _begun = _filling.Count;
+        _frameStart = _filling.Count;
         GetSpan(Prefix);
         Advance(Prefix);
     }
 
     /// <summary>Completes the current frame by writing its length in front of its content.</summary>
     public void End() =>
-        BinaryPrimitives.WriteInt32BigEndian(_filling.Span[_begun..], _filling.Count - _begun - Prefix);
+        BinaryPrimitives.WriteInt32BigEndian(_filling.Span[_frameStart..], _filling.Count - _frameStart - Prefix);
 
     /// <summary>Discards everything that was written since the last call of <see cref="Begin"/>.</summary>
-    public void Cancel() => _filling.Count = _begun;
+    public void Cancel() => _filling.Count = _frameStart;
 
     /// <summary>Writes bytes without a length in front of them, for example a response in plain text.</summary>
-    public void Raw(ReadOnlySpan<byte> bytes)
+    public void WriteRaw(ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(GetSpan(bytes.Length));
         Advance(bytes.Length);
@@ -134,7 +134,7 @@ public sealed class FrameWriter(IConnection connection, Action<IOException> brok
 
     private sealed class Bytes
     {
-        private const int Initial = 4 * 1024, Keep = 1024 * 1024;
+        private const int Initial = 4 * 1024, MaxRetained = 1024 * 1024;
 
         private byte[] _bytes = ArrayPool<byte>.Shared.Rent(Initial);
 
@@ -161,7 +161,7 @@ public sealed class FrameWriter(IConnection connection, Action<IOException> brok
         public void Clear()
         {
             Count = 0;
-            if (_bytes.Length > Keep) Resize(Initial);
+            if (_bytes.Length > MaxRetained) Resize(Initial);
         }
 
         private void Resize(int size)

@@ -13,7 +13,7 @@ public interface IDisk
     /// <summary>Returns whether a file with this path exists.</summary>
     bool Exists(string path);
 
-    /// <summary>Returns the names of all files and folders in a folder, in alphabetical order. The list is empty if the
+    /// <summary>Returns the names of all files and folders in a folder, in ordinal order. The list is empty if the
     /// folder doesn't exist.</summary>
     IReadOnlyList<string> List(string folder);
 

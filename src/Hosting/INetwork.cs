@@ -30,7 +30,7 @@ public interface IListener : IDisposable
 
     /// <summary>Waits for the next connection and returns it. Returns null if the port was closed.</summary>
     /// <exception cref="AcceptException">A connection couldn't be accepted. The caller may try again, as
-    /// <see cref="Door"/> does.</exception>
+    /// <see cref="Acceptor"/> does.</exception>
     Task<IConnection?> AcceptAsync(CancellationToken cancellation);
 }
 
@@ -53,7 +53,7 @@ public interface IConnection : IDisposable
     /// <summary>Reports how many bytes of memory the caller uses to buffer a partly received frame. When the frame is
     /// complete, the caller reports 0.</summary>
     /// <remarks>Only the connections of clients count this memory (<see cref="ClientMemory"/>).</remarks>
-    void Awaits(long bytes)
+    void SetPartialFrameBytes(long bytes)
     {
         // Only connections of clients count towards the limit.
     }

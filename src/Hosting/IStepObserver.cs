@@ -6,8 +6,8 @@ public interface IStepObserver<TState, TInput, TEffect>
 {
     /// <summary>Called after the state machine has processed an input. The effects, such as messages and writes, are
     /// carried out afterwards.</summary>
-    /// <param name="before">The core's state before the step.</param>
-    /// <param name="input">The input that the core took.</param>
-    /// <param name="step">The core's new state, and the effects of the step.</param>
+    /// <param name="before">The state before the step.</param>
+    /// <param name="input">The input that caused the step.</param>
+    /// <param name="step">The new state, and the effects of the step.</param>
     void Stepped(TState before, TInput input, in Step<TState, TEffect> step);
 }

@@ -5,12 +5,12 @@ namespace Reference.Hosting;
 /// <param name="clock">The clock that says when to check the memory again.</param>
 public sealed class IdleMemory(IClock clock)
 {
-    private const long LookMs = 5_000;
+    private const long CheckIntervalMs = 5_000;
     // an idle process, which only sends heartbeats, allocates less than this between two checks
     private const long IdleBytes = 4L << 20;
-    private const long WorthwhileBytes = 2L << 20;  // with less, a collection isn't worth the effort
+    private const long WorthwhileBytes = 2L << 20;  // the minimum allocation between two collections
 
-    private const long MostBytes = 512L << 20;      // to collect a larger heap would stop the process for too long
+    private const long MaxHeapBytes = 512L << 20;      // to collect a larger heap would stop the process for too long
 
     /// <summary>Checks every few seconds whether the process can return memory to the operating system. Runs until it
     /// is cancelled.</summary>
@@ -21,7 +21,7 @@ public sealed class IdleMemory(IClock clock)
         {
             var now = GC.GetTotalAllocatedBytes();
             if (now - before < IdleBytes && now - returned > Math.Max(WorthwhileBytes, live)
-                && GC.GetTotalMemory(forceFullCollection: false) < MostBytes)
+                && GC.GetTotalMemory(forceFullCollection: false) < MaxHeapBytes)
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 (returned, live) = (now, GC.GetTotalMemory(forceFullCollection: false));
@@ -29,7 +29,7 @@ public sealed class IdleMemory(IClock clock)
             before = now;
             try
             {
-                await clock.Delay(LookMs, cancellation).ConfigureAwait(false);
+                await clock.Delay(CheckIntervalMs, cancellation).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {

@@ -22,5 +22,5 @@ public sealed class InvariantCheck<TState, TInput, TEffect>(
 
 /// <summary>Reports that a running server has broken an invariant. The file spec/invariants.md describes all
 /// invariants.</summary>
-public sealed class InvariantBrokenException(string core, string claim, string input)
-    : Exception($"invariant broken in {core} by {input}: {claim}");
+public sealed class InvariantBrokenException(string core, string invariant, string input)
+    : Exception($"invariant broken in {core} by {input}: {invariant}");

@@ -2,13 +2,13 @@ namespace Reference.Hosting;
 
 /// <summary>The inbox of an event loop. Many threads can add items, and the loop takes all waiting items at
 /// once.</summary>
-/// <remarks>A loop that waits for items continues on the thread that wakes it. An idle loop therefore responds without
-/// a thread switch. A thread with several items should add all of them before it wakes the loop.</remarks>
+/// <remarks>By default, a waiting loop continues on the thread that wakes it. An idle loop therefore responds without a
+/// thread switch. A thread with several items should add all of them before it wakes the loop.</remarks>
 /// <param name="capacity">The number of items that may wait. If the queue is full, <see cref="PostAsync"/> waits for
 /// room.</param>
-/// <param name="borrows">Whether the loop continues on the thread that wakes it. Use false for a loop with long steps,
-/// which would block that thread.</param>
-public sealed class MessageQueue<T>(int capacity, bool borrows = true)
+/// <param name="runsInline">Whether the loop continues on the thread that wakes it. Use false for a loop with long
+/// steps, which would block that thread.</param>
+public sealed class MessageQueue<T>(int capacity, bool runsInline = true)
 {
     private readonly object _gate = new();
     private List<T> _waiting = [];
@@ -61,9 +61,9 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
 
     /// <summary>Waits until the queue isn't full. Call this method before you add an item that comes from outside, such
     /// as a client's request.</summary>
-    /// <remarks>Several threads may get the same room and add their items. The queue then becomes a little too long,
-    /// which does no harm.</remarks>
-    public ValueTask RoomAsync()
+    /// <remarks>This method reserves no room, so concurrent callers can together exceed the capacity a
+    /// little.</remarks>
+    public ValueTask WaitForRoomAsync()
     {
         lock (_gate)
         {
@@ -76,7 +76,7 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
     /// <summary>Waits until the queue has room, adds an item, and wakes the event loop that reads the queue.</summary>
     public async ValueTask PostAsync(T item)
     {
-        await RoomAsync().ConfigureAwait(false);
+        await WaitForRoomAsync().ConfigureAwait(false);
         Post(item);
     }
 
@@ -94,8 +94,8 @@ public sealed class MessageQueue<T>(int capacity, bool borrows = true)
                 _taken.Clear();
                 if (_waiting.Count == 0 && _closed) return null;
                 if (_waiting.Count > 0) (_taken, _waiting) = (_waiting, _taken);
-                else _taker = new(borrows ? TaskCreationOptions.None
-                    : TaskCreationOptions.RunContinuationsAsynchronously);
+                else _taker =
+                    new(runsInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
                 wait = _taker?.Task ?? Task.CompletedTask;
                 (room, _room) = (_room, null);
             }

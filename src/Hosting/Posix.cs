@@ -22,13 +22,13 @@ public static partial class Posix
     public static void FlushFolder(string folder)
     {
         if (OperatingSystem.IsWindows()) return;
-        using var handle = OpenAnyhow(folder) ?? throw Failed($"open {folder}");
+        using var handle = OpenIgnoringLock(folder) ?? throw Failed($"open {folder}");
         if (FSync(handle) != 0) throw Failed($"fsync {folder}");
     }
 
     /// <summary>Opens a file or folder for reading, even if another process has locked the file. Returns null if the
     /// file or folder can't be opened.</summary>
-    public static SafeFileHandle? OpenAnyhow(string path)
+    public static SafeFileHandle? OpenIgnoringLock(string path)
     {
         if (OperatingSystem.IsWindows()) return null;
         var descriptor = Open(path, ReadOnly | (OperatingSystem.IsLinux() ? CloseOnExec : 0));

@@ -4,8 +4,8 @@ namespace Reference.Hosting;
 
 /// <summary>A configuration file with lines of the form <c>key=value</c>, such as <c>server.properties</c> or
 /// <c>zoo.cfg</c>. Lines that begin with <c>#</c> or <c>!</c> are comments.</summary>
-/// <remarks>Each method that reads a key marks this key as known. After that, <see cref="RefuseTheRest"/> reports the
-/// unknown keys. All errors are of type <see cref="UserError"/>, and name the file, the line, the key and the
+/// <remarks>Each method that reads a key marks this key as known. After that, <see cref="RefuseUnknownKeys"/> reports
+/// the unknown keys. All errors are of type <see cref="UserError"/>, and name the file, the line, the key and the
 /// value.</remarks>
 public sealed class Properties
 {
@@ -68,18 +68,19 @@ public sealed class Properties
 
     /// <summary>Returns the value of a setting as a whole number. Throws an exception if the number is outside the
     /// given range.</summary>
-    public int Int(string key, int otherwise, int least = 0, int most = int.MaxValue) =>
-        (int)Long(key, otherwise, least, most);
+    public int Int(string key, int otherwise, int min = 0, int max = int.MaxValue) =>
+        (int)Long(key, otherwise, min, max);
 
     /// <summary>Returns the value of a setting as a whole number. Throws an exception if the number is outside the
     /// given range.</summary>
-    public long Long(string key, long otherwise, long least = 0, long most = long.MaxValue)
+    public long Long(string key, long otherwise, long min = 0, long max = long.MaxValue)
     {
         if (Value(key) is not { } value) return otherwise;
         if (long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            && number >= least && number <= most) return number;
-        var bounds = most is long.MaxValue or int.MaxValue ? $"of at least {least}" : $"from {least} to {most}";
-        throw Wrong(key, value, $"a whole number {bounds}");
+            && number >= min && number <= max)
+            return number;
+        var bounds = max is long.MaxValue or int.MaxValue ? $"of at least {min}" : $"from {min} to {max}";
+        throw Invalid(key, value, $"a whole number {bounds}");
     }
 
     /// <summary>Reads a boolean setting from the configuration. The only valid values are <c>true</c> and
@@ -89,13 +90,16 @@ public sealed class Properties
         null => otherwise,
         "true" => true,
         "false" => false,
-        var value => throw Wrong(key, value, "true or false"),
+        var value => throw Invalid(key, value, "true or false"),
     };
 
     /// <summary>Reads a setting from the configuration. The setting's value must be one of the allowed words.</summary>
-    public string OneOf(string key, string otherwise, params string[] allowed) =>
-        Value(key) is not { } value ? otherwise : allowed.Contains(value, StringComparer.Ordinal) ? value
-            : throw Wrong(key, value, "one of " + string.Join(", ", allowed));
+    public string OneOf(string key, string otherwise, params string[] allowed)
+    {
+        if (Value(key) is not { } value) return otherwise;
+        if (allowed.Contains(value, StringComparer.Ordinal)) return value;
+        throw Invalid(key, value, "one of " + string.Join(", ", allowed));
+    }
 
     /// <summary>Reads a setting whose value is a comma-separated list, and returns the items.</summary>
     public IReadOnlyList<string> List(string key, string otherwise) =>
@@ -113,20 +117,21 @@ public sealed class Properties
 
     /// <summary>Returns the error for a value that isn't allowed. The message names the file, the line, the key and the
     /// allowed values.</summary>
-    public UserError Wrong(string key, string value, string allowed) =>
+    public UserError Invalid(string key, string value, string allowed) =>
         new($"{Where(key)}: {key}={value} is refused: it must be {allowed}");
 
     /// <summary>Throws an error if the configuration contains an unknown key. A key is unknown if no part of the
     /// program has asked for its value.</summary>
-    /// <param name="withoutEffect">Keys that are allowed although they have no effect. If the file contains them, they
+    /// <param name="ignoredKeys">Keys that are allowed although they have no effect. If the file contains them, they
     /// are returned, so that the caller can warn about them.</param>
-    public IReadOnlyList<string> RefuseTheRest(IReadOnlySet<string> withoutEffect)
+    public IReadOnlyList<string> RefuseUnknownKeys(IReadOnlySet<string> ignoredKeys)
     {
         var rest = _entries.Keys.Where(key => !_known.Contains(key)).ToList();
-        foreach (var key in rest.Where(key => !withoutEffect.Contains(key)))
+        foreach (var key in rest.Where(key => !ignoredKeys.Contains(key)))
         {
-            var near = _known.Concat(withoutEffect).MinBy(known => Distance(key, known));
-            var advice = near is not null && Distance(key, near) <= 3 ? $"did you mean {near}?"
+            var near = _known.Concat(ignoredKeys).MinBy(known => Distance(key, known));
+            var advice = near is not null && Distance(key, near) <= 3
+                ? $"did you mean {near}?"
                 : "remove it or correct its name";
             throw new UserError($"{Where(key)}: unknown key {key}: {advice}");
         }
@@ -140,7 +145,8 @@ public sealed class Properties
     }
 
     private string Where(string key) => _entries.TryGetValue(key, out var entry) && entry.Line > 0
-        ? $"{_source}:{entry.Line}" : $"{_source} (--override)";
+        ? $"{_source}:{entry.Line}"
+        : $"{_source} (--override)";
 
     /// <summary>Returns the Levenshtein distance between two keys. If a key is misspelled, error messages suggest the
     /// known key with the smallest distance.</summary>

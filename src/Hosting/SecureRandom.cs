@@ -13,7 +13,8 @@ public static partial class SecureRandom
     {
         if (!OperatingSystem.IsLinux()) return RandomNumberGenerator.GetBytes(count);
         var bytes = new byte[count];
-        return GetEntropy(bytes, (nuint)count) == 0 ? bytes
+        return GetEntropy(bytes, (nuint)count) == 0
+            ? bytes
             : throw new CryptographicException($"getentropy failed: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 

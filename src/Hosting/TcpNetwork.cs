@@ -92,7 +92,7 @@ public sealed class TcpNetwork : INetwork
                 {
                     return null;
                 }
-                catch (SocketException e) when (accepted is not null || IsOfClient(e))
+                catch (SocketException e) when (accepted is not null || IsClientGone(e))
                 {
                     accepted?.Dispose();        // this client has already left, but the next one may still connect
                 }
@@ -108,7 +108,7 @@ public sealed class TcpNetwork : INetwork
             }
         }
 
-        private static bool IsOfClient(SocketException e) =>
+        private static bool IsClientGone(SocketException e) =>
             e.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset;
 
         private static string ReasonOf(SocketException e) => e.SocketErrorCode == SocketError.TooManyOpenSockets

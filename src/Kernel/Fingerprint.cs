@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Reference.Kernel;
 
 /// <summary>A value that has a hash of its content. Equal values must have equal hashes.</summary>
-/// <remarks>The build generates the method for each partial type that doesn't have it (eng/Fingerprints). Write the
-/// method by hand only if the hash must differ from a hash of all fields.</remarks>
+/// <remarks>The build generates <c>AddTo</c> for each partial type that lacks it (eng/Fingerprints). Write the method
+/// by hand only if the hash must differ from a hash of all fields.</remarks>
 public interface IFingerprinted
 {
     /// <summary>Adds all fields of this value to the fingerprint, always in the same order.</summary>

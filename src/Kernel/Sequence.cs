@@ -77,7 +77,8 @@ public sealed class Sequence<T> : IReadOnlyList<T>
         ArgumentOutOfRangeException.ThrowIfGreaterThan(count, Count);
         if (count == 0) return this;
         if (count == Count) return Empty;
-        return count < _tail.Length ? new(_root, _shift, _tail[..^count], _start, _end - count)
+        return count < _tail.Length
+            ? new(_root, _shift, _tail[..^count], _start, _end - count)
             : Copy(_start, _end - count);
     }
 

@@ -8,8 +8,8 @@ namespace Reference.Kernel;
 /// <param name="Effects">The effects, in the order in which they must be carried out.</param>
 /// <param name="Ignored">The reason why the state machine ignored the input, in words for a log. Null if the input
 /// wasn't ignored.</param>
-public readonly record struct Step<TState, TEffect>(TState State, ImmutableArray<TEffect> Effects,
-    string? Ignored = null)
+public readonly record struct Step<TState, TEffect>(
+    TState State, ImmutableArray<TEffect> Effects, string? Ignored = null)
 {
     /// <summary>Returns a copy of this step with the given effects added at the end.</summary>
     public Step<TState, TEffect> Then(params ReadOnlySpan<TEffect> effects) =>

@@ -54,13 +54,13 @@ public sealed partial class BrokerSet : IReadOnlyList<BrokerId>, IEquatable<Brok
     public BrokerSet Remove(BrokerId broker) => Contains(broker) ? new(_brokers.Remove(broker)) : this;
 
     /// <summary>Returns all brokers that are in this set, in the given set, or in both.</summary>
-    public BrokerSet Union(BrokerSet those) => those._brokers.Aggregate(this, (set, broker) => set.Add(broker));
+    public BrokerSet Union(BrokerSet other) => other._brokers.Aggregate(this, (set, broker) => set.Add(broker));
 
     /// <summary>Returns the brokers of this set that aren't in the given set.</summary>
-    public BrokerSet Except(BrokerSet those) => those._brokers.Aggregate(this, (set, broker) => set.Remove(broker));
+    public BrokerSet Except(BrokerSet other) => other._brokers.Aggregate(this, (set, broker) => set.Remove(broker));
 
     /// <summary>Returns whether the given set contains every broker of this set.</summary>
-    public bool IsSubsetOf(BrokerSet those) => _brokers.All(those.Contains);
+    public bool IsSubsetOf(BrokerSet other) => _brokers.All(other.Contains);
 
     /// <inheritdoc/>
     public bool Equals(BrokerSet? other) =>

@@ -40,7 +40,8 @@ public readonly partial record struct PartitionId(string Topic, int Partition)
 {
     /// <inheritdoc/>
     public int CompareTo(PartitionId other) =>
-        string.CompareOrdinal(Topic, other.Topic) is var byTopic && byTopic != 0 ? byTopic
+        string.CompareOrdinal(Topic, other.Topic) is var byTopic && byTopic != 0
+            ? byTopic
             : Partition.CompareTo(other.Partition);
 
     /// <inheritdoc/>
@@ -87,7 +88,7 @@ public readonly partial record struct LeaderEpoch(int Value) : IComparable<Leade
 public sealed partial record PartitionState(BrokerId Leader, LeaderEpoch LeaderEpoch, BrokerSet Isr, BrokerSet Elr,
     int ControllerEpoch, int Version) : IFingerprinted
 {
-    /// <summary>The replicas that are no longer in sync because they may have lost their latest records in a crash. The
+    /// <summary>The replicas that were in sync or eligible to lead until they may have lost unflushed records. The
     /// controller elects one of them only as a last resort.</summary>
     /// <remarks>KIP-966 has a similar field, the last known ELR. This set is empty while the partition has a
     /// leader.</remarks>

@@ -2,21 +2,21 @@ namespace Reference.Simulation;
 
 /// <summary>Describes one change to a simulated disk.</summary>
 /// <param name="Kind">The kind of the change.</param>
-/// <param name="Path">The file's name. A change of the content doesn't name it.</param>
-/// <param name="File">The number of the file, or 0 if only a name changes.</param>
+/// <param name="Path">The file's name. Empty if only the file's content changes.</param>
+/// <param name="File">The number that identifies the file, or 0 for a rename or a deletion.</param>
 /// <param name="To">The file's new name.</param>
 /// <param name="At">The offset of the written bytes, or the file's new length.</param>
 /// <param name="Bytes">The written bytes.</param>
-internal sealed record DiskChange(DiskChange.What Kind, string Path, int File, string To = "", long At = 0,
-    byte[]? Bytes = null)
+internal sealed record DiskChange(
+    DiskChange.Operation Kind, string Path, int File, string To = "", long At = 0, byte[]? Bytes = null)
 {
-    internal enum What { Create, Rename, Delete, Write, SetLength }
+    internal enum Operation { Create, Rename, Delete, Write, SetLength }
 
     /// <summary>Whether this change to the simulated disk survives a loss of power.</summary>
     public bool IsDurable { get; set; }
 
     /// <summary>Whether the change concerns a file's name, and not its content.</summary>
-    public bool IsOfName => Kind is What.Create or What.Rename or What.Delete;
+    public bool ChangesName => Kind is Operation.Create or Operation.Rename or Operation.Delete;
 }
 
 /// <summary>The files on a simulated disk, either as a running process sees them or as they would be after a power
@@ -38,25 +38,24 @@ internal sealed class DiskImage
         return copy;
     }
 
-    /// <summary>Applies a change to the files.</summary>
-    public void Make(DiskChange change)
+    public void Apply(DiskChange change)
     {
         switch (change.Kind)
         {
-            case DiskChange.What.Create:
+            case DiskChange.Operation.Create:
                 Names[change.Path] = change.File;
                 Files.TryAdd(change.File, new());
                 break;
-            case DiskChange.What.Rename:
+            case DiskChange.Operation.Rename:
                 if (Names.Remove(change.Path, out var file)) Names[change.To] = file;
                 break;
-            case DiskChange.What.Delete:
+            case DiskChange.Operation.Delete:
                 Names.Remove(change.Path);
                 break;
-            case DiskChange.What.Write:
+            case DiskChange.Operation.Write:
                 ContentOf(change.File).Write(change.At, change.Bytes!);
                 break;
-            case DiskChange.What.SetLength:
+            case DiskChange.Operation.SetLength:
                 ContentOf(change.File).SetLength(change.At);
                 break;
         }

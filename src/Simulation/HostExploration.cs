@@ -17,11 +17,11 @@ public sealed record HostReport(string World, string Strategy, long Iterations, 
 /// order of their steps.</summary>
 public static class HostExploration
 {
-    private const int LongestSchedule = 100_000;
+    private const int MaxSteps = 100_000;
 
     /// <summary>The testing tool Coyote may schedule tasks unfairly for this many steps at the start of a run. Later
     /// steps are scheduled fairly, so that the servers can recover.</summary>
-    private const int LongestUnfairness = 4_000;
+    private const int MaxUnfairSteps = 4_000;
 
     /// <summary>Whether the testing tool Coyote has rewritten the code of the servers and of this simulation. Coyote
     /// can control only rewritten code.</summary>
@@ -39,16 +39,16 @@ public static class HostExploration
         Action<HostReport> onBroken)
     {
         if (!IsRewritten)
-            throw new InvalidOperationException("Coyote hasn't rewritten these assemblies. Run the copy in the "
-                + "folder 'rewritten'.");
+            throw new InvalidOperationException(
+                "Coyote hasn't rewritten these assemblies. Run the copy in the folder 'rewritten'.");
         var clock = Stopwatch.StartNew();
         var reached = new long[EnsembleHistory.Goals.Length];
         long acknowledged = 0, runs = 0;
-        var told = 0;
+        var reported = 0;
         configuration = configuration.WithFullControl()
             .WithCollectionAccessRaceCheckingEnabled(false).WithLockAccessRaceCheckingEnabled(setup.Locks)
             .WithTraceAnalysisEnabled(false)
-            .WithMaxSchedulingSteps(LongestUnfairness, LongestSchedule);
+            .WithMaxSchedulingSteps(MaxUnfairSteps, MaxSteps);
         using var engine = TestingEngine.Create(configuration, () => HostRun.Run(setup, world =>
         {
             runs++;
@@ -57,7 +57,7 @@ public static class HostExploration
                 if ((world.Reached >> goal & 1) != 0) reached[goal]++;
         }, broken =>
         {
-            if (Interlocked.Exchange(ref told, 1) == 0)
+            if (Interlocked.Exchange(ref reported, 1) == 0)
                 onBroken(new(setup.Name, strategy, runs + 1, clock.Elapsed.TotalSeconds, 1, [], Goals(), broken, null));
         }));
         engine.Run();

@@ -5,11 +5,12 @@ namespace Reference.Simulation;
 /// <param name="Name">The name of the simulation.</param>
 /// <param name="Servers">The number of servers.</param>
 /// <param name="Writes">The number of writes that the client sends.</param>
-/// <param name="Crashes">The maximal number of killed servers. A killed server may also lose unflushed data.</param>
-/// <param name="Breaks">The maximal number of broken connections.</param>
-/// <param name="Stops">The maximal number of servers that get the order to stop.</param>
-/// <param name="EarlyRings">The maximal number of timers that expire too early.</param>
-public sealed record HostSetup(string Name, int Servers, int Writes, int Crashes, int Breaks, int Stops, int EarlyRings)
+/// <param name="Crashes">The maximum number of killed servers. A killed server may also lose unflushed data.</param>
+/// <param name="Breaks">The maximum number of broken connections.</param>
+/// <param name="Stops">The maximum number of clean shutdowns.</param>
+/// <param name="EarlyTimers">The maximum number of timers that expire too early.</param>
+public sealed record HostSetup(
+    string Name, int Servers, int Writes, int Crashes, int Breaks, int Stops, int EarlyTimers)
 {
     /// <summary>How the simulated disks behave.</summary>
     public DiskKind Disk { get; init; }
@@ -25,7 +26,7 @@ public sealed record HostSetup(string Name, int Servers, int Writes, int Crashes
 
     /// <summary>Controls how often the simulation handles an event in a separate task. With the value N, each event has
     /// a 1-in-N chance of getting its own task.</summary>
-    public int AsideOneIn { get; init; } = 1;
+    public int OwnTaskOneIn { get; init; } = 1;
 
     /// <summary>If true, the run checks an invariant that is false on purpose: "no write is ever acknowledged". The run
     /// must then report an error.</summary>
@@ -34,9 +35,12 @@ public sealed record HostSetup(string Name, int Servers, int Writes, int Crashes
     /// <summary>The settings of all simulations that run the production code of the ensemble server.</summary>
     public static ImmutableArray<HostSetup> All { get; } =
     [
-        new("hosts", Servers: 3, Writes: 6, Crashes: 2, Breaks: 1, Stops: 1, EarlyRings: 2) { AsideOneIn = 20,
-            LostDisks = 1 },
-        new("hosts-disk", Servers: 1, Writes: 9, Crashes: 3, Breaks: 1, Stops: 1, EarlyRings: 1),
-        new("hosts-locks", Servers: 1, Writes: 4, Crashes: 1, Breaks: 1, Stops: 2, EarlyRings: 1) { Locks = true },
+        new("hosts", Servers: 3, Writes: 6, Crashes: 2, Breaks: 1, Stops: 1, EarlyTimers: 2)
+        {
+            OwnTaskOneIn = 20,
+            LostDisks = 1,
+        },
+        new("hosts-disk", Servers: 1, Writes: 9, Crashes: 3, Breaks: 1, Stops: 1, EarlyTimers: 1),
+        new("hosts-locks", Servers: 1, Writes: 4, Crashes: 1, Breaks: 1, Stops: 2, EarlyTimers: 1) { Locks = true },
     ];
 }

@@ -2,33 +2,32 @@ namespace Reference.Simulation;
 
 /// <summary>Delivers events, such as network data and timeouts, to simulated processes. The testing tool Coyote chooses
 /// the order of delivery.</summary>
-/// <remarks>The code that waited for an event usually runs at once, until it waits again. Once in a while, it runs as a
-/// separate Coyote operation, whose steps mix with all other steps. Such operations find bugs in the threads of one
-/// process, but they make a run ten times as slow.</remarks>
-internal sealed class Debts(SimWorld world, int asideOneIn)
+/// <remarks>The code that awaits an event either runs at once on the caller's thread, or runs in its own task. Coyote
+/// interleaves such tasks, which reveals races within a process but makes a run ten times as slow.</remarks>
+internal sealed class PendingEvents(SimWorld world, int ownTaskOneIn)
 {
-    private readonly List<(Life Life, Action Pay)> _owed = [];
+    private readonly List<(SimProcess Process, Action Deliver)> _pending = [];
 
     /// <summary>Queues an event for later delivery to a simulated process. The event is dropped if the process dies
     /// first.</summary>
-    public void Owe(Life life, Action pay)
+    public void Post(SimProcess process, Action deliver)
     {
-        world.Stirred();
-        _owed.Add((life, pay));
+        world.CountActivity();
+        _pending.Add((process, deliver));
     }
 
     /// <summary>Drops all events that a dead process hasn't received yet.</summary>
-    public void Forget(Life life) => _owed.RemoveAll(d => d.Life == life);
+    public void Forget(SimProcess process) => _pending.RemoveAll(e => e.Process == process);
 
     /// <summary>Delivers one pending event to a simulated process. Returns false if no event is pending.</summary>
-    public bool PayOne()
+    public bool DeliverOne()
     {
-        if (_owed.Count == 0) return false;
-        var at = world.Below(_owed.Count);
-        var pay = _owed[at].Pay;
-        _owed.RemoveAt(at);
-        if (world.Chance(asideOneIn)) _ = Task.Run(pay);
-        else pay();
+        if (_pending.Count == 0) return false;
+        var at = world.Below(_pending.Count);
+        var deliver = _pending[at].Deliver;
+        _pending.RemoveAt(at);
+        if (world.Chance(ownTaskOneIn)) _ = Task.Run(deliver);
+        else deliver();
         return true;
     }
 }

@@ -4,7 +4,7 @@ namespace Reference.Simulation;
 
 /// <summary>Simulates a clock. The simulation decides when the next timer expires, and the clock then jumps to the
 /// timer's time.</summary>
-internal sealed class SimClock(Life life, long nowMs) : IClock
+internal sealed class SimClock(SimProcess process, long nowMs) : IClock
 {
     private const long UnixMs = 1_700_000_000_000;
 
@@ -25,27 +25,27 @@ internal sealed class SimClock(Life life, long nowMs) : IClock
     /// <inheritdoc/>
     public Task Delay(long ms, CancellationToken cancellation)
     {
-        life.World.Stirred();
-        if (life.IsDead) return Life.Never<bool>();
+        process.World.CountActivity();
+        if (process.IsDead) return SimProcess.Never<bool>();
         var wait = new Wait(NowMs + Math.Max(ms, 0), new());
         _waits.Add(wait);
         cancellation.Register(() =>
         {
-            if (_waits.Remove(wait)) life.World.Debts.Owe(life, () => wait.Done.SetCanceled(cancellation));
+            if (_waits.Remove(wait)) process.World.Events.Post(process, () => wait.Done.SetCanceled(cancellation));
         });
         return wait.Done.Task;
     }
 
     /// <summary>Moves the time forward without letting any timer expire.</summary>
-    public void Pass(long ms) => NowMs += ms;
+    public void Advance(long ms) => NowMs += ms;
 
     /// <summary>Moves the time forward to the next timer, and lets this timer expire.</summary>
-    public void Ring()
+    public void FireNext()
     {
         var next = _waits.MinBy(w => w.DueMs)!;
         NowMs = Math.Max(NowMs, next.DueMs);
         _waits.Remove(next);
-        life.World.Debts.Owe(life, next.Done.SetResult);
+        process.World.Events.Post(process, next.Done.SetResult);
     }
 
     private sealed record Wait(long DueMs, TaskCompletionSource Done);

@@ -25,13 +25,14 @@ public enum DiskKind
 
 /// <summary>Simulates a server's disk. After a loss of power, all flushed changes and some of the unflushed changes are
 /// still there.</summary>
-/// <remarks>Unflushed changes are lost from the end. A part of the first lost write may be there.</remarks>
+/// <remarks>If an unflushed change is lost, all later unflushed changes are lost too. The oldest lost write may be
+/// torn, so that its first bytes survive.</remarks>
 internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 {
     private const string Log = StorageNames.Folder + "/log.";
 
-    private DiskImage _kept = new();
-    private DiskImage _seen = new();
+    private DiskImage _durable = new();
+    private DiskImage _visible = new();
     private List<DiskChange> _changes = [];
     private int _lastFile;
 
@@ -40,7 +41,7 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 
     /// <summary>Returns a view of this disk for one simulated process. After the process has died, the view ignores its
     /// writes.</summary>
-    public IDisk Of(Life life) => new View(this, life);
+    public IDisk Of(SimProcess process) => new View(this, process);
 
     /// <summary>Simulates a crash of the server. Unflushed data can be lost only if the server also loses
     /// power.</summary>
@@ -51,51 +52,49 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
         var keeps = world.Below(_changes.Count(c => !c.IsDurable) + 1);
         foreach (var change in _changes)
         {
-            if (change.IsDurable || keeps-- > 0) _kept.Make(change);
-            else if (keeps == -1 && change.Kind == DiskChange.What.Write && world.Chance(2))
-                _kept.Make(change with { Bytes = change.Bytes![..world.Below(change.Bytes.Length)] });
+            if (change.IsDurable || keeps-- > 0) _durable.Apply(change);
+            else if (keeps == -1 && change.Kind == DiskChange.Operation.Write && world.Chance(2))
+                _durable.Apply(change with { Bytes = change.Bytes![..world.Below(change.Bytes.Length)] });
         }
         _changes = [];
-        _seen = _kept.Copy();
-        _kept = _kept.Copy();
+        _visible = _durable.Copy();
+        _durable = _durable.Copy();
     }
 
-    /// <summary>Deletes all data on the disk.</summary>
-    public void Empty()
+    public void Erase()
     {
         Flushes.Clear();
-        (_kept, _seen, _changes) = (new(), new(), []);
+        (_durable, _visible, _changes) = (new(), new(), []);
     }
 
-    /// <summary>Finishes a flush.</summary>
     public void Complete(PendingFlush flush)
     {
         Flushes.Remove(flush);
-        for (var i = 0; i < flush.Changes; i++) Keep(_changes[i], flush.File);
-        if (flush.Done is { } done) world.Debts.Owe(flush.By, done.SetResult);
+        for (var i = 0; i < flush.Changes; i++) MarkDurable(_changes[i], flush.File);
+        if (flush.Done is { } done) world.Events.Post(flush.By, done.SetResult);
     }
 
-    private static void Keep(DiskChange change, int file)
+    private static void MarkDurable(DiskChange change, int file)
     {
-        if (!change.IsOfName && change.File == file) change.IsDurable = true;
+        if (!change.ChangesName && change.File == file) change.IsDurable = true;
     }
 
     private void Change(DiskChange change)
     {
         _changes.Add(change);
-        _seen.Make(change);
+        _visible.Apply(change);
     }
 
     private void FlushNow(int file)
     {
-        foreach (var change in _changes) Keep(change, file);
+        foreach (var change in _changes) MarkDurable(change, file);
     }
 
-    private Task FlushAsync(Life life, int file, string path)
+    private Task FlushAsync(SimProcess process, int file, string path)
     {
         var isEarly = path.StartsWith(Log, StringComparison.Ordinal)
             && (kind == DiskKind.FlushesEarly || kind == DiskKind.LeaderFlushesEarly && world.Leads(server));
-        var flush = new PendingFlush(life, file, _changes.Count, isEarly ? null : new());
+        var flush = new PendingFlush(process, file, _changes.Count, isEarly ? null : new());
         Flushes.Add(flush);
         return flush.Done?.Task ?? Task.CompletedTask;
     }
@@ -104,47 +103,47 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 
     /// <summary>Describes an unfinished flush of one file. The flush covers only the changes that were made before it
     /// began.</summary>
-    internal sealed record PendingFlush(Life By, int File, int Changes, TaskCompletionSource? Done);
+    internal sealed record PendingFlush(SimProcess By, int File, int Changes, TaskCompletionSource? Done);
 
-    private sealed class View(SimDisk disk, Life life) : IDisk, IDisposable
+    private sealed class View(SimDisk disk, SimProcess process) : IDisk, IDisposable
     {
         public string Root => "";
 
-        public bool Exists(string path) => disk._seen.Names.ContainsKey(path);
+        public bool Exists(string path) => disk._visible.Names.ContainsKey(path);
 
         public IReadOnlyList<string> List(string folder) =>
-            [.. disk._seen.Names.Keys.Where(name => FolderOf(name) == folder).Select(name => Path.GetFileName(name))];
+            [.. disk._visible.Names.Keys.Where(n => FolderOf(n) == folder).Select(n => Path.GetFileName(n))];
 
         public void CreateFolder(string folder)
         {
-            // A folder exists if the name of a file contains it.
+            // This disk stores no folders, only the full paths of files.
         }
 
         public IFile Open(string path, bool create)
         {
-            if (!disk._seen.Names.TryGetValue(path, out var file))
+            if (!disk._visible.Names.TryGetValue(path, out var file))
             {
                 if (!create) throw new FileNotFoundException(path);
                 file = ++disk._lastFile;
-                Change(new(DiskChange.What.Create, path, file));
+                Change(new(DiskChange.Operation.Create, path, file));
             }
-            return new OpenFile(disk, life, path, file);
+            return new OpenFile(disk, process, path, file);
         }
 
-        public void Rename(string from, string to) => Change(new(DiskChange.What.Rename, from, 0, to));
+        public void Rename(string from, string to) => Change(new(DiskChange.Operation.Rename, from, 0, to));
 
         public void RenameFolder(string from, string to) =>
             throw new NotSupportedException("the ensemble renames no folder");
 
-        public void Delete(string path) => Change(new(DiskChange.What.Delete, path, 0));
+        public void Delete(string path) => Change(new(DiskChange.Operation.Delete, path, 0));
 
         public void DeleteFolder(string folder) => throw new NotSupportedException("the ensemble deletes no folder");
 
         public void FlushFolder(string folder)
         {
-            if (life.IsDead) return;
+            if (process.IsDead) return;
             foreach (var change in disk._changes)
-                if (change.IsOfName && FolderOf(change.Path) == folder) change.IsDurable = true;
+                if (change.ChangesName && FolderOf(change.Path) == folder) change.IsDurable = true;
         }
 
         public IDisposable? TryLock(string path) => this;
@@ -158,26 +157,26 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 
         private void Change(DiskChange change)
         {
-            if (!life.IsDead) disk.Change(change);
+            if (!process.IsDead) disk.Change(change);
         }
     }
 
-    private sealed class OpenFile(SimDisk disk, Life life, string path, int file) : IFile
+    private sealed class OpenFile(SimDisk disk, SimProcess process, string path, int file) : IFile
     {
         public string Path => path;
 
-        public long Length => disk._seen.Files[file].Length;
+        public long Length => disk._visible.Files[file].Length;
 
         public long ModifiedMs => throw new NotSupportedException("the ensemble doesn't ask how old a file is");
 
-        public int Read(long offset, Span<byte> buffer) => disk._seen.Files[file].Read(offset, buffer);
+        public int Read(long offset, Span<byte> buffer) => disk._visible.Files[file].Read(offset, buffer);
 
         public void Write(long offset, ReadOnlySpan<byte> bytes)
         {
-            if (life.IsDead) return;
-            life.World.Stirred();
-            if (disk.Loses(bytes)) return;
-            disk.Change(new(DiskChange.What.Write, "", file, At: offset, Bytes: bytes.ToArray()));
+            if (process.IsDead) return;
+            process.World.CountActivity();
+            if (disk.Discards(bytes)) return;
+            disk.Change(new(DiskChange.Operation.Write, "", file, At: offset, Bytes: bytes.ToArray()));
         }
 
         public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> parts)
@@ -191,7 +190,7 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 
         public void SetLength(long length)
         {
-            if (!life.IsDead) disk.Change(new(DiskChange.What.SetLength, "", file, At: length));
+            if (!process.IsDead) disk.Change(new(DiskChange.Operation.SetLength, "", file, At: length));
         }
 
         public void Preallocate(long length)
@@ -204,13 +203,13 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 
         public void Flush()
         {
-            if (!life.IsDead) disk.FlushNow(file);
+            if (!process.IsDead) disk.FlushNow(file);
         }
 
         public Task FlushAsync()
         {
-            life.World.Stirred();
-            return life.IsDead ? Life.Never<bool>() : disk.FlushAsync(life, file, path);
+            process.World.CountActivity();
+            return process.IsDead ? SimProcess.Never<bool>() : disk.FlushAsync(process, file, path);
         }
 
         public void Dispose()
@@ -221,6 +220,6 @@ internal sealed class SimDisk(SimWorld world, int server, DiskKind kind)
 
     /// <summary>Returns whether this simulated disk discards the given write. Only the faulty disk kind
     /// <c>ForgetsTruncation</c> does so, and only for writes that start with a <c>Truncate</c> log record.</summary>
-    private bool Loses(ReadOnlySpan<byte> bytes) => kind == DiskKind.ForgetsTruncation && bytes.Length >= 32
+    private bool Discards(ReadOnlySpan<byte> bytes) => kind == DiskKind.ForgetsTruncation && bytes.Length >= 32
         && bytes[27] == (byte)LogRecordKind.Truncate && bytes[24..27].IndexOfAnyExcept((byte)0) < 0;
 }

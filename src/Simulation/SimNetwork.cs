@@ -15,20 +15,21 @@ internal sealed class SimNetwork(SimWorld world)
     public List<SlowWrite> SlowWrites { get; } = [];
 
     /// <summary>The open connections. The list contains only one end of each connection.</summary>
-    public IReadOnlyList<Connection> Standing => [.. _connections.Where(c => !c.IsOver && c.Life.Id < c.Other.Life.Id)];
+    public IReadOnlyList<Connection> OpenConnections =>
+        [.. _connections.Where(c => !c.IsClosed && c.Process.Id < c.Other.Process.Id)];
 
     /// <summary>Returns the network for one process. A dead process can't use the network any more.</summary>
-    public INetwork Of(Life life) => new Port(this, life);
+    public INetwork Of(SimProcess process) => new Adapter(this, process);
 
     /// <summary>Closes the ports and connections of a dead process.</summary>
-    public void Kill(Life life)
+    public void Kill(SimProcess process)
     {
-        foreach (var (port, _) in _listeners.Where(l => l.Value.Life == life).ToArray()) _listeners.Remove(port);
-        SlowWrites.RemoveAll(w => w.By.Life == life);
-        world.Debts.Forget(life);
-        foreach (var connection in _connections.Where(c => c.Life == life).ToArray())
+        foreach (var (port, _) in _listeners.Where(l => l.Value.Process == process).ToArray()) _listeners.Remove(port);
+        SlowWrites.RemoveAll(w => w.By.Process == process);
+        world.Events.Forget(process);
+        foreach (var connection in _connections.Where(c => c.Process == process).ToArray())
             connection.Other.Break(world.Chance(2));
-        Forget();
+        RemoveClosed();
     }
 
     /// <summary>Completes a delayed network write. The bytes are taken from the sender's buffer only now, so that tests
@@ -36,8 +37,8 @@ internal sealed class SimNetwork(SimWorld world)
     public void Complete(SlowWrite write)
     {
         SlowWrites.Remove(write);
-        var isTaken = !write.By.IsOver && write.By.Other.Take(write.Bytes);
-        Owe(write.By.Life, () =>
+        var isTaken = !write.By.IsClosed && write.By.Other.Take(write.Bytes);
+        Post(write.By.Process, () =>
         {
             if (isTaken) write.Done.SetResult();
             else write.Done.SetException(new IOException("the connection broke"));
@@ -49,24 +50,25 @@ internal sealed class SimNetwork(SimWorld world)
     {
         connection.Break(world.Chance(2));
         connection.Other.Break(world.Chance(2));
-        Forget();
+        RemoveClosed();
     }
 
-    private void Forget() => _connections.RemoveAll(c => c.IsOver && c.Other.IsOver);
+    private void RemoveClosed() => _connections.RemoveAll(c => c.IsClosed && c.Other.IsClosed);
 
-    private IListener Listen(Life life, IPEndPoint endpoint)
+    private IListener Listen(SimProcess process, IPEndPoint endpoint)
     {
         if (_listeners.ContainsKey(endpoint.Port)) throw new AddressInUseException(endpoint);
-        var listener = new Listener(this, life, endpoint);
+        var listener = new Listener(this, process, endpoint);
         _listeners.Add(endpoint.Port, listener);
         return listener;
     }
 
-    private Connection? Connect(Life life, int port)
+    private Connection? Connect(SimProcess process, int port)
     {
         if (!_listeners.TryGetValue(port, out var listener)) return null;
         var remote = new IPEndPoint(IPAddress.Loopback, ++_accepted);
-        var (near, far) = (new Connection(this, life, listener.Local), new Connection(this, listener.Life, remote));
+        var near = new Connection(this, process, listener.Local);
+        var far = new Connection(this, listener.Process, remote);
         (near.Other, far.Other) = (far, near);
         _connections.Add(near);
         _connections.Add(far);
@@ -74,32 +76,32 @@ internal sealed class SimNetwork(SimWorld world)
         return near;
     }
 
-    private sealed class Port(SimNetwork network, Life life) : INetwork
+    private sealed class Adapter(SimNetwork network, SimProcess process) : INetwork
     {
-        public IListener Listen(IPEndPoint endpoint) => network.Listen(life, endpoint);
+        public IListener Listen(IPEndPoint endpoint) => network.Listen(process, endpoint);
 
         public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation)
         {
-            network.Stir();
-            if (life.IsDead) return Life.Never<IConnection>();
+            network.CountActivity();
+            if (process.IsDead) return SimProcess.Never<IConnection>();
             var done = new TaskCompletionSource<IConnection>();
-            network.Owe(life, () =>
+            network.Post(process, () =>
             {
                 if (cancellation.IsCancellationRequested) done.SetCanceled(cancellation);
-                else if (network.Connect(life, port) is { } connection) done.SetResult(connection);
+                else if (network.Connect(process, port) is { } connection) done.SetResult(connection);
                 else done.SetException(new IOException($"the connection to port {port} is refused"));
             });
             return done.Task;
         }
     }
 
-    private sealed class Listener(SimNetwork network, Life life, IPEndPoint local) : IListener
+    private sealed class Listener(SimNetwork network, SimProcess process, IPEndPoint local) : IListener
     {
         private readonly Queue<Connection> _waiting = [];
-        private TaskCompletionSource? _taker;
+        private TaskCompletionSource? _acceptor;
         private bool _disposed;
 
-        public Life Life { get; } = life;
+        public SimProcess Process { get; } = process;
 
         public IPEndPoint Local { get; } = local;
 
@@ -107,12 +109,12 @@ internal sealed class SimNetwork(SimWorld world)
         {
             while (true)
             {
-                network.Stir();
-                if (Life.IsDead) return await Life.Never<IConnection>();
+                network.CountActivity();
+                if (Process.IsDead) return await SimProcess.Never<IConnection>();
                 if (_disposed) return null;
                 if (_waiting.TryDequeue(out var connection)) return connection;
-                _taker = new();
-                await _taker.Task;
+                _acceptor = new();
+                await _acceptor.Task;
             }
         }
 
@@ -125,7 +127,7 @@ internal sealed class SimNetwork(SimWorld world)
         public void Dispose()
         {
             _disposed = true;
-            if (Life.IsDead) return;        // the server's next process may use the port already
+            if (Process.IsDead) return;        // the server's next process may use the port already
             network._listeners.Remove(Local.Port);
             while (_waiting.TryDequeue(out var connection)) connection.Abort();
             Wake();
@@ -133,42 +135,42 @@ internal sealed class SimNetwork(SimWorld world)
 
         private void Wake()
         {
-            var taker = _taker;
-            _taker = null;
-            if (taker is not null) network.Owe(Life, taker.SetResult);
+            var acceptor = _acceptor;
+            _acceptor = null;
+            if (acceptor is not null) network.Post(Process, acceptor.SetResult);
         }
     }
 
-    private void Stir() => world.Stirred();
+    private void CountActivity() => world.CountActivity();
 
-    private void Owe(Life life, Action pay) => world.Debts.Owe(life, pay);
+    private void Post(SimProcess process, Action deliver) => world.Events.Post(process, deliver);
 
     /// <summary>Describes an unfinished write.</summary>
     internal sealed record SlowWrite(Connection By, ReadOnlyMemory<byte> Bytes, TaskCompletionSource Done);
 
     /// <summary>Simulates one end of a connection.</summary>
-    internal sealed class Connection(SimNetwork network, Life life, IPEndPoint remote) : IConnection
+    internal sealed class Connection(SimNetwork network, SimProcess process, IPEndPoint remote) : IConnection
     {
         private const int SlowOneIn = 6;
 
         private readonly Queue<byte> _arrived = [];
         private (Memory<byte> Buffer, TaskCompletionSource<int> Done)? _reader;
         private bool _ended;            // the other end sends nothing more
-        private bool _isToHear;         // the reader's event is on its way
+        private bool _isWakePosted;     // an event that completes the pending read is already queued
 
-        public Life Life { get; } = life;
+        public SimProcess Process { get; } = process;
 
         public Connection Other { get; set; } = null!;
 
-        public bool IsOver { get; private set; }
+        public bool IsClosed { get; private set; }
 
         public IPEndPoint Remote { get; } = remote;
 
         public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
         {
-            network.Stir();
-            if (Life.IsDead) return new(Life.Never<int>());
-            if (IsOver) return new(Task.FromException<int>(new IOException("the connection broke")));
+            network.CountActivity();
+            if (Process.IsDead) return new(SimProcess.Never<int>());
+            if (IsClosed) return new(Task.FromException<int>(new IOException("the connection broke")));
             if (_arrived.Count > 0 || _ended) return new(Read(buffer.Span));
             _reader = (buffer, new());
             return new(_reader.Value.Done.Task);
@@ -176,15 +178,16 @@ internal sealed class SimNetwork(SimWorld world)
 
         public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
         {
-            network.Stir();
-            if (Life.IsDead) return new(Life.Never<bool>());
-            if (!IsOver && network.Chance(SlowOneIn))
+            network.CountActivity();
+            if (Process.IsDead) return new(SimProcess.Never<bool>());
+            if (!IsClosed && network.Chance(SlowOneIn))
             {
                 var slow = new SlowWrite(this, bytes, new());
                 network.SlowWrites.Add(slow);
                 return new(slow.Done.Task);
             }
-            return !IsOver && Other.Take(bytes) ? ValueTask.CompletedTask
+            return !IsClosed && Other.Take(bytes)
+                ? ValueTask.CompletedTask
                 : new(Task.FromException(new IOException("the connection broke")));
         }
 
@@ -192,7 +195,7 @@ internal sealed class SimNetwork(SimWorld world)
         /// broken.</summary>
         public bool Take(ReadOnlyMemory<byte> bytes)
         {
-            if (IsOver) return false;
+            if (IsClosed) return false;
             foreach (var b in bytes.Span) _arrived.Enqueue(b);
             Wake();
             return true;
@@ -201,20 +204,20 @@ internal sealed class SimNetwork(SimWorld world)
         /// <summary>Breaks this end of the connection.</summary>
         public void Break(bool losesWhatArrived)
         {
-            if (losesWhatArrived) IsOver = true;
+            if (losesWhatArrived) IsClosed = true;
             else _ended = true;
             Wake();
         }
 
         public void Abort()
         {
-            if (Life.IsDead || IsOver) return;
-            IsOver = true;
+            if (Process.IsDead || IsClosed) return;
+            IsClosed = true;
             foreach (var write in network.SlowWrites.Where(w => w.By == this).ToArray()) network.Complete(write);
             Other._ended = true;
             Wake();
             Other.Wake();
-            network.Forget();
+            network.RemoveClosed();
         }
 
         public void Dispose() => Abort();
@@ -228,16 +231,16 @@ internal sealed class SimNetwork(SimWorld world)
 
         private void Wake()
         {
-            if (_reader is null || _isToHear || !IsOver && _arrived.Count == 0 && !_ended) return;
-            _isToHear = true;
-            network.Owe(Life, Answer);
+            if (_reader is null || _isWakePosted || !IsClosed && _arrived.Count == 0 && !_ended) return;
+            _isWakePosted = true;
+            network.Post(Process, Answer);
         }
 
         private void Answer()
         {
             var (buffer, done) = _reader!.Value;
-            (_reader, _isToHear) = (null, false);
-            if (IsOver) done.SetException(new IOException("the connection broke"));
+            (_reader, _isWakePosted) = (null, false);
+            if (IsClosed) done.SetException(new IOException("the connection broke"));
             else done.SetResult(Read(buffer.Span));
         }
     }

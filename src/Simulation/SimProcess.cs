@@ -2,7 +2,7 @@ namespace Reference.Simulation;
 
 /// <summary>Simulates one process, from its start until it ends or is killed. The code of a dead process can continue
 /// to run, but has no effect.</summary>
-internal sealed class Life(int id, SimWorld world)
+internal sealed class SimProcess(int id, SimWorld world)
 {
     /// <summary>The id of the server or client that this process runs.</summary>
     public int Id { get; } = id;

@@ -19,7 +19,7 @@ internal sealed class SimServer(SimWorld world, int id, DiskKind disk)
     public SimDisk Disk { get; } = new(world, id, disk);
 
     /// <summary>The server's running process, or null while the server is down.</summary>
-    public Life? Life { get; private set; }
+    public SimProcess? Process { get; private set; }
 
     public SimClock? Clock { get; private set; }
 
@@ -28,18 +28,18 @@ internal sealed class SimServer(SimWorld world, int id, DiskKind disk)
 
     /// <summary>The znodes and sessions that clients of the server see, or null while the server serves no
     /// clients.</summary>
-    public Coordination.ServiceState? Serves => _server is { Status: { IsServing: true } status }
-        ? status.Service : null;
+    public Coordination.ServiceState? Service =>
+        _server is { Status: { IsServing: true } status } ? status.Service : null;
 
     /// <summary>Starts a new process with the data on the server's disk.</summary>
     public void Start()
     {
-        var life = new Life(Id, world);
-        Clock = new(life, Clock?.NowMs ?? 0);
-        _server = EnsembleServer.Open(Settings(), world.Network.Of(life), Disk.Of(life), Clock,
-            NullLoggerFactory.Instance, new(new Observed(world, life), world.Draw));
-        (Life, IsStopping) = (life, false);
-        _ = RunAsync(life, _server);
+        var process = new SimProcess(Id, world);
+        Clock = new(process, Clock?.NowMs ?? 0);
+        _server = EnsembleServer.Open(Settings(), world.Network.Of(process), Disk.Of(process), Clock,
+            NullLoggerFactory.Instance, new(new StepObserver(world, process), world.NextRandom));
+        (Process, IsStopping) = (process, false);
+        _ = RunAsync(process, _server);
     }
 
     /// <summary>Whether the running process began with an empty disk, because the old disk was lost.</summary>
@@ -49,38 +49,38 @@ internal sealed class SimServer(SimWorld world, int id, DiskKind disk)
     public void LoseDisk()
     {
         Kill(losesPower: true);
-        Disk.Empty();
+        Disk.Erase();
         HasLostItsDisk = true;
     }
 
     public void Kill(bool losesPower)
     {
-        Life!.IsDead = true;
-        world.Network.Kill(Life);
+        Process!.IsDead = true;
+        world.Network.Kill(Process);
         Disk.Crash(losesPower);
         HasLostItsDisk = false;
-        Life = null;
+        Process = null;
         _server = null;
     }
 
-    /// <summary>Orders the server to stop.</summary>
+    /// <summary>Asks the server to shut down cleanly.</summary>
     public void Stop()
     {
         IsStopping = true;
         _server!.Stop();
     }
 
-    private async Task RunAsync(Life life, EnsembleServer server)
+    private async Task RunAsync(SimProcess process, EnsembleServer server)
     {
         await server.RunAsync();
-        if (life.IsDead) return;
-        world.Claim(IsStopping, "HOST-END", "a server ends only after an order to stop",
+        if (process.IsDead) return;
+        world.Assert(IsStopping, "HOST-END", "a server ends only after an order to stop",
             $"server {Id} ended by itself");
         server.Dispose();
-        Life = null;
+        Process = null;
         _server = null;
-        life.IsDead = true;
-        world.Network.Kill(life);
+        process.IsDead = true;
+        world.Network.Kill(process);
         Disk.Crash(losesPower: false);
         HasLostItsDisk = false;
     }
@@ -99,11 +99,12 @@ internal sealed class SimServer(SimWorld world, int id, DiskKind disk)
     };
 
     /// <summary>Reports each step of a running process to the simulation, which checks the step.</summary>
-    private sealed class Observed(SimWorld world, Life life) : IStepObserver<NodeState, Input, Effect>
+    private sealed class StepObserver(SimWorld world, SimProcess process) : IStepObserver<NodeState, Input, Effect>
     {
         public void Stepped(NodeState before, Input input, in Step<NodeState, Effect> step)
         {
-            if (!life.IsDead) world.Stepped(new(life.Id), before, input, new(step.State, step.Effects, step.Ignored));
+            if (process.IsDead) return;
+            world.Stepped(new(process.Id), before, input, new(step.State, step.Effects, step.Ignored));
         }
     }
 }

@@ -9,13 +9,13 @@ namespace Reference.Simulation;
 /// after each step of a server.</summary>
 internal sealed class SimWorld
 {
-    private const int LongestStory = 200;
+    private const int MaxLogLength = 200;
 
     private readonly Chooser _choices = Chooser.Create();
     private readonly HostSetup _setup;
     private readonly Dictionary<NodeId, NodeState> _states = [];
     private readonly List<(string Path, long Zxid)> _acknowledged = [];
-    private readonly Queue<(NodeId? Node, object What)> _story = [];
+    private readonly Queue<(NodeId? Node, object What)> _log = [];
     private ulong _drawn;
     private EnsembleHistory _ensemble;
 
@@ -27,7 +27,7 @@ internal sealed class SimWorld
     {
         (_setup, _onBroken) = (setup, onBroken);
         Network = new(this);
-        Debts = new(this, setup.AsideOneIn);
+        Events = new(this, setup.OwnTaskOneIn);
         SnapCount = Chance(3) ? 4 : 1000;
         All = [.. Enumerable.Range(1, setup.Servers).Select(id => new SimServer(this, id, setup.Disk))];
         _ensemble = EnsembleHistory.New([.. All.Select(s => new NodeId(s.Id))]);
@@ -42,11 +42,11 @@ internal sealed class SimWorld
 
     public SimNetwork Network { get; }
 
-    public Debts Debts { get; }
+    public PendingEvents Events { get; }
 
-    /// <summary>Counts the operations that processes start on the simulated network, disks and clocks. If this number
-    /// stops growing, all processes are waiting.</summary>
-    public long Stirs { get; private set; }
+    /// <summary>Counts the servers' steps, and the operations on the simulated network, disks and clocks. If this
+    /// number stops growing, all processes are waiting.</summary>
+    public long Activity { get; private set; }
 
     /// <summary>The writes that were acknowledged to the client.</summary>
     public IReadOnlyList<(string Path, long Zxid)> Acknowledgements => _acknowledged;
@@ -61,9 +61,7 @@ internal sealed class SimWorld
     /// <summary>Returns the port on which a server accepts connections from clients.</summary>
     public static int ClientPortOf(int id) => 2000 + id;
 
-    /// <summary>Increments the counter of started operations. The counter covers the simulated network, disks and
-    /// clocks.</summary>
-    public void Stirred() => Stirs++;
+    public void CountActivity() => Activity++;
 
     /// <summary>Returns a number from 0 to <paramref name="bound"/> − 1. The testing tool Coyote chooses the
     /// number.</summary>
@@ -74,21 +72,21 @@ internal sealed class SimWorld
 
     /// <summary>Generates a pseudorandom number to use as a session id or a password. Every run gets the same sequence
     /// of numbers.</summary>
-    public ulong Draw() => ++_drawn * 0x9E3779B97F4A7C15;
+    public ulong NextRandom() => ++_drawn * 0x9E3779B97F4A7C15;
 
     /// <summary>Remembers an event. If an invariant breaks, the report lists the latest events.</summary>
-    public void Tell(object what, NodeId? node = null)
+    public void Log(object what, NodeId? node = null)
     {
-        if (_story.Count == LongestStory) _story.Dequeue();
-        _story.Enqueue((node, what));
+        if (_log.Count == MaxLogLength) _log.Dequeue();
+        _log.Enqueue((node, what));
     }
 
     /// <summary>Ends the simulated run with an error if a condition doesn't hold.</summary>
-    public void Claim(bool holds, string claim, string words, string facts)
+    public void Assert(bool holds, string rule, string description, string facts)
     {
         if (holds) return;
-        var story = _story.Select(s => s.Node is { } node ? $"  {node} {s.What}" : $"{s.What}");
-        var broken = $"{claim}: {words} ({facts})\n{string.Join("\n", story)}\n";
+        var events = _log.Select(e => e.Node is { } node ? $"  {node} {e.What}" : $"{e.What}");
+        var broken = $"{rule}: {description} ({facts})\n{string.Join("\n", events)}\n";
         _onBroken(broken);
         Specification.Assert(false, broken);
     }
@@ -101,31 +99,32 @@ internal sealed class SimWorld
     public bool AllHaveVotes => _states.Count == Servers && _states.Values.All(s => s.HasVote);
 
     /// <summary>Whether all servers are in the same epoch, and this epoch has one established leader.</summary>
-    public bool AreOfOneEpoch =>
+    public bool AreInOneEpoch =>
         _states.Values.Select(s => s.Epoch).Distinct().Count() == 1 && _states.Values.Count(s => s.IsEstablished) == 1;
 
     /// <summary>Records a step of one server, and checks all invariants.</summary>
     public void Stepped(NodeId node, NodeState before, Input input, Step<NodeState, Effect> step)
     {
-        Stirred();
-        Tell(input, node);
-        if (input is Started && _states.TryGetValue(node, out var last)) Came(node, last, before.Durable);
+        CountActivity();
+        Log(input, node);
+        if (input is Started && _states.TryGetValue(node, out var last)) CheckRestart(node, last, before.Durable);
         _ensemble = _ensemble.After(node, before, input, step);
         _states[node] = step.State;
-        var taken = new Taken(node, before, input, step, _ensemble.Members);
-        foreach (var invariant in Taken.Invariants)
-            if (!invariant.Holds(taken)) Claim(false, invariant.Rule, invariant.Claim, $"{node} took {input}");
+        var taken = new TakenStep(node, before, input, step, _ensemble.Members);
+        foreach (var invariant in TakenStep.Invariants)
+            if (!invariant.Holds(taken)) Assert(false, invariant.Rule, invariant.Claim, $"{node} took {input}");
         foreach (var invariant in EnsembleHistory.Invariants)
-            if (!invariant.Holds(_ensemble)) Claim(false, invariant.Rule, invariant.Claim, $"{node} took {input}");
+            if (!invariant.Holds(_ensemble)) Assert(false, invariant.Rule, invariant.Claim, $"{node} took {input}");
         for (var goal = 0; goal < EnsembleHistory.Goals.Length; goal++)
             if (EnsembleHistory.Goals[goal].Reached(_ensemble)) Reached |= 1ul << goal;
     }
 
-    /// <summary>Remembers a write that a server has acknowledged to the client.</summary>
-    public void Acknowledged(string path, long zxid)
+    /// <summary>Remembers a write that a server has acknowledged to the client, and checks that ZAB has delivered the
+    /// write's transaction.</summary>
+    public void OnAcknowledged(string path, long zxid)
     {
-        Claim(!_setup.Canary, "HOST-CANARY", "no write is ever acknowledged", $"{path} was, at {new Zxid(zxid)}");
-        Claim(_ensemble.Log.Any(e => e.Zxid.Value == zxid), "HOST-ACK",
+        Assert(!_setup.Canary, "HOST-CANARY", "no write is ever acknowledged", $"{path} was, at {new Zxid(zxid)}");
+        Assert(_ensemble.Log.Any(e => e.Zxid.Value == zxid), "HOST-ACK",
             "a write is acknowledged only after its transaction was delivered to a service",
             $"{path} at {new Zxid(zxid)}");
         _acknowledged.Add((path, zxid));
@@ -134,16 +133,16 @@ internal sealed class SimWorld
     /// <summary>Checks that the leader has every acknowledged write.</summary>
     public void CheckAcknowledged(SimServer leader)
     {
-        var service = leader.Serves!;
+        var service = leader.Service!;
         foreach (var (path, zxid) in _acknowledged)
-            Claim(service.Tree.Find(path) is not null, "HOST-LOST", "no acknowledged write is lost",
+            Assert(service.Tree.Find(path) is not null, "HOST-LOST", "no acknowledged write is lost",
                 $"{path}, written at {new Zxid(zxid)}, is missing on server {leader.Id}, which serves "
                 + $"{new Zxid(service.LastZxid)}");
     }
 
-    /// <summary>Checks that a restarted server's disk contains all flushed writes. If an unflushed write is missing,
-    /// all later writes must be missing too.</summary>
-    private void Came(NodeId node, NodeState last, Durable found)
+    /// <summary>Checks that a restarted server's disk contains all flushed writes, unless the disk was replaced. If an
+    /// unflushed write is missing, all later writes must be missing too.</summary>
+    private void CheckRestart(NodeId node, NodeState last, Durable found)
     {
         var disk = _ensemble.Disks[node];
         if (IsSame(disk, found) || All[node.Value - 1].HasLostItsDisk) return;
@@ -152,18 +151,18 @@ internal sealed class SimWorld
             disk = disk.After(write);
             if (IsSame(disk, found)) return;
         }
-        Claim(false, "HOST-DISK", "after a crash, a disk holds all durable writes, and any "
-            + "later writes on it have no gaps",
-            $"server {node} had {_ensemble.Disks[node]} with the unfinished writes {last.Outstanding}, but found "
-                + $"{found}");
+        Assert(false, "HOST-DISK",
+            "after a crash, a disk holds all durable writes, and any later writes on it have no gaps",
+            $"server {node} had {_ensemble.Disks[node]} with the unfinished writes {last.Outstanding}, "
+                + $"but found {found}");
     }
 
     /// <summary>Returns whether two disks hold the same data. It doesn't matter whether a transaction is in a disk's
     /// snapshot or in its log.</summary>
     private static bool IsSame(Durable left, Durable right)
     {
-        if ((left.AcceptedEpoch, left.CurrentEpoch, left.History.Last) != (right.AcceptedEpoch, right.CurrentEpoch,
-            right.History.Last)) return false;
+        if (left.AcceptedEpoch != right.AcceptedEpoch || left.CurrentEpoch != right.CurrentEpoch) return false;
+        if (left.History.Last != right.History.Last) return false;
         var based = left.History.Base > right.History.Base ? left.History.Base : right.History.Base;
         return left.History.Entries.Where(e => e.Zxid > based)
             .SequenceEqual(right.History.Entries.Where(e => e.Zxid > based));

@@ -6,17 +6,17 @@ namespace Reference.Specifications;
 /// specification.</summary>
 /// <remarks>Each event changes a shallow copy of the simulation, so a subclass may store only immutable values in its
 /// fields. Each event has its own random seed, so a failed run can be repeated with some events removed.</remarks>
-public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWorld<TSelf>, IWorld<TSelf>
+public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : RandomWorld<TSelf>, IWorld<TSelf>
 {
     /// <summary>The number of random seeds from which a simulated run can start. The seed determines the run's
     /// settings.</summary>
-    private const int Starts = 1024;
+    private const int StartSeeds = 1024;
 
     private static readonly Dictionary<string, int> GoalNumbers =
         TSelf.Goals.Index().ToDictionary(goal => goal.Item, goal => goal.Index);
 
     private ImmutableStack<(int? Node, Func<string> Text)> _lines = [];
-    private Fingerprint _run;
+    private Fingerprint _runHash;
     private bool _hasStarted;
 
     public Broken? Broken { get; private set; }
@@ -27,23 +27,23 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
 
     public ImmutableArray<string> Facts => [];
 
-    /// <summary>The source of random numbers for carrying out an event. The method <see cref="Offer"/>, which only
+    /// <summary>The source of random numbers for carrying out an event. The method <see cref="AddMoves"/>, which only
     /// lists the possible events, must not use this source.</summary>
     protected Dice Dice { get; private set; } = new(0);
 
     /// <summary>Returns a hash of all events in this run so far, so that states from different runs never count as
     /// equal.</summary>
-    public ulong Fingerprint(ulong seed) => new Draws(_run.Value ^ seed).Next();
+    public ulong Fingerprint(ulong seed) => new Draws(_runHash.Value ^ seed).Next();
 
     public void Moves(List<Move> moves)
     {
         if (!_hasStarted)
         {
-            for (var start = 0; start < Starts; start++) moves.Add(new(0, 0, 0, start));
+            for (var start = 0; start < StartSeeds; start++) moves.Add(new(0, 0, 0, start));
             return;
         }
-        var (first, seeds) = (moves.Count, new Draws(_run.Value));
-        Offer(moves);
+        var (first, seeds) = (moves.Count, new Draws(_runHash.Value));
+        AddMoves(moves);
         for (var i = first; i < moves.Count; i++) moves[i] = moves[i] with { Detail = seeds.Below(int.MaxValue) };
     }
 
@@ -52,10 +52,10 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
         if (!CanHappen(move)) return null;
         var next = (TSelf)MemberwiseClone();
         (next._lines, next.Dice, next._hasStarted) = ([], new((ulong)move.Detail), true);
-        next._run.Add(move.Kind);
-        next._run.Add(move.Owner);
-        next._run.Add(move.Other);
-        next._run.Add(move.Detail);
+        next._runHash.Add(move.Kind);
+        next._runHash.Add(move.Owner);
+        next._runHash.Add(move.Other);
+        next._runHash.Add(move.Detail);
         if (_hasStarted) next.Take(move);
         else next.Start();
         return next;
@@ -70,7 +70,7 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
 
     /// <summary>Fills <c>moves</c> with the events that are currently possible. Leave each event's <c>Detail</c> at 0,
     /// because the base class stores a random seed there.</summary>
-    protected abstract void Offer(List<Move> moves);
+    protected abstract void AddMoves(List<Move> moves);
 
     /// <summary>Applies a simulated event to this object, which is modified in place.</summary>
     protected abstract void Take(Move move);
@@ -79,7 +79,7 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
     /// diagrams as an arrow.</summary>
     /// <param name="line">Returns the text. It is called only if the run is printed.</param>
     /// <param name="node">The diagram's column for the line, counted from 1. The default is the event's node.</param>
-    protected void Say(Func<string> line, int? node = null) => _lines = _lines.Push((node, line));
+    protected void Note(Func<string> line, int? node = null) => _lines = _lines.Push((node, line));
 
     /// <summary>Records that this run has reached a coverage goal, which is a situation that the random runs must
     /// test.</summary>
@@ -95,7 +95,7 @@ public abstract class DrawnWorld<TSelf> : INarrator<TSelf> where TSelf : DrawnWo
     {
         if (!_hasStarted) return move.Kind == 0;
         var offered = new List<Move>(32);
-        Offer(offered);
+        AddMoves(offered);
         return offered.Contains(move with { Detail = 0 });
     }
 }

@@ -1,18 +1,18 @@
 namespace Reference.Zab;
 
-/// <summary>Computes when each alarm of a server rings. The times depend on three settings in the configuration file
+/// <summary>Computes when each alarm of a server fires. The times depend on three settings in the configuration file
 /// <c>zoo.cfg</c>.</summary>
 /// <param name="TickTime">The setting <c>tickTime</c>: the length of a tick in milliseconds.</param>
 /// <param name="InitLimit">The setting <c>initLimit</c>: how many ticks a follower may need to join its leader.</param>
 /// <param name="SyncLimit">The setting <c>syncLimit</c>: how many ticks a leader or a follower may be silent.</param>
 public readonly record struct AlarmTimes(int TickTime, int InitLimit, int SyncLimit)
 {
-    private const int LongestElectionMs = 200;
+    private const int MaxElectionMs = 200;
 
-    /// <summary>Returns the time from setting an alarm until it rings, in milliseconds.</summary>
+    /// <summary>Returns the time from setting an alarm until it fires, in milliseconds.</summary>
     public long Of(Alarm alarm) => alarm switch
     {
-        Alarm.ElectionResend or Alarm.ElectionSettles => Math.Min(LongestElectionMs, TickTime),
+        Alarm.ElectionResend or Alarm.ElectionSettles => Math.Min(MaxElectionMs, TickTime),
         Alarm.Discovery or Alarm.Synchronization => (long)InitLimit * TickTime,
         Alarm.Heartbeat => Math.Max(1, TickTime / 2),
         Alarm.QuorumCheck or Alarm.LeaderSilent => (long)SyncLimit * TickTime,

@@ -21,8 +21,8 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
     public static readonly Durable Empty = New with { HasVote = false };
 
     /// <summary>Returns what the disk contains after the given write has finished.</summary>
-    /// <remarks>A snapshot can reach the disk before the server's own log entries for the same transactions. Such
-    /// entries aren't added.</remarks>
+    /// <remarks>A snapshot can reach the disk before the log entries that it covers. Appending such an entry changes
+    /// nothing.</remarks>
     [Rule("ZAB-DISK-3")]
     public Durable After(Write write) => write switch
     {
@@ -42,8 +42,8 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
 
 /// <summary>The writes to disk that a server has started, and that may still be in progress.</summary>
 /// <param name="Writes">The writes, in the order in which the server issued them.</param>
-/// <param name="Abandoned">The number of writes at the beginning that belong to an earlier term. No message waits for
-/// these writes.</param>
+/// <param name="Abandoned">How many of the oldest writes began before the server last stopped leading or following. No
+/// message waits for these writes.</param>
 public sealed partial record Outstanding(Sequence<Write> Writes, int Abandoned) : IFingerprinted
 {
     public static readonly Outstanding None = new([], 0);

@@ -40,7 +40,7 @@ public sealed partial record Persist(Write Write) : Effect
     public override string ToString() => $"Persist {Write}";
 }
 
-/// <summary>Sets an alarm, which later rings once. If the alarm was already set, its countdown starts again.</summary>
+/// <summary>Sets an alarm, which later fires once. If the alarm was already set, its countdown starts again.</summary>
 public sealed partial record SetAlarm(Alarm Alarm) : Effect
 {
     /// <inheritdoc/>

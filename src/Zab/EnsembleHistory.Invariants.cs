@@ -5,34 +5,38 @@ public sealed partial record EnsembleHistory
     /// <summary>All servers apply the same transactions in the same order.</summary>
     [Rule("ZAB-INV-7")]
     public static readonly Invariant<EnsembleHistory> AllDeliverTheSameLog = new("ZAB-INV-7",
-        "all services apply the same transactions in the same order", e =>
-            e.Deliveries.All(d => d.Position >= 0 && d.Position < e.Log.Count && e.Log[d.Position] == d.Entry));
+        "all services apply the same transactions in the same order",
+        e => e.Deliveries.All(d => d.Position >= 0 && d.Position < e.Log.Count && e.Log[d.Position] == d.Entry));
 
     /// <summary>A server applies a transaction only if no later election can remove this transaction.</summary>
     [Rule("ZAB-INV-8")]
     public static readonly Invariant<EnsembleHistory> DeliveredWasCommitted = new("ZAB-INV-8",
         "when a service is the first to apply a transaction, a quorum has it on disk and has entered the epoch that "
             + "committed it",
-        e =>
-            !e.Deliveries.Any(d => d.IsFirst)
-                || e.Quorum(disk => disk.CurrentEpoch >= e.Latest!.Value.Step.State.Epoch
-                    && Has(disk, e.Deliveries.Last(d => d.IsFirst).Entry.Zxid)));
+        e => !e.Deliveries.Any(d => d.IsFirst)
+            || e.HoldsOnQuorum(disk =>
+                disk.CurrentEpoch >= e.Latest!.Value.Step.State.Epoch
+                && Has(disk, e.Deliveries.Last(d => d.IsFirst).Entry.Zxid)));
 
     /// <summary>A new leader has every transaction that earlier leaders committed.</summary>
     /// <remarks>An outdated leader may lack transactions of later epochs. This does no harm, because such a leader
     /// can't commit anything.</remarks>
     [Rule("ZAB-INV-9")]
     public static readonly Invariant<EnsembleHistory> LeadersHaveEveryCommittedTransaction = new("ZAB-INV-9",
-        "an established leader has every transaction that was committed up to its epoch", e =>
-            e.NewlyEstablished is not { } leader || e.Log.All(entry => entry.Zxid.Epoch > leader.Epoch
-                || entry.Zxid <= leader.Durable.History.Base || Lists(leader.Durable.History, entry)));
+        "an established leader has every transaction that was committed up to its epoch",
+        e => e.NewlyEstablished is not { } leader
+            || e.Log.All(entry =>
+                entry.Zxid.Epoch > leader.Epoch
+                || entry.Zxid <= leader.Durable.History.Base
+                || HasEntry(leader.Durable.History, entry)));
 
     /// <summary>A server that lacks a committed transaction can't win an election. If such a server became the leader,
     /// the transaction would be lost.</summary>
     [Rule("ZAB-INV-10")]
     public static readonly Invariant<EnsembleHistory> ServersWithoutCommittedDataCannotWin = new("ZAB-INV-10",
         "a server that lacks a committed transaction can't win an election: a quorum of voters has a later epoch or "
-            + "zxid", e =>
+            + "zxid",
+        e =>
         {
             if (e.Log.IsEmpty) return true;
             var last = e.Log[e.Log.Count - 1].Zxid;
@@ -41,36 +45,38 @@ public sealed partial record EnsembleHistory
 
     [Rule("ZAB-INV-11")]
     public static readonly Invariant<EnsembleHistory> OneLeaderPerEpoch = new("ZAB-INV-11",
-        "at most one leader is established in an epoch", e =>
-            e.NewlyEstablished is not { } leader || e.Established[leader.Epoch].Count == 1);
+        "at most one leader is established in an epoch",
+        e => e.NewlyEstablished is not { } leader || e.Established[leader.Epoch].Count == 1);
 
     [Rule("ZAB-INV-12")]
     public static readonly Invariant<EnsembleHistory> OnePromisedLeaderPerEpoch = new("ZAB-INV-12",
-        "a quorum promises an epoch to at most one leader", e =>
-            e.Latest is not { } latest || !e.Holders.TryGetValue(latest.Step.State.Epoch, out var holders)
-                || holders.Count == 1);
+        "a quorum promises an epoch to at most one leader",
+        e => e.Latest is not { } latest
+            || !e.PromisedLeaders.TryGetValue(latest.Step.State.Epoch, out var holders)
+            || holders.Count == 1);
 
     [Rule("ZAB-INV-13")]
     public static readonly Invariant<EnsembleHistory> EstablishedOnAQuorumOfDisks = new("ZAB-INV-13",
-        "when a leader is established, a quorum has its epoch and its initial history on disk", e =>
-            e.NewlyEstablished is not { Leading: { } term }
-                || e.Quorum(disk => disk.CurrentEpoch >= term.Epoch && Has(disk, term.Initial)));
+        "when a leader is established, a quorum has its epoch and its initial history on disk",
+        e => e.NewlyEstablished is not { Leading: { } term }
+            || e.HoldsOnQuorum(disk => disk.CurrentEpoch >= term.Epoch && Has(disk, term.Initial)));
 
     /// <summary>When a follower acknowledges NEWLEADER, it has the leader's initial history on disk.</summary>
     [Rule("ZAB-INV-14")]
     public static readonly Invariant<EnsembleHistory> FollowersAcknowledgeTheWholeInitialHistory = new("ZAB-INV-14",
-        "a follower that acknowledges NEWLEADER has the leader's epoch and exactly the leader's initial history on "
-            + "disk", e =>
-            e.Latest is not { } latest || !latest.Step.Effects.Any(x => x is Send { Message: AckNewLeader })
-                || e.HasInitialHistory(latest.Node, latest.Step.State));
+        "a follower that acknowledges NEWLEADER has the leader's epoch "
+            + "and exactly the leader's initial history on disk",
+        e => e.Latest is not { } latest
+            || !latest.Step.Effects.Any(x => x is Send { Message: AckNewLeader })
+            || e.HasInitialHistory(latest.Node, latest.Step.State));
 
     /// <summary>A server never votes for a candidate whose history is less recent than the server's own
     /// history.</summary>
     /// <remarks>The invariant compares the histories at the time of the vote.</remarks>
     [Rule("ZAB-INV-15")]
     public static readonly Invariant<EnsembleHistory> NoVoterIsAheadOfItsLeader = new("ZAB-INV-15",
-        "a new leader has the votes of a quorum in its round, and no voter's history was ahead of the leader's", e =>
-            e.NewlyElected is not { } leader || e.WasElected(leader));
+        "a new leader has the votes of a quorum in its round, and no voter's history was ahead of the leader's",
+        e => e.NewlyElected is not { } leader || e.WasElected(leader));
 
     /// <summary>All invariants that compare several servers.</summary>
     public static readonly ImmutableArray<Invariant<EnsembleHistory>> Invariants =
@@ -85,33 +91,33 @@ public sealed partial record EnsembleHistory
     public static readonly ImmutableArray<Reachable<EnsembleHistory>> Goals =
     [
         new("elected", e => e.NewlyElected is not null),
-        new("joined an established leader", e => e.Latest is { } l && l.Before.Phase == Phase.Election
-            && l.Step.State.Following is not null
+        new("joined an established leader", e =>
+            e.Latest is { } l && l.Before.Phase == Phase.Election && l.Step.State.Following is not null
             && l.Input is Received { Message: Notification { Standing: not Standing.Looking } }),
         new("established", e => e.NewlyEstablished is not null),
         new("committed", e => e.Deliveries.Any(d => d.IsFirst)),
-        new("diffed", e => Took<Diff>(e)),
-        new("truncated", e => Took<Trunc>(e)),
-        new("snapshotted", e => Took<Snap>(e)),
+        new("diffed", e => FollowerAccepted<Diff>(e)),
+        new("truncated", e => FollowerAccepted<Trunc>(e)),
+        new("snapshotted", e => FollowerAccepted<Snap>(e)),
         new("trimmed by a snapshot", e => e.Latest is { Input: SnapshotTaken, Step.Ignored: null }),
         new("leader stepped down", e => e.Latest is { Before.Leading: not null, Step.State.Leading: null }),
         new("follower left", e => e.Latest is { Before.Following: not null, Step.State.Following: null }),
     ];
 
-    private NodeState? NewlyEstablished => Latest is { } l && !l.Before.IsEstablished && l.Step.State.IsEstablished
-        ? l.Step.State : null;
+    private NodeState? NewlyEstablished =>
+        Latest is { } l && !l.Before.IsEstablished && l.Step.State.IsEstablished ? l.Step.State : null;
 
-    private NodeState? NewlyElected => Latest is { } l && l.Before.Leading is null && l.Step.State.Leading is not null
-        ? l.Step.State : null;
+    private NodeState? NewlyElected =>
+        Latest is { } l && l.Before.Leading is null && l.Step.State.Leading is not null ? l.Step.State : null;
 
-    private static bool Took<T>(EnsembleHistory e) where T : Message =>
+    private static bool FollowerAccepted<T>(EnsembleHistory e) where T : Message =>
         e.Latest is { Input: Received { Message: T }, Step: { Ignored: null, State.Following: not null } };
 
-    private static (int, Zxid) Worth(Durable disk) => (disk.CurrentEpoch, disk.History.Last);
+    private static (int, Zxid) RecencyOf(Durable disk) => (disk.CurrentEpoch, disk.History.Last);
 
     private static bool Has(Durable disk, Zxid zxid) => disk.History.Base >= zxid || disk.History.Contains(zxid);
 
-    private static bool Lists(History history, Entry entry)
+    private static bool HasEntry(History history, Entry entry)
     {
         var index = history.IndexAfter(entry.Zxid) - 1;
         return index >= 0 && history.Entries[index] == entry;
@@ -119,15 +125,20 @@ public sealed partial record EnsembleHistory
 
     /// <summary>Returns whether a quorum of servers have disks that meet a condition. If a server has lost its disk,
     /// the condition is tested on the last known content of that disk.</summary>
-    private bool Quorum(Func<Durable, bool> holds) =>
-        Kernel.Quorum.Holds(Disks.Where(d => d.Value.HasVote && holds(d.Value)).Concat(Lost.Where(l => holds(l.Value)))
-            .Select(d => d.Key), Members);
+    private bool HoldsOnQuorum(Func<Durable, bool> holds)
+    {
+        var intact = Disks.Where(d => d.Value.HasVote && holds(d.Value));
+        var lost = LostDisks.Where(l => holds(l.Value));
+        return Kernel.Quorum.Holds(intact.Concat(lost).Select(d => d.Key), Members);
+    }
 
     /// <summary>Returns whether a quorum could vote for the given candidate. A server never votes for a candidate whose
     /// history is older than its own.</summary>
-    private bool CanElect(Durable candidate) =>
-        Kernel.Quorum.Holds(Disks.Where(d => d.Value.HasVote && Worth(d.Value).CompareTo(Worth(candidate)) <= 0)
-            .Select(d => d.Key), Members);
+    private bool CanElect(Durable candidate)
+    {
+        var voters = Disks.Where(d => d.Value.HasVote && RecencyOf(d.Value).CompareTo(RecencyOf(candidate)) <= 0);
+        return Kernel.Quorum.Holds(voters.Select(d => d.Key), Members);
+    }
 
     private bool HasInitialHistory(NodeId node, NodeState state)
     {
@@ -135,8 +146,8 @@ public sealed partial record EnsembleHistory
         if (!InitialHistories.TryGetValue((state.Epoch, state.Vote.Candidate), out var initial)) return true;
         if (disk.CurrentEpoch != state.Epoch) return false;
         var known = disk.History.Base > initial.Base ? disk.History.Base : initial.Base;
-        return Has(disk, initial.Last) && Between(disk.History, known, initial.Last)
-            .SequenceEqual(Between(initial, known, initial.Last));
+        return Has(disk, initial.Last)
+            && Between(disk.History, known, initial.Last).SequenceEqual(Between(initial, known, initial.Last));
     }
 
     private static IEnumerable<Entry> Between(History history, Zxid after, Zxid upTo) =>
@@ -145,13 +156,15 @@ public sealed partial record EnsembleHistory
     private bool WasElected(NodeState leader)
     {
         var (node, before, input, _) = Latest!.Value;
-        var ballots = input is Received { From: var from, Message: Notification m } ? before.Ballots.SetItem(from, m)
+        var ballots = input is Received { From: var from, Message: Notification m }
+            ? before.Ballots.SetItem(from, m)
             : before.Ballots;
         var voters = ballots.Where(b => b.Value.Round == leader.Round && b.Value.Vote.Candidate == node)
             .Select(b => b.Key).ToImmutableArray();
         if (!Kernel.Quorum.Holds(voters.Add(node), Members)) return false;
-        var worth = (leader.Durable.CurrentEpoch, leader.LastZxid);
-        return voters.All(v => !Stood.TryGetValue((v, leader.Round), out var stood)
-            || (stood.CurrentEpoch, stood.LastZxid).CompareTo(worth) <= 0);
+        var recency = (leader.Durable.CurrentEpoch, leader.LastZxid);
+        return voters.All(v =>
+            !OwnVotes.TryGetValue((v, leader.Round), out var ownVote)
+            || (ownVote.CurrentEpoch, ownVote.LastZxid).CompareTo(recency) <= 0);
     }
 }

@@ -1,10 +1,10 @@
 namespace Reference.Zab;
 
 /// <summary>A committed transaction that a server applied in its latest step.</summary>
-/// <param name="Position">The place of the transaction in the log of all services. It is -1 if the service has
-/// something that this log lacks.</param>
+/// <param name="Position">The transaction's index in <see cref="EnsembleHistory.Log"/>. The value is -1 if the server
+/// has loaded a snapshot whose last transaction isn't in that log.</param>
 /// <param name="Entry">The transaction, with its zxid.</param>
-/// <param name="IsFirst">Whether no other service had applied the transaction before.</param>
+/// <param name="IsFirst">Whether no server had applied the transaction before.</param>
 public readonly record struct Delivery(int Position, Entry Entry, bool IsFirst);
 
 /// <summary>Records what all servers have done. Some invariants need past events that the servers themselves
@@ -21,7 +21,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public required ImmutableSortedDictionary<NodeId, Durable> Disks { get; init; }
 
     /// <summary>For each server that lost its disk, the contents of the disk just before the loss.</summary>
-    public ImmutableSortedDictionary<NodeId, Durable> Lost { get; init; } =
+    public ImmutableSortedDictionary<NodeId, Durable> LostDisks { get; init; } =
         ImmutableSortedDictionary<NodeId, Durable>.Empty;
 
     /// <summary>All transactions that at least one server has applied, in the order in which they were
@@ -41,7 +41,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
 
     /// <summary>Maps each epoch to the leaders that got a quorum to accept it. In a correct run, each epoch has at most
     /// one leader.</summary>
-    public ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>> Holders { get; init; } =
+    public ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>> PromisedLeaders { get; init; } =
         ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>>.Empty;
 
     /// <summary>Maps each epoch to its established leaders. In a correct run, each epoch has at most one.</summary>
@@ -56,7 +56,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
     /// server's history was at that time.</summary>
     /// <remarks>After a crash, a server may enter the same round again, perhaps with an older history. The older
     /// history counts then, because votes from before the crash may still be in flight.</remarks>
-    public ImmutableSortedDictionary<(NodeId Node, int Round), Vote> Stood { get; init; } =
+    public ImmutableSortedDictionary<(NodeId Node, int Round), Vote> OwnVotes { get; init; } =
         ImmutableSortedDictionary<(NodeId Node, int Round), Vote>.Empty;
 
     /// <summary>The latest step of the run, including which server took it and that server's previous state. Null
@@ -76,73 +76,79 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public EnsembleHistory After(NodeId node, NodeState before, Input input, Step step)
     {
         var next = this with { Latest = (node, before, input, step), Deliveries = [] };
-        if (input is Started) next = next.Recovered(node, before.Durable);
-        if (input is Persisted persisted) next = next.Synced(node, before.Outstanding.Writes, persisted.Count);
+        if (input is Started) next = next.AfterRestart(node, before.Durable);
+        if (input is Persisted persisted) next = next.AfterSync(node, before.Outstanding.Writes, persisted.Count);
         if (input is SnapshotTaken taken)
             next = next with { Disks = next.Disks.SetItem(node, Trimmed(next.Disks[node], taken.Zxid)) };
-        if (step.State.Round != before.Round) next = next.StoodFor(node, step.State);
-        if (input is Started || (before.Leading is not null && step.State.Leading is null)) next = next.TermEnded(node);
-        foreach (var effect in step.Effects) next = next.Saw(node, step.State, effect);
-        if (step.State.Leading is { } term) next = next.Led(node, before, step.State, term);
+        if (step.State.Round != before.Round) next = next.WithOwnVote(node, step.State);
+        if (input is Started || (before.Leading is not null && step.State.Leading is null))
+            next = next.AfterTermEnd(node);
+        foreach (var effect in step.Effects) next = next.AfterEffect(node, step.State, effect);
+        if (step.State.Leading is { } term) next = next.AfterLeaderStep(node, before, step.State, term);
         return next;
     }
 
-    private EnsembleHistory StoodFor(NodeId node, NodeState state)
+    private EnsembleHistory WithOwnVote(NodeId node, NodeState state)
     {
         var own = new Vote(node, state.Durable.CurrentEpoch, state.LastZxid);
-        return Stood.TryGetValue((node, state.Round), out var stood)
-            && (stood.CurrentEpoch, stood.LastZxid).CompareTo((own.CurrentEpoch, own.LastZxid)) <= 0
+        return OwnVotes.TryGetValue((node, state.Round), out var earlier)
+            && (earlier.CurrentEpoch, earlier.LastZxid).CompareTo((own.CurrentEpoch, own.LastZxid)) <= 0
             ? this
-            : this with { Stood = Stood.SetItem((node, state.Round), own) };
+            : this with { OwnVotes = OwnVotes.SetItem((node, state.Round), own) };
     }
 
     private static Durable Trimmed(Durable disk, Zxid zxid) => disk with { History = disk.History.TrimmedTo(zxid) };
 
-    private EnsembleHistory Recovered(NodeId node, Durable disk)
+    private EnsembleHistory AfterRestart(NodeId node, Durable disk)
     {
-        var lost = Disks[node].HasVote && !disk.HasVote ? Lost.SetItem(node, Disks[node]) : Lost;
-        return (this with { Disks = Disks.SetItem(node, disk), Lost = lost }).Restored(node, disk.History.Base);
+        var lost = Disks[node].HasVote && !disk.HasVote ? LostDisks.SetItem(node, Disks[node]) : LostDisks;
+        var restarted = this with { Disks = Disks.SetItem(node, disk), LostDisks = lost };
+        return restarted.AfterRestore(node, disk.History.Base);
     }
 
-    private EnsembleHistory Synced(NodeId node, Sequence<Write> writes, int count)
+    private EnsembleHistory AfterSync(NodeId node, Sequence<Write> writes, int count)
     {
         var disk = Disks[node];
         for (var i = 0; i < count; i++) disk = disk.After(writes[i]);
-        return this with { Disks = Disks.SetItem(node, disk), Lost = disk.HasVote ? Lost.Remove(node) : Lost };
+        return this with
+        {
+            Disks = Disks.SetItem(node, disk),
+            LostDisks = disk.HasVote ? LostDisks.Remove(node) : LostDisks,
+        };
     }
 
-    private EnsembleHistory Saw(NodeId node, NodeState after, Effect effect) => effect switch
+    private EnsembleHistory AfterEffect(NodeId node, NodeState after, Effect effect) => effect switch
     {
-        Deliver e => Delivered(node, new(e.Zxid, e.Txn)),
-        Restore e => Restored(node, e.Zxid),
+        Deliver e => AfterDelivery(node, new(e.Zxid, e.Txn)),
+        Restore e => AfterRestore(node, e.Zxid),
         Send { Message: AckEpoch { Promised: true } } e when Promises.ContainsKey((after.Epoch, e.To)) =>
-            Promised(after.Epoch, e.To, node),
-        Send { Message: NewEpoch m } => Promised(m.Epoch, node, node),
+            AfterPromise(after.Epoch, e.To, node),
+        Send { Message: NewEpoch m } => AfterPromise(m.Epoch, node, node),
         _ => this,
     };
 
-    private EnsembleHistory Promised(int epoch, NodeId leader, NodeId who)
+    private EnsembleHistory AfterPromise(int epoch, NodeId leader, NodeId who)
     {
-        if (Holders.TryGetValue(epoch, out var holders) && holders.Contains(leader)) return this;
+        if (PromisedLeaders.TryGetValue(epoch, out var holders) && holders.Contains(leader)) return this;
         var promises = Promises.GetValueOrDefault((epoch, leader), []).Add(who);
-        return Kernel.Quorum.Holds(promises, Members)
-            ? this with
-            {
-                Promises = Promises.Remove((epoch, leader)),
-                Holders = Holders.SetItem(epoch, Holders.GetValueOrDefault(epoch, []).Add(leader)),
-            }
-            : this with { Promises = Promises.SetItem((epoch, leader), promises) };
+        if (!Kernel.Quorum.Holds(promises, Members))
+            return this with { Promises = Promises.SetItem((epoch, leader), promises) };
+        return this with
+        {
+            Promises = Promises.Remove((epoch, leader)),
+            PromisedLeaders = PromisedLeaders.SetItem(epoch, PromisedLeaders.GetValueOrDefault(epoch, []).Add(leader)),
+        };
     }
 
     /// <summary>Discards the data recorded about a leader that has stepped down: its history at the start of its epoch,
     /// and the followers that accepted the epoch.</summary>
-    private EnsembleHistory TermEnded(NodeId node) => this with
+    private EnsembleHistory AfterTermEnd(NodeId node) => this with
     {
         Promises = Promises.RemoveRange(Promises.Keys.Where(p => p.Leader == node)),
         InitialHistories = InitialHistories.RemoveRange(InitialHistories.Keys.Where(h => h.Leader == node)),
     };
 
-    private EnsembleHistory Delivered(NodeId node, Entry entry)
+    private EnsembleHistory AfterDelivery(NodeId node, Entry entry)
     {
         var at = Applied[node];
         var next = this with { Deliveries = Deliveries.Add(new(at, entry, at == Log.Count)) };
@@ -150,7 +156,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
         return next with { Log = at == Log.Count ? Log.Add(entry) : Log, Applied = Applied.SetItem(node, at + 1) };
     }
 
-    private EnsembleHistory Restored(NodeId node, Zxid zxid)
+    private EnsembleHistory AfterRestore(NodeId node, Zxid zxid)
     {
         var at = PositionAfter(zxid);
         return this with
@@ -173,7 +179,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
         return -1;
     }
 
-    private EnsembleHistory Led(NodeId node, NodeState before, NodeState after, Leading term)
+    private EnsembleHistory AfterLeaderStep(NodeId node, NodeState before, NodeState after, Leading term)
     {
         var next = this;
         if (before.Phase < Phase.Synchronization && after.Phase >= Phase.Synchronization)
@@ -184,8 +190,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
         if (!before.IsEstablished && after.IsEstablished)
             next = next with
             {
-                Established = next.Established.SetItem(term.Epoch,
-                    next.Established.GetValueOrDefault(term.Epoch, []).Add(node)),
+                Established =
+                    next.Established.SetItem(term.Epoch, next.Established.GetValueOrDefault(term.Epoch, []).Add(node)),
             };
         return next;
     }

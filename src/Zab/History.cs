@@ -47,7 +47,8 @@ public sealed partial record History(Zxid Base, Sequence<Entry> Entries) : IFing
         if (zxid >= last) return count;
         // The numbers of an epoch have no gap, so the index can be computed if the zxid belongs to the last epoch.
         if (zxid.Epoch == last.Epoch && last.Counter - zxid.Counter is var back && back < count
-            && Entries[count - 1 - (int)back].Zxid == zxid) return count - (int)back;
+            && Entries[count - 1 - (int)back].Zxid == zxid)
+            return count - (int)back;
         int low = 0, high = count;
         while (low < high)
         {
@@ -64,7 +65,7 @@ public sealed partial record History(Zxid Base, Sequence<Entry> Entries) : IFing
     public ImmutableArray<Zxid> EpochEnds()
     {
         var ends = ImmutableArray.CreateBuilder<Zxid>();
-        for (var end = Last; ; end = Before(end))
+        for (var end = Last; ; end = PreviousEpochEnd(end))
         {
             ends.Insert(0, end);
             if (end.Epoch == Base.Epoch) return ends.ToImmutable();
@@ -72,14 +73,15 @@ public sealed partial record History(Zxid Base, Sequence<Entry> Entries) : IFing
     }
 
     /// <summary>Returns the last zxid in this history that belongs to an earlier epoch than the given zxid.</summary>
-    private Zxid Before(Zxid end)
+    private Zxid PreviousEpochEnd(Zxid end)
     {
         var index = IndexAfter(Zxid.Of(end.Epoch, 0));
         return index == 0 ? Base : Entries[index - 1].Zxid;
     }
 
     /// <inheritdoc/>
-    public bool Equals(History? other) => other is not null && Base == other.Base
+    public bool Equals(History? other) =>
+        other is not null && Base == other.Base
         && Entries.Count == other.Entries.Count && Entries.SequenceEqual(other.Entries);
 
     /// <inheritdoc/>

@@ -44,11 +44,11 @@ public sealed partial record Persisted(int Count) : Input
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"Persisted {Count}");
 }
 
-/// <summary>An alarm that this server has set is ringing.</summary>
-public sealed partial record AlarmRang(Alarm Alarm) : Input
+/// <summary>A timer that this server set with <see cref="SetAlarm"/> has fired.</summary>
+public sealed partial record AlarmFired(Alarm Alarm) : Input
 {
     /// <inheritdoc/>
-    public override string ToString() => $"AlarmRang {Alarm}";
+    public override string ToString() => $"AlarmFired {Alarm}";
 }
 
 /// <summary>The application on top of ZAB asks this server to replicate a new transaction. The server ignores the

@@ -6,7 +6,8 @@ public sealed partial record NodeState
     /// transactions, too.</summary>
     [Rule("ZAB-INV-1")]
     public static readonly Invariant<NodeState> HistoryIsOrdered = new("ZAB-INV-1",
-        "the zxids of a history have no gap", s =>
+        "the zxids of a history have no gap",
+        s =>
         {
             var last = s.Durable.History.Base;
             foreach (var entry in s.Durable.History.Entries)
@@ -22,7 +23,8 @@ public sealed partial record NodeState
     /// between two writes.</summary>
     [Rule("ZAB-INV-2")]
     public static readonly Invariant<NodeState> CurrentEpochIsAccepted = new("ZAB-INV-2",
-        "whenever the server crashes, the current epoch on disk is not above the accepted epoch", s =>
+        "whenever the server crashes, the current epoch on disk is not above the accepted epoch",
+        s =>
         {
             var (accepted, current) = (s.SyncedAcceptedEpoch, s.SyncedCurrentEpoch);
             if (current > accepted) return false;
@@ -45,14 +47,14 @@ public sealed partial record NodeState
     [Rule("ZAB-INV-4")]
     public static readonly Invariant<NodeState> ServingServersHaveEnteredTheEpoch = new("ZAB-INV-4",
         "a follower that serves has its leader's epoch on disk, and a leader in broadcast has started to write it",
-        s =>
-            s.Phase != Phase.Broadcast
-                || (s.Durable.CurrentEpoch == s.Epoch && (s.Following is null || s.SyncedCurrentEpoch == s.Epoch)));
+        s => s.Phase != Phase.Broadcast
+            || (s.Durable.CurrentEpoch == s.Epoch && (s.Following is null || s.SyncedCurrentEpoch == s.Epoch)));
 
     [Rule("ZAB-INV-5")]
     public static readonly Invariant<NodeState> TermFitsPhase = new("ZAB-INV-5",
         "a server in election has no leader; any other server either leads or follows",
-        s => s.Phase == Phase.Election ? s.Following is null && s.Leading is null
+        s => s.Phase == Phase.Election
+            ? s.Following is null && s.Leading is null
             : s.Following is null != s.Leading is null);
 
     /// <summary>While a server runs, its epochs never decrease, and committed transactions stay committed.</summary>
@@ -63,19 +65,21 @@ public sealed partial record NodeState
             + "history",
         step => step.Before.Durable.AcceptedEpoch <= step.After.Durable.AcceptedEpoch
             && step.Before.Durable.CurrentEpoch <= step.After.Durable.CurrentEpoch
-            && step.Before.Delivered <= step.After.Delivered && step.Before.Committed <= step.After.Committed
-                && step.Before.Delivered <= step.After.LastZxid);
+            && step.Before.Delivered <= step.After.Delivered
+            && step.Before.Committed <= step.After.Committed
+            && step.Before.Delivered <= step.After.LastZxid);
 
     /// <summary>A server never leaves a gap between two zxids when it adds a transaction to its history.</summary>
     [Rule("ZAB-INV-1")]
     public static readonly Invariant<(NodeState Before, NodeState After)> HistoryGrowsInOrder = new("ZAB-INV-1",
-        "a step appends to a history without a gap", step =>
+        "a step appends to a history without a gap",
+        step =>
         {
             var history = step.After.Durable.History;
             var count = history.Entries.Count;
             if (ReferenceEquals(history, step.Before.Durable.History) || count == 0) return true;
-            return (count == 1 ? history.Base : history.Entries[count - 2].Zxid)
-                .IsFollowedBy(history.Entries[count - 1].Zxid);
+            var previous = count == 1 ? history.Base : history.Entries[count - 2].Zxid;
+            return previous.IsFollowedBy(history.Entries[count - 1].Zxid);
         });
 
     /// <summary>When a server changes one of its epochs, the current epoch never becomes later than the accepted
@@ -90,8 +94,10 @@ public sealed partial record NodeState
 
     /// <summary>All invariants about the state of one server.</summary>
     public static readonly ImmutableArray<Invariant<NodeState>> Invariants =
-        [HistoryIsOrdered, CurrentEpochIsAccepted, DeliveredIsKnownCommitted, ServingServersHaveEnteredTheEpoch,
-            TermFitsPhase];
+    [
+        HistoryIsOrdered, CurrentEpochIsAccepted, DeliveredIsKnownCommitted, ServingServersHaveEnteredTheEpoch,
+        TermFitsPhase,
+    ];
 
     /// <summary>All invariants about a single step of a server. The checks are so fast that a running server can run
     /// them after every step.</summary>
@@ -101,6 +107,6 @@ public sealed partial record NodeState
         AfterStep(DeliveredIsKnownCommitted), AfterStep(ServingServersHaveEnteredTheEpoch), AfterStep(TermFitsPhase),
     ];
 
-    private static Invariant<(NodeState Before, NodeState After)> AfterStep(Invariant<NodeState> claim) =>
-        new(claim.Rule, claim.Claim, step => claim.Holds(step.After));
+    private static Invariant<(NodeState Before, NodeState After)> AfterStep(Invariant<NodeState> invariant) =>
+        new(invariant.Rule, invariant.Claim, step => invariant.Holds(step.After));
 }

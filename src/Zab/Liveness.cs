@@ -7,7 +7,7 @@ public static class Liveness
     [Rule("ZAB-LIVE-1")]
     public static readonly ProgressProperty<IReadOnlyList<NodeState>> AllServeAsOne = new("ZAB-LIVE-1",
         "after faults stop, one leader is established within the stated number of election timeouts, "
-        + "all servers serve in its epoch, and all deliver a new transaction",
+            + "all servers serve in its epoch, and all deliver a new transaction",
         servers => LeaderOfAll(servers) is { } leader && servers.All(s => s.Delivered == leader.LastZxid));
 
     [Rule("ZAB-LIVE-2")]
@@ -37,26 +37,27 @@ public static class Liveness
 
     /// <summary>Returns whether the server serves clients as a follower of this leader.</summary>
     public static bool ServesUnder(NodeState server, NodeState leader) =>
-        server.Following?.Stage == FollowerStage.Serving && server.Vote.Candidate == leader.Vote.Candidate
-            && server.Epoch == leader.Epoch;
+        server.Following?.Stage == FollowerStage.Serving
+        && server.Vote.Candidate == leader.Vote.Candidate
+        && server.Epoch == leader.Epoch;
 
     private static bool LeadsAQuorum(NodeState leader, IReadOnlyList<NodeState?> servers) =>
         leader.IsEstablished
-            && 1 + servers.Count(s => s is { HasVote: true } && ServesUnder(s, leader)) > servers.Count / 2;
+        && 1 + servers.Count(s => s is { HasVote: true } && ServesUnder(s, leader)) > servers.Count / 2;
 }
 
 /// <summary>Describes a server that has stopped leading or following. An invariant uses this record to check that the
 /// server had a good reason to stop.</summary>
-/// <param name="Who">The server's state before its term ended.</param>
-/// <param name="Others">The servers that could have continued the term. They were alive, connected and not paused for
-/// long enough to exchange messages.</param>
-public sealed record Departure(NodeState Who, ImmutableArray<NodeId> Others);
+/// <param name="Server">The server's state just before it stopped leading or following.</param>
+/// <param name="Others">The servers with which this server could have continued to lead or follow. They were running
+/// and connected for long enough to exchange messages.</param>
+public sealed record Departure(NodeState Server, ImmutableArray<NodeId> Others);
 
 /// <summary>The time that a server has spent without a quorum or without a live leader, together with the limit on that
 /// time.</summary>
 /// <param name="Ticks">The time that has passed on the server's own clock, in ticks of the simulation.</param>
-/// <param name="Period">The longest time that is allowed, in the same ticks.</param>
-public readonly record struct Spell(int Ticks, int Period);
+/// <param name="MaxTicks">The longest time that is allowed, in the same ticks.</param>
+public readonly record struct TimeCutOff(int Ticks, int MaxTicks);
 
 /// <summary>The invariants about time. A healthy leader keeps its followers, and a leader without a quorum soon steps
 /// down.</summary>
@@ -65,16 +66,19 @@ public static class Timeliness
     [Rule("ZAB-TIME-1")]
     public static readonly Invariant<(Departure Departure, ImmutableSortedSet<NodeId> Members)>
         HealthyLeadersAndFollowersStay = new("ZAB-TIME-1",
-        "an established leader stays while a connected quorum serves under it, and a follower stays while its "
-            + "established leader is alive and connected",
-        c => c.Departure.Who.IsEstablished ? !Quorum.Holds(c.Departure.Others, c.Members) : c.Departure.Others.IsEmpty);
+            "an established leader stays while a connected quorum serves under it, and a follower stays while its "
+                + "established leader is alive and connected",
+            c => c.Departure.Server.IsEstablished
+                ? !Quorum.Holds(c.Departure.Others, c.Members)
+                : c.Departure.Others.IsEmpty);
 
     [Rule("ZAB-TIME-2")]
-    public static readonly Invariant<Spell> LeadersWithoutAQuorumStepDown = new("ZAB-TIME-2",
-        "an established leader that has no connected quorum steps down within the stated period", s =>
-            s.Ticks <= s.Period);
+    public static readonly Invariant<TimeCutOff> LeadersWithoutAQuorumStepDown = new("ZAB-TIME-2",
+        "an established leader that has no connected quorum steps down within the stated period",
+        s => s.Ticks <= s.MaxTicks);
 
     [Rule("ZAB-TIME-3")]
-    public static readonly Invariant<Spell> FollowersLeaveADeadLeader = new("ZAB-TIME-3",
-        "a follower leaves a dead leader within the stated period", s => s.Ticks <= s.Period);
+    public static readonly Invariant<TimeCutOff> FollowersLeaveADeadLeader = new("ZAB-TIME-3",
+        "a follower leaves a dead leader within the stated period",
+        s => s.Ticks <= s.MaxTicks);
 }

@@ -21,10 +21,10 @@ public partial class Peer
         effects.Add(new Persist(append));
         foreach (var learner in learners)
         {
-            if (HearsProposals(learner)) effects.Add(new Send(learner.Id, propose));
+            if (ReceivesProposals(learner)) effects.Add(new Send(learner.Id, propose));
         }
 
-        return new(Issue(s, append), effects.DrainToImmutable());
+        return new(WithPendingWrite(s, append), effects.DrainToImmutable());
     }
 
     /// <summary>Returns the zxid for the leader's next transaction, or null if the leader has used up the numbers of
@@ -40,7 +40,7 @@ public partial class Peer
     /// <summary>Returns whether the leader sends new proposals to the given follower. The leader must first have sent
     /// all older transactions that the follower lacks.</summary>
     [Rule("ZAB-SYNC-3")]
-    protected virtual bool HearsProposals(Learner learner) => learner.Stage >= LearnerStage.Synchronizing;
+    protected virtual bool ReceivesProposals(Learner learner) => learner.Stage >= LearnerStage.Synchronizing;
 
     /// <summary>A follower writes the leader's next transaction to disk. When the transaction is on disk, the follower
     /// acknowledges it.</summary>
@@ -54,10 +54,11 @@ public partial class Peer
     }
 
     /// <summary>A follower sends its leader an ACK, which says that all transactions up to <c>zxid</c> are on disk. A
-    /// follower sends no ACKs until it has acknowledged NEWLEADER.</summary>
+    /// follower sends ACKs only if it has acknowledged NEWLEADER and is allowed to vote.</summary>
     [Rule("ZAB-BCAST-4")]
     protected virtual Step AnswerPropose(NodeState s, Zxid zxid) =>
-        s.Following!.Stage >= FollowerStage.Entered && HasVote(s) ? new(s, [new Send(s.Vote.Candidate, new Ack(zxid))])
+        s.Following!.Stage >= FollowerStage.Entered && HasVote(s)
+            ? new(s, [new Send(s.Vote.Candidate, new Ack(zxid))])
             : new(s, []);
 
     /// <summary>A leader learns which transactions are on a follower's disk. It then commits the transactions that a
@@ -85,8 +86,10 @@ public partial class Peer
         if (s.Leading!.Position > point && HasQuorum(Holders(s, s.Leading.Position))) point = s.Leading.Position;
         foreach (var learner in s.Leading.Learners)
         {
-            if (learner.Position > point && learner.Stage >= LearnerStage.Synchronized
-                && HasQuorum(Holders(s, learner.Position))) point = learner.Position;
+            if (learner.Position > point
+                && learner.Stage >= LearnerStage.Synchronized
+                && HasQuorum(Holders(s, learner.Position)))
+                point = learner.Position;
         }
 
         return point;
@@ -135,7 +138,7 @@ public partial class Peer
         if (m.Zxid <= s.Committed) return Ignore(s, "this server already knows that the transaction is committed");
         if (m.Zxid > s.LastZxid) return Leave(s, "the leader committed a transaction that the follower never received");
         var step = DeliverCommitted(s with { Committed = m.Zxid });
-        return s.Durable.HasVote ? step : step.Then(Rejoin);
+        return s.Durable.HasVote ? step : step.Then(RegainVote);
     }
 
     /// <summary>Delivers each committed transaction to the application once, in zxid order.</summary>

@@ -6,7 +6,7 @@ public partial class Peer
 {
     /// <summary>A follower sends its accepted epoch to its leader.</summary>
     [Rule("ZAB-DISC-1")]
-    protected virtual Step Ask(NodeState s) =>
+    protected virtual Step SendCEpoch(NodeState s) =>
         new(s, [new Send(s.Vote.Candidate, new CEpoch(s.Durable.AcceptedEpoch) { HasVote = HasVote(s) })]);
 
     /// <summary>A leader learns the accepted epoch of a new follower. When the leader knows the accepted epochs of a
@@ -16,12 +16,15 @@ public partial class Peer
     {
         if (s.Leading is not { } term) return Ignore(s, "this server doesn't lead");
         if (LearnerOf(s, from) is not null) return Ignore(s, "the sender has already sent CEPOCH on this link");
-        if (IsOutbid(term, m))
+        if (HasLaterEpoch(term, m))
             return Write(s, new AcceptEpoch(m.AcceptedEpoch))
                 .Then(n => Leave(n, "a follower has promised a later epoch"));
 
-        var joined = With(s,
-            new Learner(from, LearnerStage.Joined, Zxid.Zero, Heard: true, Zxid.Zero, []) { HasVote = m.HasVote });
+        var learner = new Learner(from, LearnerStage.Joined, Zxid.Zero, WasHeardFrom: true, Zxid.Zero, [])
+        {
+            HasVote = m.HasVote,
+        };
+        var joined = With(s, learner);
         return ChooseEpoch(joined with
         {
             Leading = joined.Leading! with { MaxAccepted = Math.Max(term.MaxAccepted, m.AcceptedEpoch) },
@@ -31,7 +34,7 @@ public partial class Peer
     /// <summary>Returns whether a follower has accepted a later epoch than the leader's epoch. Such a follower can't
     /// join the leader, so the leader steps down.</summary>
     [Rule("ZAB-DISC-3")]
-    protected virtual bool IsOutbid(Leading term, CEpoch m) => term.Epoch != 0 && m.AcceptedEpoch > term.Epoch;
+    protected virtual bool HasLaterEpoch(Leading term, CEpoch m) => term.Epoch != 0 && m.AcceptedEpoch > term.Epoch;
 
     /// <summary>A leader chooses a new epoch when it knows the accepted epochs of a quorum. The leader writes the new
     /// epoch to disk before it sends the epoch to its followers.</summary>
@@ -39,7 +42,7 @@ public partial class Peer
     protected virtual Step ChooseEpoch(NodeState s)
     {
         var term = s.Leading!;
-        if (term.Epoch != 0) return Invite(s);
+        if (term.Epoch != 0) return ProposeEpoch(s);
         if (!HasQuorum([Self, .. Voters(term).Select(l => l.Id)])) return new(s, []);
         var epoch = EpochAfter(term.MaxAccepted);
         var chosen = s with { Leading = term with { Epoch = epoch }, Ballots = s.Ballots.Clear() };
@@ -54,7 +57,8 @@ public partial class Peer
     /// <summary>The leader sends NEWEPOCH to the followers that are waiting for it. Does nothing if the new epoch isn't
     /// on the leader's disk yet.</summary>
     [Rule("ZAB-DISC-4")]
-    protected virtual Step Invite(NodeState s) => s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s) : new(s, []);
+    protected virtual Step ProposeEpoch(NodeState s) =>
+        s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s) : new(s, []);
 
     /// <summary>Sends NEWEPOCH to every follower that has sent CEPOCH and still waits for a response.</summary>
     protected static Step SendNewEpoch(NodeState s)
@@ -80,11 +84,12 @@ public partial class Peer
         if (!IsLeader(s, from)) return Ignore(s, "the sender is not this server's leader");
         if (s.Following!.Stage != FollowerStage.Asking) return Ignore(s, "this server isn't waiting for NEWEPOCH");
 
-        var told = s with { Following = s.Following with { Epoch = m.Epoch } };
+        var withEpoch = s with { Following = s.Following with { Epoch = m.Epoch } };
         if (m.Epoch > s.Durable.AcceptedEpoch)
-            return Write(told with { Following = told.Following with { Stage = FollowerStage.Promising } },
+            return Write(
+                withEpoch with { Following = withEpoch.Following with { Stage = FollowerStage.Promising } },
                 new AcceptEpoch(m.Epoch));
-        if (m.Epoch == s.Durable.AcceptedEpoch) return AnswerNewEpoch(told, promised: false);
+        if (m.Epoch == s.Durable.AcceptedEpoch) return AnswerNewEpoch(withEpoch, promised: false);
         return Leave(s, "the leader's epoch is earlier than the last epoch that the follower accepted");
     }
 
@@ -98,18 +103,19 @@ public partial class Peer
             Following = s.Following! with { Stage = FollowerStage.Awaiting },
         };
         return new(answered,
-            [new Send(s.Vote.Candidate, Report(s, promised && HasVote(s))), new SetAlarm(Alarm.Synchronization)]);
+            [new Send(s.Vote.Candidate, AckEpochOf(s, promised && HasVote(s))), new SetAlarm(Alarm.Synchronization)]);
     }
 
     /// <summary>Creates the message in which a follower reports its history to the leader. The reported history
     /// includes transactions that are still being written to disk.</summary>
     [Rule("ZAB-DISC-6")]
-    protected virtual AckEpoch Report(NodeState s, bool promised) =>
+    protected virtual AckEpoch AckEpochOf(NodeState s, bool promised) =>
         new(promised, s.Durable.CurrentEpoch, s.LastZxid, s.Durable.History.EpochEnds());
 
-    /// <summary>A leader receives a follower's response to NEWEPOCH. If the follower has a more recent history than the
-    /// leader, the leader steps down.</summary>
-    /// <remarks>Otherwise, the leader counts the follower's promise.</remarks>
+    /// <summary>A leader receives a follower's response to NEWEPOCH. If a voting follower has a more recent history
+    /// than the leader, the leader steps down.</summary>
+    /// <remarks>During discovery, the leader counts the follower's promise to join the epoch. In later phases, the
+    /// leader synchronizes the follower immediately.</remarks>
     [Rule("ZAB-DISC-7"), Rule("ZAB-DISC-8")]
     protected virtual Step OnAckEpoch(NodeState s, NodeId from, AckEpoch m)
     {
@@ -117,18 +123,27 @@ public partial class Peer
             return Ignore(s, "the sender has no NEWEPOCH to answer");
         if (learner.HasVote && IsAhead(s, m)) return Leave(s, "a follower has a more recent history than the leader");
 
-        var heard = With(s, learner with { Stage = LearnerStage.Promised, Last = m.LastZxid, EpochEnds = m.EpochEnds });
+        var updated = With(s, learner with
+        {
+            Stage = LearnerStage.Promised,
+            Last = m.LastZxid,
+            EpochEnds = m.EpochEnds,
+        });
         if (m.Promised && s.Phase == Phase.Discovery)
-            heard = heard with { Leading = heard.Leading! with { Promises = Heard(heard.Leading.Promises, from) } };
-        if (s.Phase != Phase.Discovery) return Synchronize(heard, LearnerOf(heard, from)!);
-        return IsTurnedDown(heard) ? Leave(heard, "a quorum answered NEWEPOCH, but too few servers promised the epoch")
-            : BeginSynchronization(heard);
+        {
+            var term = updated.Leading!;
+            updated = updated with { Leading = term with { Promises = InsertSorted(term.Promises, from) } };
+        }
+        if (s.Phase != Phase.Discovery) return Synchronize(updated, LearnerOf(updated, from)!);
+        return IsEpochRejected(updated)
+            ? Leave(updated, "a quorum answered NEWEPOCH, but too few servers promised the epoch")
+            : BeginSynchronization(updated);
     }
 
     /// <summary>Returns whether a follower's history is more recent than the leader's history. In that case, the leader
     /// could lack committed transactions.</summary>
     [Rule("ZAB-DISC-7")]
-    protected virtual bool IsAhead(NodeState s, AckEpoch m) => (m.CurrentEpoch, m.LastZxid).CompareTo(Worth(s)) > 0;
+    protected virtual bool IsAhead(NodeState s, AckEpoch m) => (m.CurrentEpoch, m.LastZxid).CompareTo(RecencyOf(s)) > 0;
 
     /// <summary>Returns whether a quorum has answered NEWEPOCH, but too few servers have promised to join the leader's
     /// epoch. Connected followers that haven't answered yet count as if they had promised. If the result is true, the
@@ -136,7 +151,7 @@ public partial class Peer
     /// <remarks>A follower promises an epoch only once. If its link breaks before the promise arrives, the follower
     /// comes back and answers without a promise.</remarks>
     [Rule("ZAB-DISC-9")]
-    protected virtual bool IsTurnedDown(NodeState s)
+    protected virtual bool IsEpochRejected(NodeState s)
     {
         var answered = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Promised).Select(l => l.Id);
         var awaited = Voters(s.Leading!).Where(l => l.Stage != LearnerStage.Promised).Select(l => l.Id);

@@ -8,12 +8,12 @@ public partial class Peer
     /// epoch first, and then the zxid.</summary>
     /// <remarks>An epoch that the server has only accepted doesn't count.</remarks>
     [Rule("ZAB-ELECT-1")]
-    protected virtual (int CurrentEpoch, Zxid LastZxid) Worth(NodeState s) => (s.Durable.CurrentEpoch, s.LastZxid);
+    protected virtual (int CurrentEpoch, Zxid LastZxid) RecencyOf(NodeState s) => (s.Durable.CurrentEpoch, s.LastZxid);
 
     /// <summary>Returns this server's vote for itself. Every server votes for itself at the beginning of an
     /// election.</summary>
     [Rule("ZAB-ELECT-1")]
-    protected virtual Vote OwnVote(NodeState s) => new(Self, Worth(s).CurrentEpoch, Worth(s).LastZxid);
+    protected virtual Vote OwnVote(NodeState s) => new(Self, RecencyOf(s).CurrentEpoch, RecencyOf(s).LastZxid);
 
     /// <summary>Returns whether the first vote is better than the second vote. The greater epoch decides. If the epochs
     /// are equal, the greater zxid decides, and then the greater server id.</summary>
@@ -44,19 +44,24 @@ public partial class Peer
     private bool OverratesThisServer(NodeState s, Notification m) =>
         m.Vote.Candidate == Self && m.Round >= s.Round && HasVote(s) && IsBetter(m.Vote, OwnVote(s));
 
-    private Vote BetterOf(NodeState s, Vote own, Vote heard) =>
-        IsBetter(heard, own) && MayVoteFor(s, heard.Candidate) ? heard : own;
+    private Vote BetterOf(NodeState s, Vote own, Vote received) =>
+        IsBetter(received, own) && MayVoteFor(s, received.Candidate) ? received : own;
 
     /// <summary>Returns all servers that vote for the same candidate as this server in this election round, including
     /// this server itself.</summary>
-    protected virtual ImmutableSortedSet<NodeId> Supporters(NodeState s) =>
-        [Self, .. s.Ballots.Where(b => b.Value.Standing != Standing.Joining && CountsInRound(s, b.Value)
-            && b.Value.Vote.Candidate == s.Vote.Candidate).Select(b => b.Key)];
+    protected virtual ImmutableSortedSet<NodeId> Supporters(NodeState s)
+    {
+        var agreeing = s.Ballots.Where(b =>
+            b.Value.Standing != Standing.Joining
+            && CountsInRound(s, b.Value)
+            && b.Value.Vote.Candidate == s.Vote.Candidate);
+        return [Self, .. agreeing.Select(b => b.Key)];
+    }
 
     /// <summary>Looks for a leader that already has a quorum, so that this server can follow it. Returns the leader's
     /// notification, or null if there is no such leader.</summary>
-    /// <remarks>The leader itself must report that it leads. If the reports of followers were enough, servers could
-    /// call each other back to a dead leader.</remarks>
+    /// <remarks>The leader itself must report that it leads. Otherwise, stale reports from followers could make servers
+    /// rejoin a dead leader again and again.</remarks>
     [Rule("ZAB-ELECT-6")]
     protected virtual Notification? LeaderToJoin(NodeState s)
     {
@@ -76,10 +81,10 @@ public partial class Peer
 
     /// <summary>Begins an election round. The server votes for itself and sends its vote to every connected
     /// server.</summary>
-    protected virtual Step Look(NodeState s, int round)
+    protected virtual Step StartRound(NodeState s, int round)
     {
         var looking = s with { Round = round, Vote = OwnVote(s), Settling = false };
-        return new Step(looking, [.. Tell(looking), new SetAlarm(Alarm.ElectionResend)]).Then(Decide);
+        return new Step(looking, [.. NotifyAll(looking), new SetAlarm(Alarm.ElectionResend)]).Then(Decide);
     }
 
     /// <summary>A server receives the vote of another server. During an election, the receiver changes its own vote if
@@ -90,26 +95,27 @@ public partial class Peer
         if (s.Leading is not null) return OnNotificationAsLeader(s, from, m);
         if (s.Following is not null) return OnNotificationAsFollower(s, from, m);
 
-        var heard = s with { Ballots = s.Ballots.SetItem(from, m) };
-        if (OverratesThisServer(s, m)) return Look(heard, m.Round + 1);
-        if (HasCandidateLostData(heard)) return Look(heard, s.Round + 1);
-        if (m.Standing != Standing.Looking || !HasVote(s)) return Decide(heard);
-        if (m.Round > s.Round) return Adopt(heard, m.Round, BetterOf(heard, OwnVote(s), m.Vote));
-        if (m.Round == s.Round && BetterOf(heard, s.Vote, m.Vote) != s.Vote) return Adopt(heard, m.Round, m.Vote);
+        var updated = s with { Ballots = s.Ballots.SetItem(from, m) };
+        if (OverratesThisServer(s, m)) return StartRound(updated, m.Round + 1);
+        if (HasCandidateLostData(updated)) return StartRound(updated, s.Round + 1);
+        if (m.Standing != Standing.Looking || !HasVote(s)) return Decide(updated);
+        if (m.Round > s.Round) return Adopt(updated, m.Round, BetterOf(updated, OwnVote(s), m.Vote));
+        if (m.Round == s.Round && BetterOf(updated, s.Vote, m.Vote) != s.Vote) return Adopt(updated, m.Round, m.Vote);
         if (m.Round < s.Round || IsBetter(s.Vote, m.Vote))
-            return new Step(heard, [new Send(from, BallotOf(s))]).Then(Decide);
-        return Decide(heard);
+            return new Step(updated, [new Send(from, BallotOf(s))]).Then(Decide);
+        return Decide(updated);
     }
 
     /// <summary>A leader receives another server's vote. If the vote shows that the leader has lost its quorum, the
     /// leader returns to the election.</summary>
-    /// <remarks>Otherwise, the leader replies if the sender has no leader.</remarks>
+    /// <remarks>A leader that still has a quorum replies only if the sender has no leader.</remarks>
     [Rule("ZAB-ELECT-8"), Rule("ZAB-ELECT-9")]
     private Step OnNotificationAsLeader(NodeState s, NodeId from, Notification m)
     {
-        var heard = s with { Ballots = VotesFor(s, s.Ballots.SetItem(from, m)) };
-        if (!IsSupported(heard)) return LookAgain(heard, "no quorum supports the leader").Then(n => Weigh(n, from, m));
-        return new(s.Epoch == 0 ? heard : s, HasNoLeader(m) ? [new Send(from, BallotOf(s))] : []);
+        var updated = s with { Ballots = SupportingBallots(s, s.Ballots.SetItem(from, m)) };
+        if (!IsSupported(updated))
+            return ResumeElection(updated, "no quorum supports the leader").Then(n => ReplayVote(n, from, m));
+        return new(s.Epoch == 0 ? updated : s, HasNoLeader(m) ? [new Send(from, BallotOf(s))] : []);
     }
 
     /// <summary>Handles an election notification on a follower. If its leader reports having stepped down, the follower
@@ -117,7 +123,7 @@ public partial class Peer
     [Rule("ZAB-ELECT-8")]
     private Step OnNotificationAsFollower(NodeState s, NodeId from, Notification m)
     {
-        if (IsLeader(s, from) && m.Standing != Standing.Leading) return LookAgain(s, "the leader no longer leads");
+        if (IsLeader(s, from) && m.Standing != Standing.Leading) return ResumeElection(s, "the leader no longer leads");
         return HasNoLeader(m) ? new(s, [new Send(from, BallotOf(s))]) : Ignore(s, "this server has a leader");
     }
 
@@ -128,36 +134,36 @@ public partial class Peer
         HasQuorum(Supporters(s).Union(Voters(s.Leading!).Select(l => l.Id)));
 
     /// <summary>Returns the received votes that agree with this server's own vote.</summary>
-    private ImmutableSortedDictionary<NodeId, Notification> VotesFor(
+    private ImmutableSortedDictionary<NodeId, Notification> SupportingBallots(
         NodeState s, ImmutableSortedDictionary<NodeId, Notification> ballots) =>
         ballots.RemoveRange(ballots.Keys.Except(Supporters(s with { Ballots = ballots })));
 
     /// <summary>Called after a received vote has made this leader step down. Handles the same vote again, this time as
     /// part of the election.</summary>
-    private Step Weigh(NodeState s, NodeId from, Notification m) =>
+    private Step ReplayVote(NodeState s, NodeId from, Notification m) =>
         s.Phase == Phase.Election && s.Connected.Contains(from) ? OnNotification(s, from, m) : new(s, []);
 
     /// <summary>Makes this server stop leading or following, and return to the election. If the server hasn't learned
     /// the new epoch yet, it resumes the same election round.</summary>
     [Rule("ZAB-ELECT-9")]
-    private Step LookAgain(NodeState s, string why) => s.Epoch == 0 ? End(s, why, s.Round) : Leave(s, why);
+    private Step ResumeElection(NodeState s, string why) => s.Epoch == 0 ? EndTerm(s, why, s.Round) : Leave(s, why);
 
     private Step Adopt(NodeState s, int round, Vote vote)
     {
         var adopted = s with { Round = round, Vote = vote, Settling = false };
-        return new Step(adopted, Tell(adopted)).Then(Decide);
+        return new Step(adopted, NotifyAll(adopted)).Then(Decide);
     }
 
     /// <summary>During an election, checks whether this server can now begin to lead or to follow a leader.</summary>
-    /// <remarks>A candidate leads at once if all connected servers vote for it. If it has only a quorum of votes, it
-    /// waits until <see cref="Alarm.ElectionSettles"/> rings, because a better vote may still arrive.</remarks>
+    /// <remarks>A candidate needs a quorum of votes. If all connected voters support the candidate, it leads at once.
+    /// Otherwise it waits for <see cref="Alarm.ElectionSettles"/>, because a better vote may still arrive.</remarks>
     [Rule("ZAB-ELECT-5")]
     protected virtual Step Decide(NodeState s)
     {
         if (s.Phase != Phase.Election) return Ignore(s, "this server has a leader");
         if (IsGainingVote(s)) return new(s, []);
-        if (LeaderToJoin(s) is { } word) return Follow(s with { Vote = word.Vote, Round = word.Round });
-        if (!HasVote(s)) return Begin(s);
+        if (LeaderToJoin(s) is { } ballot) return Follow(s with { Vote = ballot.Vote, Round = ballot.Round });
+        if (!HasVote(s)) return GainVoteIfNew(s);
         if (s.Vote.Candidate != Self) return HasBegunToLead(s, s.Vote.Candidate) ? Follow(s) : new(s, []);
 
         var supporters = Supporters(s);
@@ -185,7 +191,8 @@ public partial class Peer
     /// <summary>During an election, a server regularly repeats its vote, in case an earlier message was lost.</summary>
     [Rule("ZAB-ELECT-4")]
     protected virtual Step OnElectionResend(NodeState s) =>
-        s.Phase == Phase.Election ? new(s, [.. Tell(s), new SetAlarm(Alarm.ElectionResend)])
+        s.Phase == Phase.Election
+            ? new(s, [.. NotifyAll(s), new SetAlarm(Alarm.ElectionResend)])
             : Ignore(s, "this server has a leader");
 
     /// <summary>This server has won the election. The server begins to lead, and tells every connected
@@ -198,9 +205,9 @@ public partial class Peer
             Phase = Phases.After(s.Phase, Trigger.LeaderDecided),
             Leading = new(0, s.Durable.AcceptedEpoch, [], [], [], Zxid.Zero, Zxid.Zero),
             Settling = false,
-            Ballots = VotesFor(s, s.Ballots),
+            Ballots = SupportingBallots(s, s.Ballots),
         };
-        return new Step(leading, [.. Tell(leading), new SetAlarm(Alarm.Discovery)]).Then(ChooseEpoch);
+        return new Step(leading, [.. NotifyAll(leading), new SetAlarm(Alarm.Discovery)]).Then(ChooseEpoch);
     }
 
     /// <summary>This server becomes a follower of the candidate that it voted for. It sends CEPOCH to the new leader,
@@ -216,7 +223,7 @@ public partial class Peer
             Ballots = ImmutableSortedDictionary<NodeId, Notification>.Empty,
         };
         var others = following with { Connected = s.Connected.Remove(s.Vote.Candidate) };
-        return Ask(following).Then([.. Tell(others), new SetAlarm(Alarm.Discovery)]);
+        return SendCEpoch(following).Then([.. NotifyAll(others), new SetAlarm(Alarm.Discovery)]);
     }
 
     private static Notification BallotOf(NodeState s) =>
@@ -227,7 +234,7 @@ public partial class Peer
     private static bool IsJoining(NodeState s, NodeId peer) =>
         s.Ballots.TryGetValue(peer, out var ballot) && ballot.Standing == Standing.Joining;
 
-    private static ImmutableArray<Effect> Tell(NodeState s)
+    private static ImmutableArray<Effect> NotifyAll(NodeState s)
     {
         var notification = BallotOf(s);
         return [.. s.Connected.Select(peer => new Send(peer, notification))];

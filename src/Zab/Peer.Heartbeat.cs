@@ -17,8 +17,8 @@ public partial class Peer
 
     /// <summary>The link to another server broke. If the other server was the leader, this server begins a new
     /// election.</summary>
-    /// <remarks>A leader still counts the promise and the acknowledgement of a follower whose link broke, because they
-    /// are about data on the follower's disk. An electing server that loses its candidate begins the next
+    /// <remarks>If a follower's link breaks, the leader still counts that follower's ACKEPOCH and ACKNEWLEADER, because
+    /// they describe data on disk. During an election, a server that loses the link to its candidate begins the next
     /// round.</remarks>
     [Rule("ZAB-BEAT-1"), Rule("ZAB-ELECT-7")]
     protected virtual Step OnDisconnected(NodeState s, NodeId peer)
@@ -27,12 +27,12 @@ public partial class Peer
         var without = s with { Connected = s.Connected.Remove(peer), Ballots = s.Ballots.Remove(peer) };
         if (IsLeader(s, peer)) return Leave(without, "the link to the leader broke");
         if (s.Leading is not null)
-            return new(without with
-            {
-                Leading = s.Leading with { Learners = s.Leading.Learners.RemoveAll(l => l.Id == peer) },
-            }, []);
+        {
+            var learners = s.Leading.Learners.RemoveAll(l => l.Id == peer);
+            return new(without with { Leading = s.Leading with { Learners = learners } }, []);
+        }
         if (s.Phase != Phase.Election) return new(without, []);
-        return s.Vote.Candidate == peer ? Look(without, s.Round + 1) : Decide(without);
+        return s.Vote.Candidate == peer ? StartRound(without, s.Round + 1) : Decide(without);
     }
 
     /// <summary>Handles a message from another server. Unless this server ignores the message, it also notes that the
@@ -41,19 +41,19 @@ public partial class Peer
     protected virtual Step OnReceived(NodeState s, NodeId from, Message message)
     {
         if (!s.Connected.Contains(from)) return Ignore(s, "the link to the sender is closed");
-        var step = OnMessage(Hear(s, from), from, message);
+        var step = OnMessage(MarkAlive(s, from), from, message);
         if (step.Ignored is { } why) return Ignore(s, why);
-        return HearsLeader(step.State, from) ? step.Then(LeaderSilent) : step;
+        return IsServingUnder(step.State, from) ? step.Then(LeaderSilent) : step;
     }
 
     /// <summary>The leader notes that this follower has sent a message and is therefore alive.</summary>
     [Rule("ZAB-BEAT-3")]
-    protected virtual NodeState Hear(NodeState s, NodeId from) =>
-        LearnerOf(s, from) is { Heard: false } learner ? With(s, learner with { Heard = true }) : s;
+    protected virtual NodeState MarkAlive(NodeState s, NodeId from) =>
+        LearnerOf(s, from) is { WasHeardFrom: false } learner ? With(s, learner with { WasHeardFrom = true }) : s;
 
     /// <summary>Returns true if this server follows the leader <c>from</c> and is already serving clients.</summary>
     [Rule("ZAB-BEAT-2")]
-    protected virtual bool HearsLeader(NodeState s, NodeId from) =>
+    protected virtual bool IsServingUnder(NodeState s, NodeId from) =>
         IsLeader(s, from) && s.Following!.Stage == FollowerStage.Serving;
 
     /// <summary>A follower responds to a ping only if the ping comes from the follower's own leader.</summary>
@@ -61,8 +61,8 @@ public partial class Peer
     protected virtual Step OnPing(NodeState s, NodeId from) =>
         IsLeader(s, from) ? new(s, [new Send(from, new Pong())]) : Ignore(s, "the sender is not this server's leader");
 
-    /// <summary>A leader receives the response to a ping. This method changes nothing, because <c>Hear</c> has already
-    /// noted that the follower is alive.</summary>
+    /// <summary>A leader receives the response to a ping. This method changes nothing, because <see cref="MarkAlive"/>
+    /// has already noted that the follower is alive.</summary>
     [Rule("ZAB-BEAT-3")]
     protected virtual Step OnPong(NodeState s, NodeId from) =>
         LearnerOf(s, from) is null ? Ignore(s, "the sender doesn't follow this server") : new(s, []);
@@ -80,31 +80,30 @@ public partial class Peer
     protected virtual Step OnQuorumCheck(NodeState s)
     {
         if (!s.IsEstablished) return Ignore(s, "this server isn't an established leader");
-        if (!HasQuorum([Self, .. Voters(s.Leading!).Where(l => l.Heard).Select(l => l.Id)]))
+        if (!HasQuorum([Self, .. Voters(s.Leading!).Where(l => l.WasHeardFrom).Select(l => l.Id)]))
             return Leave(s, "the leader hasn't heard from a quorum in time");
-        return new(s with
-        {
-            Leading = s.Leading! with { Learners = [.. s.Leading.Learners.Select(l => l with { Heard = false })] },
-        }, [new SetAlarm(Alarm.QuorumCheck)]);
+        var unheard = s.Leading!.Learners.Select(l => l with { WasHeardFrom = false });
+        return new(s with { Leading = s.Leading with { Learners = [.. unheard] } }, [new SetAlarm(Alarm.QuorumCheck)]);
     }
 
     /// <summary>A follower leaves its leader if it has heard nothing from the leader for too long.</summary>
     [Rule("ZAB-BEAT-2")]
     protected virtual Step OnLeaderSilent(NodeState s) =>
-        s.Following?.Stage == FollowerStage.Serving ? Leave(s, "the leader has been silent for too long")
+        s.Following?.Stage == FollowerStage.Serving
+            ? Leave(s, "the leader has been silent for too long")
             : Ignore(s, "this server doesn't serve clients under a leader");
 
     /// <summary>This server stops leading or following, and begins the next election round.</summary>
-    /// <remarks>The server closes the links that the term used. Otherwise messages of this term could arrive in a later
-    /// one.</remarks>
+    /// <remarks>The server closes the links to its leader or its followers. Otherwise, stale messages could arrive
+    /// after the next election.</remarks>
     [Rule("ZAB-BEAT-5")]
-    protected virtual Step Leave(NodeState s, string why) => End(s, why, s.Round + 1);
+    protected virtual Step Leave(NodeState s, string why) => EndTerm(s, why, s.Round + 1);
 
-    private Step End(NodeState s, string why, int nextRound)
+    private Step EndTerm(NodeState s, string why, int nextRound)
     {
         IEnumerable<NodeId> links = s.Leading is { } term ? term.Learners.Select(l => l.Id) : [s.Vote.Candidate];
         var closed = links.Where(s.Connected.Contains).ToImmutableArray();
-        var without = Abandon(s) with
+        var without = AbandonWrites(s) with
         {
             Phase = Phases.After(s.Phase, Trigger.LeaderLost),
             Following = null,
@@ -114,6 +113,6 @@ public partial class Peer
         };
         var effects = closed.Select(link => (Effect)new Disconnect(link, why));
         if (s.Phase == Phase.Broadcast) effects = effects.Prepend(new Depose(why));
-        return new Step(without, [.. effects]).Then(n => Look(n, nextRound));
+        return new Step(without, [.. effects]).Then(n => StartRound(n, nextRound));
     }
 }

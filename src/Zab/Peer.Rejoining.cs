@@ -23,7 +23,7 @@ public partial class Peer
     /// <summary>Allows a server with an empty disk to vote, but only in a new ensemble, where no server has ever
     /// accepted an epoch. In an older ensemble, the server may have lost its data, so it waits for a leader.</summary>
     [Rule("ZAB-VOTE-2")]
-    protected virtual Step Begin(NodeState s) =>
+    protected virtual Step GainVoteIfNew(NodeState s) =>
         s.Durable is { HasVote: false, AcceptedEpoch: 0 } && IsNewEnsemble(s) ? Write(s, new GainVote()) : new(s, []);
 
     /// <summary>Returns whether every other server has reported that it never accepted an epoch. In that case, the
@@ -35,7 +35,8 @@ public partial class Peer
     /// <summary>Called on the leader when a follower that had lost data has finished synchronizing. An established
     /// leader then allows the follower to serve clients.</summary>
     [Rule("ZAB-VOTE-3")]
-    private Step WelcomeBack(NodeState s) => s.IsEstablished ? Welcome(s).Then(ProveQuorum) : new(s, []);
+    private Step OnNonVoterSynchronized(NodeState s) =>
+        s.IsEstablished ? SendUpToDate(s).Then(ProveQuorum) : new(s, []);
 
     /// <summary>The leader proposes an empty transaction if a follower is barred from voting because of data loss. The
     /// follower regains its vote once this transaction is committed.</summary>
@@ -45,14 +46,15 @@ public partial class Peer
     [Rule("ZAB-VOTE-3")]
     protected virtual Step ProveQuorum(NodeState s) =>
         s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving })
-            ? OnProposed(s, Payload.Empty) : new(s, []);
+            ? OnProposed(s, Payload.Empty)
+            : new(s, []);
 
     /// <summary>Restores the right to vote of a follower that had lost data. The follower must first learn that a new
     /// transaction is committed. Only transactions received after the NEWLEADER message count as new.</summary>
-    /// <remarks>Other servers formed the quorum for this transaction.</remarks>
+    /// <remarks>The commit proves that the leader still has a quorum without this follower.</remarks>
     [Rule("ZAB-VOTE-4")]
-    protected virtual Step Rejoin(NodeState s) => s.Committed > s.Following!.Target
-        ? Write(s, new GainVote()) : new(s, []);
+    protected virtual Step RegainVote(NodeState s) =>
+        s.Committed > s.Following!.Target ? Write(s, new GainVote()) : new(s, []);
 
     /// <summary>The server has recorded on disk that it is now allowed to vote. If the server is in an election, it
     /// sends its vote. If it follows a leader, it acknowledges the transactions on its disk.</summary>
@@ -60,13 +62,15 @@ public partial class Peer
     private Step OnVoteGained(NodeState s)
     {
         var voter = s with { HasVote = true };
-        if (s.Phase == Phase.Election) return Look(voter, s.Round);
-        return s.Following is { Stage: FollowerStage.Serving } ? AnswerPropose(voter, OnDisk(voter)) : new(voter, []);
+        if (s.Phase == Phase.Election) return StartRound(voter, s.Round);
+        return s.Following is { Stage: FollowerStage.Serving }
+            ? AnswerPropose(voter, LastSyncedZxid(voter))
+            : new(voter, []);
     }
 
     /// <summary>Returns the zxid of the last transaction that is certainly on disk. Transactions that are still being
     /// written don't count.</summary>
-    private static Zxid OnDisk(NodeState s)
+    private static Zxid LastSyncedZxid(NodeState s)
     {
         var history = s.Durable.History;
         if (s.Outstanding.Writes.OfType<Append>().FirstOrDefault() is not { } next) return history.Last;

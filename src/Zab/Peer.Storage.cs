@@ -5,7 +5,7 @@ namespace Reference.Zab;
 public partial class Peer
 {
     /// <summary>Records in the server's state that a write to disk has started but hasn't finished yet.</summary>
-    private static NodeState Issue(NodeState s, Write write) => s with
+    private static NodeState WithPendingWrite(NodeState s, Write write) => s with
     {
         Durable = s.Durable.After(write),
         Outstanding = s.Outstanding with { Writes = s.Outstanding.Writes.Add(write) },
@@ -14,24 +14,24 @@ public partial class Peer
     /// <summary>Starts a write to disk. This server doesn't tell other servers about the data until the write has
     /// finished.</summary>
     [Rule("ZAB-DISK-1")]
-    protected static Step Write(NodeState s, Write write) => new(Issue(s, write), [new Persist(write)]);
+    protected static Step Write(NodeState s, Write write) => new(WithPendingWrite(s, write), [new Persist(write)]);
 
     /// <summary>Marks all unfinished disk writes as abandoned, because the server has stopped leading or following. The
     /// writes continue, but the server sends no message when they finish.</summary>
     [Rule("ZAB-DISK-2")]
-    protected virtual NodeState Abandon(NodeState s) =>
+    protected virtual NodeState AbandonWrites(NodeState s) =>
         s with { Outstanding = s.Outstanding with { Abandoned = s.Outstanding.Writes.Count } };
 
     /// <summary>Handles the completion of <c>count</c> disk writes, which finish in the order in which they were
     /// started. The server sends the messages that were waiting for those writes.</summary>
-    /// <remarks>It sends nothing for the writes of a term that has ended. If several transactions reached the disk
-    /// together, one acknowledgement covers them all.</remarks>
+    /// <remarks>The server doesn't acknowledge writes that it started before it last stopped leading or following. If
+    /// several transactions reached the disk together, one acknowledgement covers them all.</remarks>
     [Rule("ZAB-DISK-1"), Rule("ZAB-DISK-2")]
     protected virtual Step OnPersisted(NodeState s, int count)
     {
         var (writes, abandoned) = (s.Outstanding.Writes, s.Outstanding.Abandoned);
-        var step =
-            new Step(s with { Outstanding = new(writes.RemoveFirst(count), Math.Max(0, abandoned - count)) }, []);
+        var remaining = new Outstanding(writes.RemoveFirst(count), Math.Max(0, abandoned - count));
+        var step = new Step(s with { Outstanding = remaining }, []);
         Zxid? appended = null;
         for (var i = 0; i < count; i++)
         {
@@ -64,11 +64,11 @@ public partial class Peer
     {
         if (s.Following is { } following)
             return following.Stage == FollowerStage.Promising ? AnswerNewEpoch(s, promised: true) : new(s, []);
-        return Invite(s with { Leading = s.Leading! with { Promises = Heard(s.Leading.Promises, Self) } })
+        return ProposeEpoch(s with { Leading = s.Leading! with { Promises = InsertSorted(s.Leading.Promises, Self) } })
             .Then(n => n.Phase == Phase.Discovery ? BeginSynchronization(n) : new(n, []));
     }
 
-    /// <summary>Called when this server has written the new leader's history to disk. If the server is a follower, it
+    /// <summary>Called when the leader's history and epoch are on this server's disk. If the server is a follower, it
     /// acknowledges NEWLEADER. If it is the leader, it counts itself towards the quorum.</summary>
     [Rule("ZAB-SYNC-9"), Rule("ZAB-SYNC-10")]
     protected virtual Step OnEpochEntered(NodeState s)
@@ -76,21 +76,24 @@ public partial class Peer
         if (s.Following is { } following)
             return following.Stage == FollowerStage.Entering ? AnswerNewLeader(s) : new(s, []);
         var counted = s with { Leading = s.Leading! with { Position = s.Leading.Initial } };
-        return s.IsEstablished ? AdvanceCommit(counted)
-            : Establish(counted with { Leading = counted.Leading with { Acks = Heard(s.Leading.Acks, Self) } });
+        return s.IsEstablished
+            ? AdvanceCommit(counted)
+            : Establish(counted with { Leading = counted.Leading with { Acks = InsertSorted(s.Leading.Acks, Self) } });
     }
 
     /// <summary>New transactions are on disk. A follower acknowledges them, and a leader checks whether a quorum now
     /// has them.</summary>
     [Rule("ZAB-BCAST-4"), Rule("ZAB-BCAST-5")]
     protected virtual Step OnAppended(NodeState s, Zxid zxid) =>
-        s.Leading is { } term ? AdvanceCommit(s with { Leading = term with { Position = zxid } })
+        s.Leading is { } term
+            ? AdvanceCommit(s with { Leading = term with { Position = zxid } })
             : AnswerPropose(s, zxid);
 
-    /// <summary>Takes a snapshot if this server has applied transactions since its last snapshot.</summary>
+    /// <summary>Takes a snapshot if the history in memory contains transactions that this server has applied.</summary>
     [Rule("ZAB-DISK-4")]
     protected virtual Step OnSnapshotWanted(NodeState s) =>
-        s.Delivered > s.Durable.History.Base ? new(s, [new TakeSnapshot(SnapshotPoint(s))])
+        s.Delivered > s.Durable.History.Base
+            ? new(s, [new TakeSnapshot(SnapshotPoint(s))])
             : Ignore(s, "the last snapshot already contains everything");
 
     /// <summary>Returns the zxid of the last transaction that a new snapshot contains.</summary>
@@ -106,9 +109,7 @@ public partial class Peer
         if (zxid > s.Delivered) return Ignore(s, "this server hasn't delivered everything in the snapshot");
         var surplus = history.IndexAfter(zxid) - settings.RetainedTransactions;
         if (surplus <= 0) return Ignore(s, "there is nothing to remove from memory");
-        return new(s with
-        {
-            Durable = s.Durable with { History = history.TrimmedTo(history.Entries[surplus - 1].Zxid) },
-        }, []);
+        var trimmed = history.TrimmedTo(history.Entries[surplus - 1].Zxid);
+        return new(s with { Durable = s.Durable with { History = trimmed } }, []);
     }
 }

@@ -4,8 +4,8 @@ namespace Reference.Zab;
 /// committed.</summary>
 public partial class Peer
 {
-    /// <summary>Once a quorum has accepted the leader's new epoch, the leader writes that epoch to disk and sends its
-    /// history to the followers.</summary>
+    /// <summary>Once a quorum has accepted the leader's new epoch, the leader stores it as its current epoch. The
+    /// leader also sends its history to the followers that have answered NEWEPOCH.</summary>
     [Rule("ZAB-DISC-8"), Rule("ZAB-SYNC-1")]
     protected virtual Step BeginSynchronization(NodeState s)
     {
@@ -43,8 +43,8 @@ public partial class Peer
 
     /// <summary>Returns the zxid up to which the leader and the follower have the same history. Returns null if the
     /// leader must send a snapshot instead.</summary>
-    /// <remarks>In the last epoch that occurs in both histories, the common point is the earlier of the two
-    /// ends.</remarks>
+    /// <remarks>The method finds the last epoch that occurs in both histories. Each history has a last zxid in that
+    /// epoch, and the smaller of the two is the common point.</remarks>
     [Rule("ZAB-SYNC-2")]
     protected virtual Zxid? CommonPoint(History history, ImmutableArray<Zxid> ends)
     {
@@ -74,8 +74,10 @@ public partial class Peer
     [Rule("ZAB-SYNC-4")]
     protected virtual Step OnDiff(NodeState s, NodeId from, Diff m)
     {
-        if (!Awaits(s, from)) return Ignore(s, "this server isn't waiting for the sender's history");
-        return m.From == s.LastZxid ? Receive(s) : Leave(s, "DIFF doesn't begin at the end of the follower's history");
+        if (!AwaitsHistory(s, from)) return Ignore(s, "this server isn't waiting for the sender's history");
+        return m.From == s.LastZxid
+            ? StartReceiving(s)
+            : Leave(s, "DIFF doesn't begin at the end of the follower's history");
     }
 
     /// <summary>A follower removes the transactions that its leader doesn't have. If the follower has already applied
@@ -83,24 +85,25 @@ public partial class Peer
     [Rule("ZAB-SYNC-5")]
     protected virtual Step OnTrunc(NodeState s, NodeId from, Trunc m)
     {
-        if (!Awaits(s, from)) return Ignore(s, "this server isn't waiting for the sender's history");
+        if (!AwaitsHistory(s, from)) return Ignore(s, "this server isn't waiting for the sender's history");
         if (m.To < s.Delivered || !s.Durable.History.Contains(m.To))
             return Leave(s, "the follower can't remove what TRUNC asks it to remove");
-        return Forget(s, m.To).Then(Receive);
+        return TruncateTo(s, m.To).Then(StartReceiving);
     }
 
     /// <summary>Removes all transactions after this zxid from the disk.</summary>
     [Rule("ZAB-SYNC-5")]
-    protected virtual Step Forget(NodeState s, Zxid zxid) => Write(s, new Truncate(zxid));
+    protected virtual Step TruncateTo(NodeState s, Zxid zxid) => Write(s, new Truncate(zxid));
 
     /// <summary>A follower receives the leader's snapshot. The snapshot replaces the follower's history, and the state
     /// that the follower has built by applying transactions.</summary>
     [Rule("ZAB-SYNC-6")]
     protected virtual Step OnSnap(NodeState s, NodeId from, Snap m)
     {
-        if (!Awaits(s, from)) return Ignore(s, "this server isn't waiting for the sender's history");
+        if (!AwaitsHistory(s, from)) return Ignore(s, "this server isn't waiting for the sender's history");
         if (m.Zxid < s.Delivered) return Leave(s, "the leader's snapshot is older than the follower's service");
-        return Install(s, m).Then(n => Receive(n with { Committed = m.Zxid, Delivered = m.Zxid }))
+        return Install(s, m)
+            .Then(n => StartReceiving(n with { Committed = m.Zxid, Delivered = m.Zxid }))
             .Then(new Restore(m.Zxid, m.Content));
     }
 
@@ -112,7 +115,7 @@ public partial class Peer
     /// <summary>A follower begins to copy the leader's history. It changes its current epoch only when the copy is
     /// complete.</summary>
     [Rule("ZAB-SYNC-8")]
-    protected virtual Step Receive(NodeState s) =>
+    protected virtual Step StartReceiving(NodeState s) =>
         new(s with { Following = s.Following! with { Stage = FollowerStage.Receiving } }, []);
 
     /// <summary>A follower has received the leader's whole history. It writes this history to disk first, and then the
@@ -143,11 +146,13 @@ public partial class Peer
             return Ignore(s, "the sender has no NEWLEADER to acknowledge");
         if (!IsOfThisTerm(s, m)) return Ignore(s, "the sender acknowledges another epoch");
 
-        if (!learner.HasVote) return WelcomeBack(With(s, learner with { Stage = LearnerStage.Synchronized }));
+        if (!learner.HasVote)
+            return OnNonVoterSynchronized(With(s, learner with { Stage = LearnerStage.Synchronized }));
         var synchronized = With(s, learner with { Stage = LearnerStage.Synchronized, Position = m.LastZxid });
-        return s.IsEstablished ? Welcome(synchronized).Then(AdvanceCommit) : Establish(synchronized with
+        if (s.IsEstablished) return SendUpToDate(synchronized).Then(AdvanceCommit);
+        return Establish(synchronized with
         {
-            Leading = synchronized.Leading! with { Acks = Heard(synchronized.Leading.Acks, from) },
+            Leading = synchronized.Leading! with { Acks = InsertSorted(synchronized.Leading.Acks, from) },
         });
     }
 
@@ -166,7 +171,8 @@ public partial class Peer
             Phase = Phases.After(s.Phase, Trigger.QuorumSynchronized),
             Committed = s.Leading.Initial,
         };
-        return DeliverCommitted(established).Then(Welcome)
+        return DeliverCommitted(established)
+            .Then(SendUpToDate)
             .Then(new Activate(s.Leading.Epoch, Self), new SetAlarm(Alarm.Heartbeat), new SetAlarm(Alarm.QuorumCheck))
             .Then(ProveQuorum);
     }
@@ -174,7 +180,7 @@ public partial class Peer
     /// <summary>An established leader sends UPTODATE to every follower that has acknowledged NEWLEADER. The message
     /// contains the last committed zxid.</summary>
     [Rule("ZAB-SYNC-12")]
-    protected virtual Step Welcome(NodeState s)
+    protected virtual Step SendUpToDate(NodeState s)
     {
         var step = new Step(s, []);
         foreach (var learner in s.Leading!.Learners)
@@ -206,9 +212,10 @@ public partial class Peer
     /// <summary>A server returns to the election if copying the leader's history takes too long.</summary>
     [Rule("ZAB-BEAT-4")]
     protected virtual Step OnSynchronizationLimit(NodeState s) =>
-        s.Phase == Phase.Synchronization ? Leave(s, "synchronization took longer than initLimit")
+        s.Phase == Phase.Synchronization
+            ? Leave(s, "synchronization took longer than initLimit")
             : Ignore(s, "synchronization is over");
 
-    private static bool Awaits(NodeState s, NodeId from) =>
+    private static bool AwaitsHistory(NodeState s, NodeId from) =>
         IsLeader(s, from) && s.Following!.Stage == FollowerStage.Awaiting;
 }

@@ -36,12 +36,12 @@ public partial class Peer(PeerSettings settings)
         Received r => OnReceived(s, r.From, r.Message),
         Persisted p => OnPersisted(s, p.Count),
         Proposed p => OnProposed(s, p.Txn),
-        AlarmRang a => OnAlarm(s, a.Alarm),
+        AlarmFired a => OnAlarm(s, a.Alarm),
         Connected c => OnConnected(s, c.Peer),
         Disconnected d => OnDisconnected(s, d.Peer),
         SnapshotWanted => OnSnapshotWanted(s),
         SnapshotTaken t => OnSnapshotTaken(s, t.Zxid),
-        Started => Look(s, s.Round + 1),
+        Started => StartRound(s, s.Round + 1),
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "no rule handles this input"),
     };
 
@@ -80,14 +80,14 @@ public partial class Peer(PeerSettings settings)
     /// <summary>Returns whether these servers are more than half of the ensemble. A server that the list names twice
     /// counts only once.</summary>
     [Rule("ZAB-QUORUM-1")]
-    protected virtual bool HasQuorum(IEnumerable<NodeId> who) => Quorum.Holds(who, Members);
+    protected virtual bool HasQuorum(IEnumerable<NodeId> servers) => Quorum.Holds(servers, Members);
 
     /// <summary>Inserts a server id into a sorted list, even if the list already contains this id.</summary>
-    private static ImmutableArray<NodeId> Heard(ImmutableArray<NodeId> voices, NodeId who)
+    private static ImmutableArray<NodeId> InsertSorted(ImmutableArray<NodeId> ids, NodeId id)
     {
         var at = 0;
-        while (at < voices.Length && voices[at] <= who) at++;
-        return voices.Insert(at, who);
+        while (at < ids.Length && ids[at] <= id) at++;
+        return ids.Insert(at, id);
     }
 
     private static Step Ignore(NodeState s, string why) => new(s, [], why);

@@ -40,10 +40,10 @@ public enum Trigger
 /// this class.</summary>
 public static class Phases
 {
-    private static readonly Phase?[,] Table = Read();
+    private static readonly Phase?[,] Table = BuildTable();
 
     /// <summary>Returns the phase that a server enters when this event happens.</summary>
-    /// <exception cref="InvalidOperationException">The protocol has no such move.</exception>
+    /// <exception cref="InvalidOperationException">The event isn't allowed in this phase.</exception>
     public static Phase After(Phase phase, Trigger trigger) =>
         Table[(int)phase, (int)trigger]
             ?? throw new InvalidOperationException($"{trigger} can't happen in the phase {phase}");
@@ -54,15 +54,17 @@ public static class Phases
     {
         var machine = new StateMachine<Phase, Trigger>(phase);
         machine.Configure(Phase.Election).Permit(Trigger.LeaderDecided, Phase.Discovery);
-        machine.Configure(Phase.Discovery).Permit(Trigger.EpochPromised, Phase.Synchronization)
+        machine.Configure(Phase.Discovery)
+            .Permit(Trigger.EpochPromised, Phase.Synchronization)
             .Permit(Trigger.LeaderLost, Phase.Election);
-        machine.Configure(Phase.Synchronization).Permit(Trigger.QuorumSynchronized, Phase.Broadcast)
+        machine.Configure(Phase.Synchronization)
+            .Permit(Trigger.QuorumSynchronized, Phase.Broadcast)
             .Permit(Trigger.LeaderLost, Phase.Election);
         machine.Configure(Phase.Broadcast).Permit(Trigger.LeaderLost, Phase.Election);
         return machine;
     }
 
-    private static Phase?[,] Read()
+    private static Phase?[,] BuildTable()
     {
         var phases = Enum.GetValues<Phase>();
         var triggers = Enum.GetValues<Trigger>();

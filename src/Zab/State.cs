@@ -41,7 +41,7 @@ public sealed partial record NodeState : IFingerprinted
     public int Round { get; init; }
 
     /// <summary>Whether this server has enough votes to lead, but still waits for a better candidate. The wait ends
-    /// when <see cref="Alarm.ElectionSettles"/> rings.</summary>
+    /// when <see cref="Alarm.ElectionSettles"/> fires.</summary>
     public bool Settling { get; init; }
 
     /// <summary>The last notification from each connected server. These notifications are needed only during an
@@ -76,7 +76,8 @@ public sealed partial record NodeState : IFingerprinted
     public Standing Standing =>
         Leading is not null ? Standing.Leading
         : Following is not null ? Standing.Following
-        : HasVote ? Standing.Looking : Standing.Joining;
+        : HasVote ? Standing.Looking
+        : Standing.Joining;
 
     /// <inheritdoc/>
     public override string ToString() =>
@@ -145,16 +146,17 @@ public enum LearnerStage
 /// <param name="Id">The follower's id.</param>
 /// <param name="Stage">The leader's progress with this follower.</param>
 /// <param name="Position">The last zxid of the leader's history that is known to be on the follower's disk.</param>
-/// <param name="Heard">Whether the leader has heard from the follower since the last
+/// <param name="WasHeardFrom">Whether the leader has heard from the follower since the last
 /// <see cref="Alarm.QuorumCheck"/>.</param>
-/// <param name="Last">The last zxid of the follower's own history, as reported in ACKEPOCH.</param>
+/// <param name="Last">The last zxid of the follower's own history, as reported in ACKEPOCH. Zero once the leader has
+/// sent its history.</param>
 /// <param name="EpochEnds">The last zxid of each epoch in the follower's own history, as reported in ACKEPOCH. Empty
 /// once the leader has sent its history.</param>
-public sealed partial record Learner(NodeId Id, LearnerStage Stage, Zxid Position, bool Heard, Zxid Last,
+public sealed partial record Learner(NodeId Id, LearnerStage Stage, Zxid Position, bool WasHeardFrom, Zxid Last,
     ImmutableArray<Zxid> EpochEnds) : IFingerprinted
 {
     /// <summary>Whether this follower counts toward a quorum. A follower that has lost data doesn't count until it
-    /// acknowledges a new transaction.</summary>
+    /// sends its first ACK, which shows that it has regained its vote.</summary>
     public bool HasVote { get; init; } = true;
 }
 
@@ -162,8 +164,8 @@ public sealed partial record Learner(NodeId Id, LearnerStage Stage, Zxid Positio
 /// <param name="Epoch">The leader's epoch, or 0 until the leader has chosen it.</param>
 /// <param name="MaxAccepted">The greatest accepted epoch that the leader knows, its own included.</param>
 /// <param name="Learners">The leader's followers, sorted by id.</param>
-/// <param name="Promises">The senders of all promises, sorted by id. The leader adds itself when its own promise is on
-/// disk.</param>
+/// <param name="Promises">The servers that have promised to join the leader's epoch, sorted by id. The leader adds
+/// itself when its accepted epoch is on disk.</param>
 /// <param name="Acks">The senders of all acknowledgements of NEWLEADER before the leader was established, sorted by id.
 /// The leader adds itself when its epoch is on its own disk.</param>
 /// <param name="Initial">The last zxid of the epoch's initial history, once a quorum has promised the epoch.</param>

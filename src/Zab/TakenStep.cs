@@ -6,27 +6,26 @@ namespace Reference.Zab;
 /// <param name="Input">The input that caused the step.</param>
 /// <param name="Step">The server's new state, and the effects of the step.</param>
 /// <param name="Members">All servers of the ensemble.</param>
-public readonly record struct Taken(NodeId Node, NodeState Before, Input Input, Step<NodeState, Effect> Step,
+public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Input, Step<NodeState, Effect> Step,
     ImmutableSortedSet<NodeId> Members)
 {
     /// <summary>A server follows a leader only if the leader itself has reported that it leads. Reports from other
     /// servers aren't enough, because they can be about a leader that has died.</summary>
     [Rule("ZAB-INV-16")]
-    public static readonly Invariant<Taken> FollowersHaveHeardTheirLeader = new("ZAB-INV-16",
-        "a server starts to follow another only after that server has said that it leads", t =>
-            t.Before.Following is not null || t.Step.State.Following is null
-                || HasHeardItsLeader(t.Before, t.Input, t.Step.State));
+    public static readonly Invariant<TakenStep> FollowersHaveHeardTheirLeader = new("ZAB-INV-16",
+        "a server starts to follow another only after that server has said that it leads",
+        t => t.Before.Following is not null
+            || t.Step.State.Following is null
+            || HasHeardItsLeader(t.Before, t.Input, t.Step.State));
 
     [Rule("ZAB-INV-17")]
-    public static readonly Invariant<Taken> FollowersMissNoProposal = new("ZAB-INV-17",
-        "on an unbroken connection a follower receives every proposal of its leader, in order, and each commit names "
-            + "a proposal that the follower has", t =>
-            t is not
-            {
-                Before: { Following: { } term } before,
-                Input: Received { From: var from, Message: var message }
-            } || from != before.Vote.Candidate
-                || !before.Connected.Contains(from)
+    public static readonly Invariant<TakenStep> FollowersMissNoProposal = new("ZAB-INV-17",
+        "on an unbroken connection a follower receives every proposal of its leader, in order, "
+            + "and each commit names a proposal that the follower has",
+        t => t.Before is not { Following: { } term } before
+            || t.Input is not Received { From: var from, Message: var message }
+            || from != before.Vote.Candidate
+            || !before.Connected.Contains(from)
             || message switch
             {
                 Propose m when term.Stage >= FollowerStage.Receiving => before.LastZxid.IsFollowedBy(m.Zxid),
@@ -35,41 +34,43 @@ public readonly record struct Taken(NodeId Node, NodeState Before, Input Input, 
             });
 
     [Rule("ZAB-INV-18")]
-    public static readonly Invariant<Taken> LeadersHearAQuorum = new("ZAB-INV-18",
-        "an established leader steps down if it hears no quorum between two checks", t =>
-            t is not
-            {
-                Before: { IsEstablished: true, Leading: { } term },
-                Input: AlarmRang { Alarm: Alarm.QuorumCheck }
-            } || t.Step.State.Leading is null
-            || Kernel.Quorum.Holds([t.Node, .. term.Learners.Where(l => l.Heard).Select(l => l.Id)], t.Members));
+    public static readonly Invariant<TakenStep> LeadersHearAQuorum = new("ZAB-INV-18",
+        "an established leader steps down if it hears no quorum between two checks",
+        t => t.Before is not { IsEstablished: true, Leading: { } term }
+            || t.Input is not AlarmFired { Alarm: Alarm.QuorumCheck }
+            || t.Step.State.Leading is null
+            || Kernel.Quorum.Holds([t.Node, .. term.Learners.Where(l => l.WasHeardFrom).Select(l => l.Id)], t.Members));
 
     /// <summary>Only messages from the leader restart a follower's timeout. Otherwise, a follower might never notice
     /// that its leader is dead.</summary>
     [Rule("ZAB-INV-19")]
-    public static readonly Invariant<Taken> OnlyTheLeaderRestartsTheTimeout = new("ZAB-INV-19",
-        "only a message from its leader restarts a follower's timeout", t =>
-            !t.Step.Effects.Any(x => x is SetAlarm { Alarm: Alarm.LeaderSilent })
+    public static readonly Invariant<TakenStep> OnlyTheLeaderRestartsTheTimeout = new("ZAB-INV-19",
+        "only a message from its leader restarts a follower's timeout",
+        t => !t.Step.Effects.Any(x => x is SetAlarm { Alarm: Alarm.LeaderSilent })
             || (t.Input is Received r && t.Step.State.Following is not null && r.From == t.Step.State.Vote.Candidate));
 
     /// <summary>The zxid of a new transaction contains the epoch of the leader that proposed the transaction.</summary>
     [Rule("ZAB-INV-20")]
-    public static readonly Invariant<Taken> ProposalsHaveTheLeadersEpoch = new("ZAB-INV-20",
-        "a leader gives each new transaction a zxid of its own epoch", t =>
-            t.Input is not Proposed
-            || t.Step.Effects.All(x => x is not Persist { Write: Append append }
+    public static readonly Invariant<TakenStep> ProposalsHaveTheLeadersEpoch = new("ZAB-INV-20",
+        "a leader gives each new transaction a zxid of its own epoch",
+        t => t.Input is not Proposed
+            || t.Step.Effects.All(x =>
+                x is not Persist { Write: Append append }
                 || (t.Before is { IsEstablished: true, Leading: { } term } && append.Zxid.Epoch == term.Epoch)));
 
-    /// <summary>All invariants about single steps.</summary>
-    public static readonly ImmutableArray<Invariant<Taken>> Invariants =
-        [FollowersHaveHeardTheirLeader, FollowersMissNoProposal, LeadersHearAQuorum, OnlyTheLeaderRestartsTheTimeout,
-            ProposalsHaveTheLeadersEpoch];
+    /// <summary>The invariants that examine a step's input and effects as well as the server's state.</summary>
+    public static readonly ImmutableArray<Invariant<TakenStep>> Invariants =
+    [
+        FollowersHaveHeardTheirLeader, FollowersMissNoProposal, LeadersHearAQuorum, OnlyTheLeaderRestartsTheTimeout,
+        ProposalsHaveTheLeadersEpoch,
+    ];
 
     private static bool HasHeardItsLeader(NodeState before, Input input, NodeState after)
     {
         var leader = after.Vote.Candidate;
-        var word = input is Received { From: var from, Message: Notification m } && from == leader ? m
+        var ballot = input is Received { From: var from, Message: Notification m } && from == leader
+            ? m
             : before.Ballots.GetValueOrDefault(leader);
-        return word is { Standing: Standing.Leading };
+        return ballot is { Standing: Standing.Leading };
     }
 }

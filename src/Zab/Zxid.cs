@@ -21,7 +21,8 @@ public readonly partial record struct Zxid(long Value) : IComparable<Zxid>, IFin
     /// <summary>Returns whether the zxid <c>next</c> can directly follow this zxid in a history. After 1.3, for
     /// example, only 1.4 or the first zxid of a later epoch can follow.</summary>
     public bool IsFollowedBy(Zxid next) =>
-        next.Epoch == Epoch ? Counter != uint.MaxValue && next.Counter == Counter + 1
+        next.Epoch == Epoch
+            ? Counter != uint.MaxValue && next.Counter == Counter + 1
             : next.Epoch > Epoch && next.Counter == 1;
 
     /// <inheritdoc/>

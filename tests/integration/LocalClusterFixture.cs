@@ -15,29 +15,29 @@ public sealed class LocalClusterFixture : IAsyncLifetime
     {
         Cluster = LocalCluster.OnFreePorts(_folder);
         Cluster.Start();
-        await ServingAsync();
+        await EnsureServingAsync();
     }
 
     /// <summary>Returns a name for a topic or znode that no other test uses.</summary>
-    public string NewName(string what) => $"{what}-{Interlocked.Increment(ref _names)}";
+    public string NewName(string prefix) => $"{prefix}-{Interlocked.Increment(ref _names)}";
 
     /// <summary>Restarts killed servers, and waits until the whole cluster serves clients.</summary>
-    public async Task ServingAsync()
+    public async Task EnsureServingAsync()
     {
         foreach (var process in Cluster.Processes)
-            if (!process.Runs) process.Start();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(120));
-        await ClusterProbe.WaitUntilServing(Cluster, patience.Token);
+            if (!process.IsRunning) process.Start();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(120));
+        await ClusterProbe.WaitUntilServing(Cluster, timeout.Token);
     }
 
     /// <summary>Waits until the ensemble has a leader, and returns the leader's process.</summary>
     public async Task<ClusterProcess> EnsembleLeaderAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(120));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(120));
         while (true)
         {
-            if (await ClusterProbe.EnsembleLeader(Cluster, patience.Token) is { } leader) return leader;
-            await Task.Delay(20, patience.Token);
+            if (await ClusterProbe.EnsembleLeader(Cluster, timeout.Token) is { } leader) return leader;
+            await Task.Delay(20, timeout.Token);
         }
     }
 

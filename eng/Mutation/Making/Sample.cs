@@ -4,8 +4,8 @@ namespace Reference.Mutation.Making;
 /// all source files.</summary>
 internal static class Sample
 {
-    /// <summary>Picks a random sample of mutants, based on the seed. The method takes one mutant of each kind in turn.
-    /// It prefers source files from which it hasn't picked a mutant yet.</summary>
+    /// <summary>Returns the mutants that compile, in an order that depends on the seed. The kinds of change take turns,
+    /// and source files without a mutant so far come first.</summary>
     public static IEnumerable<Mutant> Draw(IEnumerable<Mutant> all, ulong seed, Func<Mutant, bool> compiles)
     {
         var kinds = new Queue<List<Mutant>>(all.OrderBy(m => Mutant.Hash($"{seed} {m.Id}"), StringComparer.Ordinal)

@@ -15,7 +15,7 @@ internal static class Simulations
     /// search, because a random run can go deeper than a search that is cut short.</summary>
     private static IEnumerable<Stage> Stages => SpecifiedWorlds.All
         .Concat(WorldCatalog.All).Concat(ProgressChecks.Recoveries)
-        .Select(world => world.Unguarded(new(Rules.True, [], Tells: false)))
+        .Select(world => world.Unguarded(new(Rules.Correct, [], Narrates: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 
     /// <summary>Returns the initial list of simulations for testing the mutants of a protocol. Each item is either a
@@ -51,7 +51,7 @@ internal static class Simulations
     private static Failure? FailureOf(Broken? broken) => broken switch
     {
         null => null,
-        { Invariant: Thrown.Claim } => new(Fate.Exception, broken.Facts),
+        { Invariant: Thrown.InvariantId } => new(Fate.Exception, broken.Facts),
         _ => new(Fate.Invariant, $"{broken.Invariant}: {broken.Claim}"),
     };
 }

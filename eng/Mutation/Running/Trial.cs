@@ -11,8 +11,8 @@ internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
 /// seconds of CPU time.</summary>
 internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
 {
-    /// <summary>A coverage goal is considered frequent if the unmodified code reaches it in at least this many random
-    /// runs. A mutant counts as detected if it never reaches one of the frequent goals.</summary>
+    /// <summary>A mutant counts as detected if it never reaches a goal that the unchanged code reaches in at least this
+    /// many random runs.</summary>
     private const int FrequentGoal = 20;
 
     /// <summary>The extra time that a new worker process gets for JIT compilation.</summary>

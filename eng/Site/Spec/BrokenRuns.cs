@@ -49,8 +49,9 @@ internal sealed class BrokenRuns
     /// SVG drawing of each run.</summary>
     public IEnumerable<BrokenRun> Shown => _shown.Values;
 
-    /// <summary>Returns a saved simulation run that shows why the given rule is needed, or null if there is none. If
-    /// the rule is an invariant, the result is the shortest saved run in which a known bug violates it.</summary>
+    /// <summary>Returns a saved run that shows why a rule is needed, and adds the run to <see cref="Shown"/>. For an
+    /// invariant, this is the shortest saved run in which a known bug breaks it. Returns null if there is no such
+    /// run.</summary>
     public BrokenRun? Show(SpecRule rule)
     {
         var run = BrokenRun.Of(SavedRuns.OfRule(rule.Id)) ?? _bugs.Select(known => known.Run).OfType<BrokenRun>()

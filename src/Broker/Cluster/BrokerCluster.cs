@@ -14,13 +14,13 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Contains the cluster metadata that the controller has sent to this broker. This class also accesses
-/// ZooKeeper and connects to other brokers.</summary>
+/// <summary>This broker's access to the rest of the cluster: the metadata from the controller, ZooKeeper, and
+/// connections to other brokers.</summary>
 public sealed class BrokerCluster : ICluster
 {
     private const int RetryMs = 20;
     private const int ConnectMs = 2000;
-    private const int KnownMs = 10_000;
+    private const int MetadataWaitMs = 10_000;
 
     private readonly BrokerSettings _settings;
     private readonly EnsembleSession _session;
@@ -29,7 +29,7 @@ public sealed class BrokerCluster : ICluster
     private readonly ILogger _log;
     private readonly CancellationToken _closing;
     private readonly object _gate = new();
-    private readonly TaskCompletionSource _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _hasMetadata = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ClusterView _view = ClusterView.Unknown;
     private long _selfEpoch = BrokerEpoch.Unknown.Value;
     private string _clusterId = "";
@@ -67,24 +67,24 @@ public sealed class BrokerCluster : ICluster
     internal WritesInFlight Writes { get; } = new();
 
     /// <inheritdoc/>
-    public BrokerEpoch RegistrationOf(BrokerId broker) =>
-        View.Brokers.TryGetValue(broker.Value, out var address) ? address.Registration : BrokerEpoch.Unknown;
+    public BrokerEpoch BrokerEpochOf(BrokerId broker) =>
+        View.Brokers.TryGetValue(broker.Value, out var address) ? address.Epoch : BrokerEpoch.Unknown;
 
     /// <inheritdoc/>
     public TopicSettings ConfigOf(string topic) => Configs.Of(topic);
 
     /// <summary>Updates the cluster metadata after an UpdateMetadata request. The request contains either all
     /// partitions or only the changed ones.</summary>
-    public void Told(UpdateMetadataRequest told, bool everything)
+    public void UpdateView(UpdateMetadataRequest request, bool replacesAll)
     {
         lock (_gate)
         {
             var before = _view;
-            Volatile.Write(ref _view, _view.After(told, everything));
+            Volatile.Write(ref _view, _view.After(request, replacesAll));
             foreach (var topic in before.Topics.Keys)
                 if (!_view.Topics.ContainsKey(topic)) Configs.Forget(topic);
         }
-        _known.TrySetResult();
+        _hasMetadata.TrySetResult();
     }
 
     /// <summary>Waits until a controller has sent the cluster metadata to this broker. Without the metadata, the broker
@@ -92,24 +92,24 @@ public sealed class BrokerCluster : ICluster
     /// <exception cref="MalformedRequestException">No controller has sent the metadata in time. The broker closes the
     /// client's connection, so that the client tries another broker.</exception>
     [Rule("CTRL-META-1")]
-    public async Task KnownAsync()
+    public async Task WaitForMetadataAsync()
     {
-        if (_known.Task.IsCompleted) return;
-        using var given = CancellationTokenSource.CreateLinkedTokenSource(_closing);
-        var late = _clock.Delay(KnownMs, given.Token);
-        if (await Task.WhenAny([_known.Task, late]).ConfigureAwait(false) == late)
+        if (_hasMetadata.Task.IsCompleted) return;
+        using var timer = CancellationTokenSource.CreateLinkedTokenSource(_closing);
+        var late = _clock.Delay(MetadataWaitMs, timer.Token);
+        if (await Task.WhenAny([_hasMetadata.Task, late]).ConfigureAwait(false) == late)
         {
             await late.ConfigureAwait(false);
             throw new MalformedRequestException(
-                $"no controller has sent the cluster's metadata to this broker within {KnownMs} ms");
+                $"no controller has sent the cluster's metadata to this broker within {MetadataWaitMs} ms");
         }
-        await given.CancelAsync().ConfigureAwait(false);
+        await timer.CancelAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Stores the broker addresses that a LeaderAndIsr request contains.</summary>
-    public void Told(LeaderAndIsrRequest told)
+    /// <summary>Stores the broker addresses and broker epochs that a LeaderAndIsr request contains.</summary>
+    public void UpdateView(LeaderAndIsrRequest request)
     {
-        lock (_gate) Volatile.Write(ref _view, _view.After(told));
+        lock (_gate) Volatile.Write(ref _view, _view.After(request));
     }
 
     /// <inheritdoc/>
@@ -128,8 +128,8 @@ public sealed class BrokerCluster : ICluster
             _ = connecting.ContinueWith(Discard, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default);
             cancellation.ThrowIfCancellationRequested();
-            throw new IOException($"broker {broker} at {address.Host}:{address.Port} can't be reached within "
-                + $"{ConnectMs} ms");
+            throw new IOException(
+                $"broker {broker} at {address.Host}:{address.Port} can't be reached within {ConnectMs} ms");
         }
         finally
         {
@@ -146,17 +146,21 @@ public sealed class BrokerCluster : ICluster
             order.ExpectedVersion);
         try
         {
-            if (order.Joiner != BrokerId.None && (await client.ExistsAsync(MetadataKey.Broker(order.Joiner).Path)
-                .ConfigureAwait(false))?.Czxid != order.JoinerEpoch.Value) return null;
-            var stat = await client.SetDataAsync(MetadataKey.Partition(partition).Path,
-                Znode(new PartitionEntry(state)), order.ExpectedVersion).ConfigureAwait(false);
-            _ = Announce(partition);
+            if (order.Joiner != BrokerId.None)
+            {
+                var joiner = await client.ExistsAsync(MetadataKey.Broker(order.Joiner).Path).ConfigureAwait(false);
+                if (joiner?.Czxid != order.JoinerEpoch.Value) return null;
+            }
+            var path = MetadataKey.Partition(partition).Path;
+            var data = ZnodeDataOf(new PartitionEntry(state));
+            var stat = await client.SetDataAsync(path, data, order.ExpectedVersion).ConfigureAwait(false);
+            _ = NotifyIsrChange(partition);
             return stat.Version;
         }
-        catch (ZooKeeperException e) when (IsLost(e))
+        catch (ZooKeeperException e) when (IsConnectionLost(e))
         {
             // ZooKeeper may still have carried out the write.
-            _ = Announce(partition);
+            _ = NotifyIsrChange(partition);
             return null;
         }
         catch (ZooKeeperException e) when (e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NoNode)
@@ -169,7 +173,7 @@ public sealed class BrokerCluster : ICluster
     /// settings.</summary>
     public async Task FinishWrites()
     {
-        await Writes.EndedAsync().ConfigureAwait(false);
+        await Writes.WaitForAllAsync().ConfigureAwait(false);
         // ZooKeeper can still apply a write whose connection broke, but not after it has responded to a later sync.
         await Retry(async client =>
         {
@@ -206,7 +210,7 @@ public sealed class BrokerCluster : ICluster
             var (sync, read) = (client.SyncAsync(), client.GetDataAsync(key.Path));
             await sync.ConfigureAwait(false);
             var (data, stat) = await read.ConfigureAwait(false);
-            return ((ControllerTerm)ZnodeJson.Read(key, data.Memory, stat.Version)).Epoch;
+            return ((ControllerEpochZnode)ZnodeJson.Read(key, data.Memory, stat.Version)).Epoch;
         }
         catch (Exception e) when (e is ZooKeeperException or InvalidDataException)
         {
@@ -251,14 +255,14 @@ public sealed class BrokerCluster : ICluster
             {
                 return await ask(_session.Client).ConfigureAwait(false);
             }
-            catch (ZooKeeperException e) when (IsLost(e))
+            catch (ZooKeeperException e) when (IsConnectionLost(e))
             {
                 await _clock.Delay(RetryMs, _closing).ConfigureAwait(false);
             }
         }
     }
 
-    private static bool IsLost(ZooKeeperException e) =>
+    private static bool IsConnectionLost(ZooKeeperException e) =>
         e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired or ZooKeeperError.SessionMoved;
 
     private static void Discard(Task<KafkaConnection> late)
@@ -271,7 +275,7 @@ public sealed class BrokerCluster : ICluster
     /// created the znode.</summary>
     /// <remarks>If this notification got lost, the metadata would show the old ISR until the partition's next
     /// change.</remarks>
-    private async Task Announce(PartitionId partition)
+    private async Task NotifyIsrChange(PartitionId partition)
     {
         try
         {
@@ -280,9 +284,9 @@ public sealed class BrokerCluster : ICluster
                 // If the response to the ISR write got lost, the sync waits until this write is complete. So the
                 // controller reads the new ISR.
                 await client.SyncAsync().ConfigureAwait(false);
-                var note = Znode(new PartitionList([partition]));
-                return await client.CreateAsync($"{MetadataKey.IsrChanges.Path}/isr_change_", note,
-                    CreateMode.PersistentSequential).ConfigureAwait(false);
+                var note = ZnodeDataOf(new PartitionList([partition]));
+                var path = $"{MetadataKey.IsrChanges.Path}/isr_change_";
+                return await client.CreateAsync(path, note, CreateMode.PersistentSequential).ConfigureAwait(false);
             }).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
@@ -296,31 +300,31 @@ public sealed class BrokerCluster : ICluster
     /// invalid. In this case, the broker keeps the earlier settings.</summary>
     private Task<ImmutableSortedDictionary<string, string>?> ReadConfig(ConfigKind kind, string name) =>
         Retry<ImmutableSortedDictionary<string, string>?>(async client =>
-    {
-        var path = ConfigPath(kind, name);
-        try
         {
-            var (data, stat) = await client.GetDataAsync(path).ConfigureAwait(false);
-            return ((Replication.Controllers.TopicOverrides)ZnodeJson.Read(MetadataKey.TopicSettings(name), data.Memory,
-                stat.Version)).Values;
-        }
-        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
-        {
-            return Replication.Controllers.TopicOverrides.None.Values;
-        }
-        catch (InvalidDataException e)
-        {
-            _log.LogError("the znode {Path} doesn't contain settings in JSON ({Reason}). The broker keeps the earlier "
-                + "settings. Write the znode in this form: {Example}", path, e.InnerException?.Message,
-                """{"version":1,"config":{"name":"value"}}""");
-            return null;
-        }
-    });
+            var path = ConfigPath(kind, name);
+            try
+            {
+                var (data, stat) = await client.GetDataAsync(path).ConfigureAwait(false);
+                var stored = ZnodeJson.Read(MetadataKey.TopicSettings(name), data.Memory, stat.Version);
+                return ((TopicOverrides)stored).Values;
+            }
+            catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
+            {
+                return TopicOverrides.None.Values;
+            }
+            catch (InvalidDataException e)
+            {
+                _log.LogError("the znode {Path} doesn't contain settings in JSON ({Reason}). "
+                    + "The broker keeps the earlier settings. Write the znode in this form: {Example}",
+                    path, e.InnerException?.Message, """{"version":1,"config":{"name":"value"}}""");
+                return null;
+            }
+        });
 
     /// <summary>Returns the path of the znode that contains the settings of a topic, of one broker or of all
     /// brokers.</summary>
     public static string ConfigPath(ConfigKind kind, string name) =>
         kind == ConfigKind.Topic ? MetadataKey.TopicSettings(name).Path : $"/config/brokers/{name}";
 
-    private Blob Znode(MetadataValue value) => Blob.Wrap(ZnodeJson.Write(value, _clock.WallMs));
+    private Blob ZnodeDataOf(MetadataValue value) => Blob.Wrap(ZnodeJson.Write(value, _clock.WallMs));
 }

@@ -9,28 +9,29 @@ using ControlError = Reference.Replication.Controllers.ErrorCode;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>The connections of the controller, one to each registered broker. Only code on the controller's event loop
-/// is allowed to use them.</summary>
+/// <summary>The controller's connections to the registered brokers. Use this class only on the controller's event
+/// loop.</summary>
 /// <param name="loop">The event loop of the controller.</param>
 /// <param name="network">The network that connects the brokers.</param>
 /// <param name="clock">Measures the timeouts.</param>
 /// <param name="clientId">The name of the controller in the logs of other brokers.</param>
-/// <param name="answer">Receives the result of each request.</param>
+/// <param name="answer">Receives the result of each request, and a report whenever a broker refuses a
+/// connection.</param>
 /// <param name="log">Receives log lines about failed requests.</param>
 public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, string clientId, Action<Input> answer,
     ILogger log)
 {
     private const int ConnectMs = 2000;
-    private const int AnswerMs = 30_000;
+    private const int ResponseTimeoutMs = 30_000;
 
     private readonly Dictionary<BrokerId, Link> _links = [];
     private int _correlation;
 
     /// <summary>Lets the controller send requests to a newly registered broker. If the broker was registered before,
     /// its old connection is closed.</summary>
-    public void Reach(RegisteredBroker broker)
+    public void Add(RegisteredBroker broker)
     {
-        Forget(broker.Id);
+        Remove(broker.Id);
         _links[broker.Id] =
             new(broker, new(Connect, () => answer(new ConnectionRefused(broker.Id, broker.Epoch)), clock));
 
@@ -43,14 +44,14 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
 
     /// <summary>Closes the controller's connection to a broker. Unanswered requests are dropped without notifying the
     /// controller.</summary>
-    public void Forget(BrokerId broker)
+    public void Remove(BrokerId broker)
     {
         loop.AssertInside();
         if (_links.Remove(broker, out var link)) link.Close();
     }
 
     /// <summary>Closes the connections to all brokers.</summary>
-    public void ForgetAll()
+    public void RemoveAll()
     {
         loop.AssertInside();
         foreach (var link in _links.Values) link.Close();
@@ -68,19 +69,19 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
 
     private async Task SendAsync(Link link, ControllerRequest request)
     {
-        Input end;
+        Input result;
         try
         {
-            end = await Within(SendOver(link, request), link, AnswerMs).ConfigureAwait(false);
+            result = await WithTimeout(SendOver(link, request), link, ResponseTimeoutMs).ConfigureAwait(false);
         }
         catch (IOException e)
         {
-            log.LogInformation("controller: broker {Broker} doesn't respond to {Request}: {Reason}", link.Broker.Id,
-                request.GetType().Name, e.Message);
-            link.Drop();
-            end = new Unanswered(link.Broker.Id, request.BrokerEpoch);
+            log.LogInformation("controller: broker {Broker} doesn't respond to {Request}: {Reason}",
+                link.Broker.Id, request.GetType().Name, e.Message);
+            link.Disconnect();
+            result = new Unanswered(link.Broker.Id, request.BrokerEpoch);
         }
-        if (!link.IsClosed) answer(end);
+        if (!link.IsClosed) answer(result);
     }
 
     private async Task<Input> SendOver(Link link, ControllerRequest request)
@@ -115,7 +116,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
             () => Interlocked.Increment(ref _correlation));
         try
         {
-            connection = await Within(connecting, link, ConnectMs).ConfigureAwait(false);
+            connection = await WithTimeout(connecting, link, ConnectMs).ConfigureAwait(false);
         }
         catch (OperationCanceledException e)
         {
@@ -125,25 +126,25 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         {
             await giveUp.CancelAsync().ConfigureAwait(false);
         }
-        link.Keep(connection);
+        link.SetConnection(connection);
         return connection;
     }
 
-    private async Task<T> Within<T>(Task<T> task, Link link, long ms)
+    private async Task<T> WithTimeout<T>(Task<T> task, Link link, long ms)
     {
-        using var given = CancellationTokenSource.CreateLinkedTokenSource(link.Closed);
-        var late = clock.Delay(ms, given.Token);
+        using var timer = CancellationTokenSource.CreateLinkedTokenSource(link.Closed);
+        var late = clock.Delay(ms, timer.Token);
         if (await Task.WhenAny([task, late]).ConfigureAwait(false) != task)
         {
             _ = task.ContinueWith(failed => _ = failed.Exception, CancellationToken.None,
                 TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             throw new IOException(link.IsClosed ? "its registration has ended" : $"no response within {ms} ms");
         }
-        await given.CancelAsync().ConfigureAwait(false);
+        await timer.CancelAsync().ConfigureAwait(false);
         return await task.ConfigureAwait(false);
     }
 
-    private sealed class Link(RegisteredBroker broker, Lifeline lifeline)
+    private sealed class Link(RegisteredBroker broker, BrokerProbe probe)
     {
         private readonly object _gate = new();
         private readonly CancellationTokenSource _closed = new();
@@ -153,7 +154,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         public CancellationToken Closed => _closed.Token;
         public bool IsClosed => _closed.IsCancellationRequested;
 
-        public void Keep(KafkaConnection connection)
+        public void SetConnection(KafkaConnection connection)
         {
             lock (_gate)
             {
@@ -163,7 +164,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
             }
         }
 
-        public void Drop()
+        public void Disconnect()
         {
             lock (_gate)
             {
@@ -175,8 +176,8 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         public void Close()
         {
             _closed.Cancel();
-            lifeline.Dispose();
-            Drop();
+            probe.Dispose();
+            Disconnect();
         }
     }
 }

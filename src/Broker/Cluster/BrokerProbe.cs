@@ -7,10 +7,10 @@ namespace Reference.Broker.Cluster;
 /// stops.</summary>
 /// <remarks>The connection breaks when the other process ends. The other machine then refuses new connections, and this
 /// class reports each refusal. A silent network isn't reported, because the other broker may still run.</remarks>
-public sealed class Lifeline : IDisposable
+public sealed class BrokerProbe : IDisposable
 {
     private const int RetryMs = 20;
-    private const int TellMs = 200;
+    private const int RetryAfterRefusalMs = 200;
 
     private readonly Func<CancellationToken, Task<KafkaConnection>> _connect;
     private readonly Action _refused;
@@ -20,7 +20,7 @@ public sealed class Lifeline : IDisposable
     /// <param name="connect">Connects to the broker.</param>
     /// <param name="refused">Called each time the other machine refuses a connection.</param>
     /// <param name="clock">The clock.</param>
-    public Lifeline(Func<CancellationToken, Task<KafkaConnection>> connect, Action refused, IClock clock)
+    public BrokerProbe(Func<CancellationToken, Task<KafkaConnection>> connect, Action refused, IClock clock)
     {
         (_connect, _refused, _clock) = (connect, refused, clock);
         _ = WatchAsync();
@@ -34,7 +34,7 @@ public sealed class Lifeline : IDisposable
         try
         {
             while (true)
-                await _clock.Delay(await OnceAsync().ConfigureAwait(false), _ended.Token).ConfigureAwait(false);
+                await _clock.Delay(await ProbeAsync().ConfigureAwait(false), _ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -44,7 +44,7 @@ public sealed class Lifeline : IDisposable
 
     /// <summary>Connects to the broker, and waits until the connection breaks. Returns the time in milliseconds to wait
     /// before connecting again.</summary>
-    private async Task<int> OnceAsync()
+    private async Task<int> ProbeAsync()
     {
         try
         {
@@ -55,7 +55,7 @@ public sealed class Lifeline : IDisposable
         catch (ConnectionRefusedException)
         {
             if (!_ended.IsCancellationRequested) _refused();
-            return TellMs;
+            return RetryAfterRefusalMs;
         }
         catch (IOException)
         {

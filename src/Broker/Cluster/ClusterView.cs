@@ -13,7 +13,7 @@ namespace Reference.Broker.Cluster;
 public sealed record PartitionView(int Index, int Leader, int LeaderEpoch, int[] Replicas, int[] Isr, int[] Offline);
 
 /// <summary>The address and the broker epoch of a live broker.</summary>
-public readonly record struct BrokerView(string Host, int Port, BrokerEpoch Registration);
+public readonly record struct BrokerView(string Host, int Port, BrokerEpoch Epoch);
 
 /// <summary>The cluster metadata that the controller last sent to this broker. It contains the controller's id, the
 /// live brokers and all partitions.</summary>
@@ -27,22 +27,23 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
     private const int DeletedLeader = -2;
 
     /// <summary>The empty metadata of a broker that hasn't received any metadata from a controller yet.</summary>
-    public static readonly ClusterView Unknown =
-        new(-1, ImmutableSortedDictionary<int, BrokerView>.Empty,
-            ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<int, PartitionView>>(
-                StringComparer.Ordinal));
+    public static readonly ClusterView Unknown = new(
+        -1,
+        ImmutableSortedDictionary<int, BrokerView>.Empty,
+        ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<int, PartitionView>>(
+            StringComparer.Ordinal));
 
     /// <summary>Returns the cluster metadata with the changes from an UpdateMetadata request. The request's list of
     /// live brokers replaces the old list.</summary>
-    /// <remarks>If <paramref name="everything"/> is true, the request also contains all partitions. Otherwise it
-    /// contains only the changed ones.</remarks>
-    public ClusterView After(UpdateMetadataRequest told, bool everything)
+    /// <remarks>If <paramref name="replacesAll"/> is true, the request's partitions replace all known partitions.
+    /// Otherwise, partitions that the request doesn't list stay unchanged.</remarks>
+    public ClusterView After(UpdateMetadataRequest request, bool replacesAll)
     {
-        var topics = (everything ? Unknown.Topics : Topics).ToBuilder();
-        foreach (var topic in told.Topics)
+        var topics = (replacesAll ? Unknown.Topics : Topics).ToBuilder();
+        foreach (var topic in request.Topics)
         {
-            var partitions = (topics.GetValueOrDefault(topic.Name)
-                ?? ImmutableSortedDictionary<int, PartitionView>.Empty).ToBuilder();
+            var known = topics.GetValueOrDefault(topic.Name) ?? ImmutableSortedDictionary<int, PartitionView>.Empty;
+            var partitions = known.ToBuilder();
             foreach (var p in topic.Partitions)
             {
                 if (p.Leader == DeletedLeader) partitions.Remove(p.Index);
@@ -51,16 +52,17 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
             if (partitions.Count == 0) topics.Remove(topic.Name);
             else topics[topic.Name] = partitions.ToImmutable();
         }
-        var brokers = told.LiveBrokers.Where(b => b.Endpoints.Length > 0)
+        var brokers = request.LiveBrokers.Where(b => b.Endpoints.Length > 0)
             .ToImmutableSortedDictionary(b => b.Id,
                 b => new BrokerView(b.Endpoints[0].Host, b.Endpoints[0].Port, new(b.BrokerEpoch)));
-        return new(told.ControllerId, brokers, topics.ToImmutable());
+        return new(request.ControllerId, brokers, topics.ToImmutable());
     }
 
     /// <summary>Returns a copy of this cluster metadata, updated with the broker addresses in a LeaderAndIsr
     /// request.</summary>
-    public ClusterView After(LeaderAndIsrRequest told) =>
-        this
-            with { Brokers = Brokers.SetItems(told.LiveLeaders.Select(l =>
-                KeyValuePair.Create(l.BrokerId, new BrokerView(l.Host, l.Port, new(l.BrokerEpoch))))) };
+    public ClusterView After(LeaderAndIsrRequest request) => this with
+    {
+        Brokers = Brokers.SetItems(request.LiveLeaders.Select(l =>
+            KeyValuePair.Create(l.BrokerId, new BrokerView(l.Host, l.Port, new(l.BrokerEpoch))))),
+    };
 }

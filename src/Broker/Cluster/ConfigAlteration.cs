@@ -17,34 +17,39 @@ namespace Reference.Broker.Cluster;
 /// <param name="changed">Called after settings have changed.</param>
 public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster cluster, Action changed)
 {
-    private const sbyte OfTopic = 2, OfBroker = 4;
+    private const sbyte TopicType = 2, BrokerType = 4;
 
-    private delegate ConfigOutcome Change(Replication.Controllers.TopicOverrides now, ConfigKind kind);
+    private delegate ConfigOutcome Change(TopicOverrides current, ConfigKind kind);
 
     /// <summary>Handles an AlterConfigs request, which replaces all settings of a topic or a broker.</summary>
-    public async Task<AlterConfigsResponse> ReplaceAsync(AlterConfigsRequest request) => new()
+    public async Task<AlterConfigsResponse> ReplaceAsync(AlterConfigsRequest request)
     {
-        Results = await AnswerAsync([.. request.Resources.Select(r => (r.Type, r.Name, (Change)((_, kind) =>
-            ConfigChanges.Replace([.. r.Configs.Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value))],
-                RefusalOf(kind)))))], request.ValidateOnly).ConfigureAwait(false),
-    };
+        var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((_, kind) => ConfigChanges.Replace(
+            [.. r.Configs.Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value))],
+            ValidatorOf(kind)))));
+        return new() { Results = await AnswerAsync([.. asked], request.ValidateOnly).ConfigureAwait(false) };
+    }
 
     /// <summary>Handles an IncrementalAlterConfigs request, which changes individual settings of a topic or a
     /// broker.</summary>
-    public async Task<IncrementalAlterConfigsResponse> ApplyAsync(IncrementalAlterConfigsRequest request) => new()
+    public async Task<IncrementalAlterConfigsResponse> ApplyAsync(IncrementalAlterConfigsRequest request)
     {
-        Results = await AnswerAsync([.. request.Resources.Select(r => (r.Type, r.Name, (Change)((now, kind) =>
-            ConfigChanges.Apply(now,
-                [.. r.Configs.Select(c => new ConfigChange(c.Name, (ConfigOperation)c.Operation, c.Value))], DefaultOf,
-                RefusalOf(kind)))))], request.ValidateOnly).ConfigureAwait(false),
-    };
+        var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((current, kind) => ConfigChanges.Apply(
+            current,
+            [.. r.Configs.Select(c => new ConfigChange(c.Name, (ConfigOperation)c.Operation, c.Value))],
+            DefaultOf,
+            ValidatorOf(kind)))));
+        return new() { Results = await AnswerAsync([.. asked], request.ValidateOnly).ConfigureAwait(false) };
+    }
 
-    private static Func<string, string?, string?>? RefusalOf(ConfigKind kind) =>
+    private static Func<string, string?, string?>? ValidatorOf(ConfigKind kind) =>
         kind == ConfigKind.Broker ? DynamicSettings.Refuse : null;
 
-    private string DefaultOf(string name) =>
-        KnownTopicSetting.All.FirstOrDefault(s => s.Name == name
-            || s.BrokerName == name)?.Of(TopicSettings.Of(cluster.Configs.Broker.Settings)) ?? "";
+    private string DefaultOf(string name)
+    {
+        var setting = KnownTopicSetting.All.FirstOrDefault(s => s.Name == name || s.BrokerName == name);
+        return setting?.Of(TopicSettings.Of(cluster.Configs.Broker.Settings)) ?? "";
+    }
 
     private async Task<AlterConfigsResult[]> AnswerAsync(ImmutableArray<(sbyte Type, string Name, Change Change)> asked,
         bool validateOnly)
@@ -53,19 +58,23 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         var results = new List<AlterConfigsResult>();
         foreach (var (type, name, change) in asked)
         {
-            var (error, why) = asked.Count(other => (other.Type, other.Name) == (type, name)) > 1
-                ? (ErrorCode.InvalidRequest, "A request may contain each resource only once.")
-                : type == OfTopic && cluster.View.Topics.ContainsKey(name)
-                    ? await AlterAsync(ConfigKind.Topic, name, change, validateOnly).ConfigureAwait(false)
-                : type == OfTopic ? (ErrorCode.UnknownTopicOrPartition, $"The topic {name} doesn't exist.")
-                : type == OfBroker
-                    && (name.Length == 0 || name == settings.BrokerId.ToString(CultureInfo.InvariantCulture))
-                    ? await AlterAsync(ConfigKind.Broker, name.Length == 0 ? TopicConfigs.AllBrokers
-                        : name, change, validateOnly).ConfigureAwait(false)
-                : type == OfBroker
-                    ? (ErrorCode.InvalidRequest, $"Broker {settings.BrokerId} can't change the settings of broker "
-                    + $"{name}. Send the request to that broker, or leave out the name to change all brokers.")
-                : (ErrorCode.InvalidRequest, $"Resources of type {type} have no settings.");
+            var isRepeated = asked.Count(other => (other.Type, other.Name) == (type, name)) > 1;
+            var (error, why) = type switch
+            {
+                _ when isRepeated => (ErrorCode.InvalidRequest, "A request may contain each resource only once."),
+                TopicType when cluster.View.Topics.ContainsKey(name) =>
+                    await AlterAsync(ConfigKind.Topic, name, change, validateOnly).ConfigureAwait(false),
+                TopicType => (ErrorCode.UnknownTopicOrPartition, $"The topic {name} doesn't exist."),
+                BrokerType when name.Length == 0 =>
+                    await AlterAsync(ConfigKind.Broker, TopicConfigs.AllBrokers, change, validateOnly)
+                        .ConfigureAwait(false),
+                BrokerType when name == settings.BrokerId.ToString(CultureInfo.InvariantCulture) =>
+                    await AlterAsync(ConfigKind.Broker, name, change, validateOnly).ConfigureAwait(false),
+                BrokerType => (ErrorCode.InvalidRequest,
+                    $"Broker {settings.BrokerId} can't change the settings of broker {name}. "
+                    + $"Send the request to that broker, or leave out the name to change all brokers."),
+                _ => (ErrorCode.InvalidRequest, $"Resources of type {type} have no settings."),
+            };
             results.Add(new() { Type = type, Name = name, Error = error, ErrorMessage = why });
         }
         return [.. results];
@@ -92,7 +101,8 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
 
     /// <summary>Changes the settings of a topic or of brokers in ZooKeeper. Retries if another client changes the same
     /// settings at the same time.</summary>
-    /// <remarks>If a response gets lost, the change may happen twice. This does no harm.</remarks>
+    /// <remarks>If ZooKeeper's response is lost, the caller retries, and may apply the change twice. The changes are
+    /// idempotent.</remarks>
     [Rule("CTRL-CONFIG-3")]
     private async Task<ConfigOutcome> WriteAsync(ZooKeeperClient client, ConfigKind kind, string name, Change change,
         bool validateOnly)
@@ -100,25 +110,27 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         var path = BrokerCluster.ConfigPath(kind, name);
         while (true)
         {
-            var (now, version) = await ReadAsync(client, path).ConfigureAwait(false);
-            var outcome = change(now, kind);
+            var (current, version) = await ReadAsync(client, path).ConfigureAwait(false);
+            var outcome = change(current, kind);
             if (outcome.Error != Replication.Controllers.ErrorCode.None || validateOnly) return outcome;
             var data = Blob.Wrap(ZnodeJson.Write(outcome.Settings, 0));
-            var note = new CreateOperation($"{ConfigWatch.Path}/config_change_", Blob.Wrap(NoteOf(kind, name)),
+            var note = new CreateOperation($"{ConfigWatch.Path}/config_change_", Blob.Wrap(NotificationOf(kind, name)),
                 CreateMode.PersistentSequential);
             try
             {
-                var isThere = new CheckOperation(kind == ConfigKind.Topic ? MetadataKey.Topic(name).Path
-                    : "/config/brokers", -1);
-                var made = await client.MultiAsync(isThere, version is { } v ? new SetDataOperation(path, data, v)
-                    : new CreateOperation(path, data), note).ConfigureAwait(false);
-                await RemoveOlderNotes(client, made[^1].Path).ConfigureAwait(false);
+                var owner = kind == ConfigKind.Topic ? MetadataKey.Topic(name).Path : "/config/brokers";
+                var exists = new CheckOperation(owner, -1);
+                Clients.ZooKeeper.Operation store = version is { } v
+                    ? new SetDataOperation(path, data, v)
+                    : new CreateOperation(path, data);
+                var made = await client.MultiAsync(exists, store, note).ConfigureAwait(false);
+                await RemoveOlderNotifications(client, made[^1].Path).ConfigureAwait(false);
                 return outcome;
             }
-            catch (ZooKeeperMultiException e) when (e is { Error: ZooKeeperError.NoNode, Failed: 0 })
+            catch (ZooKeeperMultiException e) when (e is { Error: ZooKeeperError.NoNode, FailedIndex: 0 })
             {
                 return new(Replication.Controllers.ErrorCode.UnknownTopicOrPartition,
-                    $"The topic {name} doesn't exist.", Replication.Controllers.TopicOverrides.None);
+                    $"The topic {name} doesn't exist.", TopicOverrides.None);
             }
             catch (ZooKeeperMultiException e) when (
                 e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NodeExists or ZooKeeperError.NoNode)
@@ -128,8 +140,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         }
     }
 
-    private static async Task<(Replication.Controllers.TopicOverrides Settings, int? Version)> ReadAsync(
-        ZooKeeperClient client, string path)
+    private static async Task<(TopicOverrides Settings, int? Version)> ReadAsync(ZooKeeperClient client, string path)
     {
         try
         {
@@ -138,19 +149,20 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
         {
-            return (Replication.Controllers.TopicOverrides.None, null);
+            return (TopicOverrides.None, null);
         }
     }
 
     /// <summary>Deletes old notifications about changed settings from ZooKeeper. Brokers need only the newest one,
     /// because any notification makes them reread all settings.</summary>
-    private static async Task RemoveOlderNotes(ZooKeeperClient client, string? mine)
+    private static async Task RemoveOlderNotifications(ZooKeeperClient client, string? newest)
     {
         try
         {
             var names = await client.GetChildrenAsync(ConfigWatch.Path).ConfigureAwait(false);
-            await Task.WhenAll([.. names.Where(name => string.CompareOrdinal($"{ConfigWatch.Path}/{name}", mine) < 0)
-                .Select(name => client.DeleteAsync($"{ConfigWatch.Path}/{name}"))]).ConfigureAwait(false);
+            var older = names.Where(name => string.CompareOrdinal($"{ConfigWatch.Path}/{name}", newest) < 0);
+            var deletions = older.Select(name => client.DeleteAsync($"{ConfigWatch.Path}/{name}"));
+            await Task.WhenAll([.. deletions]).ConfigureAwait(false);
         }
         catch (ZooKeeperException e) when (
             e.Error is ZooKeeperError.NoNode or ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired
@@ -160,7 +172,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         }
     }
 
-    private static byte[] NoteOf(ConfigKind kind, string name)
+    private static byte[] NotificationOf(ConfigKind kind, string name)
     {
         var path = JsonEncodedText.Encode($"{(kind == ConfigKind.Topic ? "topics" : "brokers")}/{name}");
         return Encoding.UTF8.GetBytes($$"""{"version":2,"entity_path":"{{path}}"}""");

@@ -9,7 +9,7 @@ namespace Reference.Broker.Cluster;
 /// contains the source of each value.</summary>
 public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster cluster)
 {
-    private const sbyte OfTopic = 2, OfBroker = 4;
+    private const sbyte TopicType = 2, BrokerType = 4;
     private const sbyte FromTopic = 1, FromBroker = 2, FromAllBrokers = 3, FromFile = 4, FromDefault = 5;
 
     private static readonly BrokerSettings Defaults =
@@ -77,28 +77,28 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
 
     public async Task<DescribeConfigsResponse> DescribeAsync(DescribeConfigsRequest request)
     {
-        await cluster.Configs.ReadUnknown(request.Resources.Where(r => r.Type == OfTopic
-            && cluster.View.Topics.ContainsKey(r.Name)).Select(r => r.Name)).ConfigureAwait(false);
+        var topics = request.Resources.Where(r => r.Type == TopicType && cluster.View.Topics.ContainsKey(r.Name));
+        await cluster.Configs.ReadUncached(topics.Select(r => r.Name)).ConfigureAwait(false);
         return new() { Results = [.. request.Resources.Select(r => Describe(r, request.IncludeSynonyms))] };
     }
 
     private DescribeConfigsResult Describe(ConfigResource resource, bool synonyms) => resource.Type switch
     {
-        OfTopic when cluster.View.Topics.ContainsKey(resource.Name) =>
-            Found(resource, OfTheTopic(cluster.Configs.Of(resource.Name), synonyms)),
-        OfTopic => Refused(resource, ErrorCode.UnknownTopicOrPartition, $"The topic {resource.Name} doesn't exist."),
-        OfBroker when resource.Name.Length == 0 =>
+        TopicType when cluster.View.Topics.ContainsKey(resource.Name) =>
+            Found(resource, DescribeTopic(cluster.Configs.Of(resource.Name), synonyms)),
+        TopicType => Refused(resource, ErrorCode.UnknownTopicOrPartition, $"The topic {resource.Name} doesn't exist."),
+        BrokerType when resource.Name.Length == 0 =>
             Found(resource,
                 cluster.Configs.Broker.OfAll.Select(s =>
                     new DescribedConfig { Name = s.Key, Value = s.Value, Source = FromAllBrokers })),
-        OfBroker when resource.Name == Text(settings.BrokerId) => Found(resource, OfTheBroker(synonyms)),
-        OfBroker =>
+        BrokerType when resource.Name == Text(settings.BrokerId) => Found(resource, DescribeBroker(synonyms)),
+        BrokerType =>
             Refused(resource, ErrorCode.InvalidRequest,
                 $"Broker {settings.BrokerId} doesn't know the settings of broker {resource.Name}. Ask that broker."),
         _ => Refused(resource, ErrorCode.InvalidRequest, $"Resources of type {resource.Type} have no settings."),
     };
 
-    private IEnumerable<DescribedConfig> OfTheTopic(TopicSettings topic, bool synonyms)
+    private IEnumerable<DescribedConfig> DescribeTopic(TopicSettings topic, bool synonyms)
     {
         foreach (var setting in KnownTopicSetting.All)
         {
@@ -109,24 +109,37 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
             if (synonyms && own)
                 others.Add(new() { Name = setting.Name, Value = setting.Of(topic), Source = FromTopic });
             if (synonyms) others.AddRange(SynonymsOf(fromBroker));
-            yield return new() { Name = setting.Name, Value = setting.Of(topic), Source = source, IsDefault = !own,
-                Synonyms = [.. others] };
+            yield return new()
+            {
+                Name = setting.Name,
+                Value = setting.Of(topic),
+                Source = source,
+                IsDefault = !own,
+                Synonyms = [.. others],
+            };
         }
         foreach (var (name, value) in topic.Overrides.Where(o => KnownTopicSetting.All.All(s => s.Name != o.Key)))
-            yield return new() { Name = name, Value = value, Source = FromTopic, Synonyms = synonyms
-                ? [new() { Name = name, Value = value, Source = FromTopic }] : [] };
+        {
+            yield return new()
+            {
+                Name = name,
+                Value = value,
+                Source = FromTopic,
+                Synonyms = synonyms ? [new() { Name = name, Value = value, Source = FromTopic }] : [],
+            };
+        }
     }
 
-    private IEnumerable<DescribedConfig> OfTheBroker(bool synonyms) =>
+    private IEnumerable<DescribedConfig> DescribeBroker(bool synonyms) =>
         BrokerSettingsByName.Select(setting => new DescribedConfig
-    {
-        Name = setting.Name,
-        Value = setting.Value(cluster.Configs.Broker.Settings),
-        ReadOnly = !DynamicSettings.IsDynamic(setting.Name),
-        Source = SourceOf(setting),
-        IsDefault = SourceOf(setting) == FromDefault,
-        Synonyms = synonyms ? [.. SynonymsOf(setting)] : [],
-    });
+        {
+            Name = setting.Name,
+            Value = setting.Value(cluster.Configs.Broker.Settings),
+            ReadOnly = !DynamicSettings.IsDynamic(setting.Name),
+            Source = SourceOf(setting),
+            IsDefault = SourceOf(setting) == FromDefault,
+            Synonyms = synonyms ? [.. SynonymsOf(setting)] : [],
+        });
 
     private sbyte SourceOf((string Name, Func<BrokerSettings, string> Value) setting) =>
         SynonymsOf(setting).First().Source;
@@ -136,9 +149,8 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         var (_, all, own) = cluster.Configs.Broker;
         if (own.TryGetValue(setting.Name, out var mine) && DynamicSettings.Refuse(setting.Name, mine) is null)
             yield return new() { Name = setting.Name, Value = mine, Source = FromBroker };
-        if (all.TryGetValue(setting.Name, out var everybodys)
-            && DynamicSettings.Refuse(setting.Name, everybodys) is null) yield return new() { Name = setting.Name,
-            Value = everybodys, Source = FromAllBrokers };
+        if (all.TryGetValue(setting.Name, out var shared) && DynamicSettings.Refuse(setting.Name, shared) is null)
+            yield return new() { Name = setting.Name, Value = shared, Source = FromAllBrokers };
         if (setting.Value(settings) != setting.Value(Defaults))
             yield return new() { Name = setting.Name, Value = setting.Value(settings), Source = FromFile };
         yield return new() { Name = setting.Name, Value = setting.Value(Defaults), Source = FromDefault };

@@ -17,34 +17,34 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
     private Task _reading = Task.CompletedTask;
 
     /// <inheritdoc/>
-    public void OnConnected(ZooKeeperClient client) => Look(client);
+    public void OnConnected(ZooKeeperClient client) => Reload(client);
 
     /// <inheritdoc/>
     public void OnDisconnected()
     {
-        // looks again when connected
+        // OnConnected reloads the settings.
     }
 
     /// <inheritdoc/>
     public void OnExpired()
     {
-        // looks again when connected
+        // OnConnected reloads the settings.
     }
 
     /// <summary>Returns the settings in a znode's data. If the data is invalid, returns empty settings.</summary>
-    public static Replication.Controllers.TopicOverrides SettingsIn(ReadOnlyMemory<byte> bytes)
+    public static TopicOverrides SettingsIn(ReadOnlyMemory<byte> bytes)
     {
         try
         {
-            return (Replication.Controllers.TopicOverrides)ZnodeJson.Read(MetadataKey.TopicSettings(""), bytes, 0);
+            return (TopicOverrides)ZnodeJson.Read(MetadataKey.TopicSettings(""), bytes, 0);
         }
         catch (InvalidDataException)
         {
-            return Replication.Controllers.TopicOverrides.None;
+            return TopicOverrides.None;
         }
     }
 
-    private void Look(ZooKeeperClient client)
+    private void Reload(ZooKeeperClient client)
     {
         lock (_gate) _reading = ReadAsync(client, _reading);
     }
@@ -54,14 +54,14 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
         await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await client.GetChildrenAsync(Path, _ => Look(client)).ConfigureAwait(false);
+            await client.GetChildrenAsync(Path, _ => Reload(client)).ConfigureAwait(false);
         }
         catch (ZooKeeperException)
         {
             return;      // the connection or the session is lost, and the next one reads again
         }
         var broker = await cluster.Configs.ReadBroker().ConfigureAwait(false);
-        var known = cluster.Configs.Known.ToArray();
+        var known = cluster.Configs.CachedTopics.ToArray();
         var different = await Task.WhenAll([.. known.Select(cluster.Configs.ReadAgain)]).ConfigureAwait(false);
         if (broker || different.Contains(true)) changed();
     }

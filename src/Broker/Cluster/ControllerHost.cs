@@ -11,28 +11,28 @@ namespace Reference.Broker.Cluster;
 
 /// <summary>Runs this broker's controller code. Every broker runs this code, but only one broker in the cluster is the
 /// active controller.</summary>
-/// <remarks>The others respond NOT_CONTROLLER to all requests. The fields that change belong to the event loop of the
-/// controller.</remarks>
+/// <remarks>A broker that isn't the active controller responds NOT_CONTROLLER to the requests that this class handles.
+/// The mutable state belongs to the controller's event loop.</remarks>
 public sealed class ControllerHost
 {
     private readonly MetadataCore<ControllerState> _core;
     private readonly BrokerLinks _links;
     private readonly ILogger _log;
-    private readonly Func<Spread> _draw;
-    private readonly Dictionary<CallId, (TaskCompletionSource<Effect> Answered, Effect Elsewhere)> _calls = [];
+    private readonly Func<Spread> _nextSpread;
+    private readonly Dictionary<CallId, (TaskCompletionSource<Effect> Answered, Effect NotController)> _calls = [];
     private readonly Func<BrokerId, CancellationToken, Task<KafkaConnection>> _connect;
     private readonly IClock _clock;
     private readonly BrokerId _self;
-    private Lifeline? _seat;
-    private int _holder = -1;
+    private BrokerProbe? _controllerProbe;
+    private int _controllerId = -1;
     private long _lastCall;     // the only field that other threads change
 
     /// <param name="connect">Opens a connection to a broker.</param>
-    public ControllerHost(ControllerSettings settings, Func<Spread> draw,
+    public ControllerHost(ControllerSettings settings, Func<Spread> nextSpread,
         Func<BrokerId, CancellationToken, Task<KafkaConnection>> connect, INetwork network, IClock clock, ILogger log,
         IReadOnlyList<IStepObserver<ControllerState, Input, Effect>> observers)
     {
-        (_log, _draw, _connect, _clock, _self) = (log, draw, connect, clock, settings.Me);
+        (_log, _nextSpread, _connect, _clock, _self) = (log, nextSpread, connect, clock, settings.Me);
         _core =
             new("controller", new(ControllerState.Initial, new Controller(settings).Take, observers), Run, clock, log);
         _links = new(_core.Scope, network, clock, $"controller-{settings.Me}", _core.Post, log);
@@ -48,67 +48,72 @@ public sealed class ControllerHost
     /// throws an exception.</summary>
     public Task RunAsync() => _core.RunAsync();
 
-    /// <summary>Monitors the connection to the current controller. The parameter <c>holder</c> is the controller's
-    /// broker id. If the controller refuses connections, the local broker can try to become the controller.</summary>
-    public void Follow(int holder) => _core.Do(() =>
+    /// <summary>Keeps checking that the active controller, broker <paramref name="id"/>, accepts connections. If
+    /// the controller refuses them, this broker can try to replace it.</summary>
+    public void ProbeController(int id) => _core.Do(() =>
     {
-        if (holder == _holder) return;
-        _holder = holder;
-        _seat?.Dispose();
-        _seat = holder < 0 || holder == _self.Value ? null
-            : new(cancellation => _connect(new(holder), cancellation),
-                () => _core.Post(new ConnectionRefused(new(holder), BrokerEpoch.Unknown)), _clock);
+        if (id == _controllerId) return;
+        _controllerId = id;
+        _controllerProbe?.Dispose();
+        _controllerProbe = id < 0 || id == _self.Value
+            ? null
+            : new(
+                cancellation => _connect(new(id), cancellation),
+                () => _core.Post(new ConnectionRefused(new(id), BrokerEpoch.Unknown)),
+                _clock);
     });
 
     /// <summary>Stops the controller code. Clients that still wait for a response get the error
     /// NOT_CONTROLLER.</summary>
     public void Close() => _core.Close(() =>
     {
-        _links.ForgetAll();
-        _seat?.Dispose();
-        foreach (var (answered, elsewhere) in _calls.Values) answered.SetResult(elsewhere);
+        _links.RemoveAll();
+        _controllerProbe?.Dispose();
+        foreach (var (answered, notController) in _calls.Values) answered.SetResult(notController);
     });
 
     /// <summary>Handles a CreateTopics request. The controller checks whether the request is valid.</summary>
     public async Task<CreateTopicsResponse> CreateTopicsAsync(CreateTopicsRequest request)
     {
-        var answer =
-            (AnswerTopics)await Call(call =>
-                new CreateTopics(call, [.. request.Topics.Select(NewTopic)], request.TimeoutMs, request.ValidateOnly),
-            call => new AnswerTopics(call, Elsewhere(request.Topics.Select(t => t.Name)))).ConfigureAwait(false);
-        return new() { Topics = [.. answer.Topics.Select(t =>
-            new CreatableTopicResult { Name = t.Topic, Error = (WireError)t.Error, ErrorMessage = t.Message })] };
+        var answer = (AnswerTopics)await Call(
+            call => new CreateTopics(
+                call, [.. request.Topics.Select(NewTopic)], request.TimeoutMs, request.ValidateOnly),
+            call => new AnswerTopics(call, NotController(request.Topics.Select(t => t.Name)))).ConfigureAwait(false);
+        var results = answer.Topics.Select(t =>
+            new CreatableTopicResult { Name = t.Topic, Error = (WireError)t.Error, ErrorMessage = t.Message });
+        return new() { Topics = [.. results] };
     }
 
     public async Task<DeleteTopicsResponse> DeleteTopicsAsync(DeleteTopicsRequest request)
     {
-        var answer = (AnswerTopics)await Call(call => new DeleteTopics(call, [.. request.Names], request.TimeoutMs),
-            call => new AnswerTopics(call, Elsewhere(request.Names))).ConfigureAwait(false);
-        return new() { Topics = [
-            .. answer.Topics.Select(t => new DeletableTopicResult { Name = t.Topic, Error = (WireError)t.Error })] };
+        var answer = (AnswerTopics)await Call(
+            call => new DeleteTopics(call, [.. request.Names], request.TimeoutMs),
+            call => new AnswerTopics(call, NotController(request.Names))).ConfigureAwait(false);
+        var results = answer.Topics.Select(t =>
+            new DeletableTopicResult { Name = t.Topic, Error = (WireError)t.Error });
+        return new() { Topics = [.. results] };
     }
 
     public async Task<CreatePartitionsResponse> CreatePartitionsAsync(CreatePartitionsRequest request)
     {
-        var answer =
-            (AnswerTopics)await Call(call => new CreatePartitions(call, [.. request.Topics.Select(NewPartitions)],
-                request.TimeoutMs, request.ValidateOnly),
-            call => new AnswerTopics(call, Elsewhere(request.Topics.Select(t => t.Name)))).ConfigureAwait(false);
-        return new() { Results = [.. answer.Topics.Select(t =>
-            new CreatePartitionsResult { Name = t.Topic, Error = (WireError)t.Error, ErrorMessage = t.Message })] };
+        var answer = (AnswerTopics)await Call(
+            call => new CreatePartitions(
+                call, [.. request.Topics.Select(NewPartitions)], request.TimeoutMs, request.ValidateOnly),
+            call => new AnswerTopics(call, NotController(request.Topics.Select(t => t.Name)))).ConfigureAwait(false);
+        var results = answer.Topics.Select(t =>
+            new CreatePartitionsResult { Name = t.Topic, Error = (WireError)t.Error, ErrorMessage = t.Message });
+        return new() { Results = [.. results] };
     }
 
     /// <summary>Handles a ControlledShutdown request. A stopping broker sends this request so that other brokers become
     /// the leaders of its partitions.</summary>
     public async Task<ControlledShutdownResponse> ControlledShutdownAsync(ControlledShutdownRequest request)
     {
-        var answer =
-            (AnswerShutdown)await Call(call =>
-                new ControlledShutdown(call, new(request.BrokerId), new(request.BrokerEpoch)), call =>
-                    new AnswerShutdown(call, ControlError.NotController, [])).ConfigureAwait(false);
-        return new() { Error = (WireError)answer.Error,
-            Remaining =
-            [.. answer.Remaining.Select(p => new RemainingPartition { Topic = p.Topic, Index = p.Partition })] };
+        var answer = (AnswerShutdown)await Call(
+            call => new ControlledShutdown(call, new(request.BrokerId), new(request.BrokerEpoch)),
+            call => new AnswerShutdown(call, ControlError.NotController, [])).ConfigureAwait(false);
+        var remaining = answer.Remaining.Select(p => new RemainingPartition { Topic = p.Topic, Index = p.Partition });
+        return new() { Error = (WireError)answer.Error, Remaining = [.. remaining] };
     }
 
     private NewTopic NewTopic(CreatableTopic topic) => new(
@@ -116,23 +121,23 @@ public sealed class ControllerHost
         topic.Assignments.DistinctBy(a => a.Index).ToImmutableSortedDictionary(a => a.Index, a => Brokers(a.BrokerIds)),
         topic.Configs.DistinctBy(c => c.Name)
             .ToImmutableSortedDictionary(c => c.Name, c => c.Value, StringComparer.Ordinal),
-        _draw());
+        _nextSpread());
 
     private static NewPartitions NewPartitions(CreatePartitionsTopic topic) =>
         new(topic.Name, topic.Count, [.. (topic.Assignments ?? []).Select(a => Brokers(a.BrokerIds))]);
 
     private static ImmutableArray<BrokerId> Brokers(int[] ids) => [.. ids.Select(id => new BrokerId(id))];
 
-    private static ImmutableArray<TopicResult> Elsewhere(IEnumerable<string> topics) =>
+    private static ImmutableArray<TopicResult> NotController(IEnumerable<string> topics) =>
         [.. topics.Select(t => new TopicResult(t, ControlError.NotController, "This broker isn't the controller."))];
 
     /// <summary>Passes a request to this broker's controller code, and returns the response. If the controller code has
     /// stopped, the response is NOT_CONTROLLER.</summary>
-    private Task<Effect> Call(Func<CallId, Input> input, Func<CallId, Effect> elsewhere)
+    private Task<Effect> Call(Func<CallId, Input> input, Func<CallId, Effect> notController)
     {
         var call = new CallId(Interlocked.Increment(ref _lastCall));
         var answered = new TaskCompletionSource<Effect>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var (request, refusal) = (input(call), elsewhere(call));
+        var (request, refusal) = (input(call), notController(call));
         var isOpen = _core.Do(() =>
         {
             _calls[call] = (answered, refusal);
@@ -154,11 +159,11 @@ public sealed class ControllerHost
             case Send send:
                 _links.Send(send.To, send.Request);
                 break;
-            case Reach reach:
-                _links.Reach(reach.Broker);
+            case ConnectBroker connect:
+                _links.Add(connect.Broker);
                 break;
-            case Forget forget:
-                _links.Forget(forget.Broker);
+            case DisconnectBroker disconnect:
+                _links.Remove(disconnect.Broker);
                 break;
             case AnswerTopics answer:
                 Answer(answer.Call, answer);
@@ -166,13 +171,13 @@ public sealed class ControllerHost
             case AnswerShutdown answer:
                 Answer(answer.Call, answer);
                 break;
-            case Abandon abandon:
+            case ReportNoCandidate report:
                 _log.LogError("{Partition} has no leader. Each of its replicas [{Replicas}] may lack acknowledged "
                     + "records, because the disk of the last complete replica lost some of them. {Advice}",
-                    abandon.Partition, string.Join(',', abandon.Replicas),
+                    report.Partition, string.Join(',', report.Replicas),
                     $"If you can restore the lost files, stop the broker with this disk, copy the folder "
-                    + $"{abandon.Partition} back into its log.dirs, and start the broker. After that, or to accept the "
-                    + $"loss, set unclean.leader.election.enable=true for the topic {abandon.Partition.Topic}. A live "
+                    + $"{report.Partition} back into its log.dirs, and start the broker. After that, or to accept the "
+                    + $"loss, set unclean.leader.election.enable=true for the topic {report.Partition.Topic}. A live "
                     + $"replica then leads with the records that it has");
                 break;
             case CannotElect:
@@ -185,7 +190,7 @@ public sealed class ControllerHost
                 break;
             case Resign resign:
                 _log.LogInformation("this broker is not the controller: {Why}", resign.Why);
-                _links.ForgetAll();
+                _links.RemoveAll();
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(effect), effect, "not an effect of the controller");

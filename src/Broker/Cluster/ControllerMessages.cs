@@ -25,10 +25,10 @@ public static class ControllerMessages
                 ControllerEpoch = p.State.ControllerEpoch,
                 Leader = p.State.Leader.Value,
                 LeaderEpoch = p.State.LeaderEpoch.Value,
-                Isr = Numbers(p.State.Isr),
-                Elr = Numbers(p.State.Elr),
+                Isr = IdsOf(p.State.Isr),
+                Elr = IdsOf(p.State.Elr),
                 ZkVersion = p.State.Version,
-                Replicas = Numbers(p.Replicas),
+                Replicas = IdsOf(p.Replicas),
                 IsNew = p.IsNew,
             })],
         })],
@@ -55,19 +55,23 @@ public static class ControllerMessages
                 ControllerEpoch = p.State.ControllerEpoch,
                 Leader = p.State.Leader.Value,
                 LeaderEpoch = p.State.LeaderEpoch.Value,
-                Isr = Numbers(p.State.Isr),
+                Isr = IdsOf(p.State.Isr),
                 ZkVersion = p.State.Version,
-                Replicas = Numbers(p.Replicas),
-                OfflineReplicas = Numbers(p.Replicas.Where(r => update.Brokers.All(b => b.Id != r))),
+                Replicas = IdsOf(p.Replicas),
+                OfflineReplicas = IdsOf(p.Replicas.Where(r => update.Brokers.All(b => b.Id != r))),
             })],
         })],
         LiveBrokers = [.. update.Brokers.Select(b => new UpdateMetadataBroker
         {
             Id = b.Id.Value,
             BrokerEpoch = b.Epoch.Value,
-            Endpoints =
-                [.. b.Registration.Endpoints.Select(e => new UpdateMetadataEndpoint { Host = e.Host, Port = e.Port,
-                    Listener = e.Listener, SecurityProtocol = Plaintext })],
+            Endpoints = [.. b.Registration.Endpoints.Select(e => new UpdateMetadataEndpoint
+            {
+                Host = e.Host,
+                Port = e.Port,
+                Listener = e.Listener,
+                SecurityProtocol = Plaintext,
+            })],
         })],
     };
 
@@ -79,27 +83,30 @@ public static class ControllerMessages
         Topics = [.. stop.Partitions.GroupBy(p => p.Partition.Topic).Select(topic => new StopReplicaTopic
         {
             Name = topic.Key,
-            Partitions =
-                [.. topic.Select(p => new StopReplicaPartition { Index = p.Partition.Partition,
-                    LeaderEpoch = p.LeaderEpoch.Value, Delete = p.Delete })],
+            Partitions = [.. topic.Select(p => new StopReplicaPartition
+            {
+                Index = p.Partition.Partition,
+                LeaderEpoch = p.LeaderEpoch.Value,
+                Delete = p.Delete,
+            })],
         })],
     };
 
     /// <summary>Returns a copy of a controller's request that contains only the controller id, the controller epoch and
     /// the broker epoch. A broker uses these fields to accept or refuse the request.</summary>
-    public static LeaderAndIsr Head(LeaderAndIsrRequest request) =>
+    public static LeaderAndIsr HeaderOf(LeaderAndIsrRequest request) =>
         new(new(request.ControllerId), request.ControllerEpoch, new(request.BrokerEpoch), [], []);
 
-    /// <inheritdoc cref="Head(LeaderAndIsrRequest)"/>
-    public static UpdateMetadata Head(UpdateMetadataRequest request) =>
+    /// <inheritdoc cref="HeaderOf(LeaderAndIsrRequest)"/>
+    public static UpdateMetadata HeaderOf(UpdateMetadataRequest request) =>
         new(new(request.ControllerId), request.ControllerEpoch, new(request.BrokerEpoch), [], []);
 
-    /// <inheritdoc cref="Head(LeaderAndIsrRequest)"/>
-    public static StopReplica Head(StopReplicaRequest request) =>
+    /// <inheritdoc cref="HeaderOf(LeaderAndIsrRequest)"/>
+    public static StopReplica HeaderOf(StopReplicaRequest request) =>
         new(new(request.ControllerId), request.ControllerEpoch, new(request.BrokerEpoch), []);
 
     public static PartitionAnswer Of(PartitionError answer) =>
         new(new(answer.Topic, answer.Index), (ControlError)answer.Error);
 
-    private static int[] Numbers(IEnumerable<BrokerId> brokers) => [.. brokers.Select(b => b.Value)];
+    private static int[] IdsOf(IEnumerable<BrokerId> brokers) => [.. brokers.Select(b => b.Value)];
 }

@@ -11,21 +11,22 @@ public static class EnsembleFolders
 {
     private static readonly ImmutableArray<string> Paths =
     [
-        "/consumers", "/brokers", "/brokers/ids", "/brokers/topics", "/brokers/seqid", "/config", "/config/changes",
-            "/config/topics", "/config/clients", "/config/users", "/config/brokers",
-        "/admin", "/admin/delete_topics", "/isr_change_notification", "/latest_producer_id_block",
-            "/log_dir_event_notification", "/cluster",
+        "/consumers",
+        "/brokers", "/brokers/ids", "/brokers/topics", "/brokers/seqid",
+        "/config", "/config/changes", "/config/topics", "/config/clients", "/config/users", "/config/brokers",
+        "/admin", "/admin/delete_topics",
+        "/isr_change_notification", "/latest_producer_id_block", "/log_dir_event_notification", "/cluster",
     ];
 
     /// <summary>Creates the znodes that every broker needs, if they don't exist yet.</summary>
     /// <exception cref="ZooKeeperException">ZooKeeper can't be reached, or refuses to create a znode that doesn't exist
     /// yet.</exception>
-    public static async Task MakeAsync(ZooKeeperClient client) =>
-        await Task.WhenAll([.. Paths.Select(path => Make(client, path))]).ConfigureAwait(false);
+    public static async Task CreateAsync(ZooKeeperClient client) =>
+        await Task.WhenAll([.. Paths.Select(path => CreateIfMissing(client, path))]).ConfigureAwait(false);
 
     /// <summary>Creates the cluster's root znode if <c>zookeeper.connect</c> contains its path, as in
     /// <c>host:2181/kafka</c>.</summary>
-    public static async Task MakeChrootAsync(string connect, ZooKeeperClientSettings settings, INetwork network,
+    public static async Task CreateChrootAsync(string connect, ZooKeeperClientSettings settings, INetwork network,
         IClock clock, ILogger log, int timeoutMs)
     {
         var slash = connect.IndexOf('/', StringComparison.Ordinal);
@@ -35,10 +36,10 @@ public static class EnsembleFolders
         await client.WaitConnectedAsync(timeoutMs).ConfigureAwait(false);
         var path = "";
         foreach (var name in connect[slash..].Split('/', StringSplitOptions.RemoveEmptyEntries))
-            await Make(client, path += $"/{name}").ConfigureAwait(false);
+            await CreateIfMissing(client, path += $"/{name}").ConfigureAwait(false);
     }
 
-    private static async Task Make(ZooKeeperClient client, string path)
+    private static async Task CreateIfMissing(ZooKeeperClient client, string path)
     {
         try
         {

@@ -12,9 +12,8 @@ public static class MetadataAnswer
     /// <summary>Creates a Metadata response that contains the brokers but no topics.</summary>
     public static MetadataResponse Of(ClusterView view, string clusterId) => new()
     {
-        Brokers =
-            [.. view.Brokers.Select(b =>
-                new MetadataBroker { NodeId = b.Key, Host = b.Value.Host, Port = b.Value.Port })],
+        Brokers = [.. view.Brokers.Select(b =>
+            new MetadataBroker { NodeId = b.Key, Host = b.Value.Host, Port = b.Value.Port })],
         ClusterId = clusterId,
         ControllerId = view.Brokers.ContainsKey(view.Controller) ? view.Controller : -1,
     };
@@ -24,24 +23,24 @@ public static class MetadataAnswer
     /// couldn't reach this leader.</remarks>
     public static MetadataTopic Topic(ClusterView view, string name,
         ImmutableSortedDictionary<int, PartitionView> partitions) => new()
-    {
-        Name = name,
-        IsInternal = InternalTopics.Contains(name),
-        Partitions = [.. partitions.Values.Select(p =>
         {
-            var reachable = view.Brokers.ContainsKey(p.Leader);
-            return new MetadataPartition
+            Name = name,
+            IsInternal = InternalTopics.Contains(name),
+            Partitions = [.. partitions.Values.Select(p =>
             {
-                Error = reachable ? ErrorCode.None : ErrorCode.LeaderNotAvailable,
-                Index = p.Index,
-                LeaderId = reachable ? p.Leader : -1,
-                LeaderEpoch = p.LeaderEpoch,
-                Replicas = p.Replicas,
-                Isr = p.Isr,
-                OfflineReplicas = [.. p.Replicas.Where(r => !view.Brokers.ContainsKey(r))],
-            };
-        })],
-    };
+                var reachable = view.Brokers.ContainsKey(p.Leader);
+                return new MetadataPartition
+                {
+                    Error = reachable ? ErrorCode.None : ErrorCode.LeaderNotAvailable,
+                    Index = p.Index,
+                    LeaderId = reachable ? p.Leader : -1,
+                    LeaderEpoch = p.LeaderEpoch,
+                    Replicas = p.Replicas,
+                    Isr = p.Isr,
+                    OfflineReplicas = [.. p.Replicas.Where(r => !view.Brokers.ContainsKey(r))],
+                };
+            })],
+        };
 
     /// <summary>Creates the part of a Metadata response that reports an error for one topic.</summary>
     public static MetadataTopic Missing(string name, ErrorCode error) => new() { Name = name, Error = error };

@@ -6,8 +6,8 @@ using Reference.Replication.Controllers;
 namespace Reference.Broker.Cluster;
 
 /// <summary>Runs a state machine that keeps its data in ZooKeeper, such as the controller.</summary>
-/// <remarks>Results that belong to an earlier connection are dropped, because the state machine already knows that this
-/// connection was lost.</remarks>
+/// <remarks>Each connection, disconnection or session expiry begins a new generation. ZooKeeper results from an earlier
+/// generation are dropped, because the state machine already knows that their connection was lost.</remarks>
 public sealed class MetadataCore<TState> : ISessionListener
 {
     private readonly Core<TState, Input, Effect> _core;
@@ -18,7 +18,7 @@ public sealed class MetadataCore<TState> : ISessionListener
     private readonly ILogger _log;
     private readonly string _name;
     private ZooKeeperClient? _client;
-    private int _mark;
+    private int _generation;
 
     /// <param name="name">The name of the state machine in log lines.</param>
     /// <param name="core">The state machine to run.</param>
@@ -30,9 +30,10 @@ public sealed class MetadataCore<TState> : ISessionListener
         (_name, _core, _run, _log) = (name, core, run, log);
         // A step over thousands of partitions takes some time. On the thread of the ZooKeeper client, such a step would
         // delay messages from ZooKeeper.
-        _loop = new($"the {name}", int.MaxValue, run => run(), () => { }, borrows: false);
-        _store = new((mark, input) => Do(() => OnResult(mark, input)), key => Post(new Changed(key)), clock, log);
-        _alarms = new(clock, alarm => Do(() => Ring(alarm)));
+        _loop = new($"the {name}", int.MaxValue, run => run(), () => { }, runsInline: false);
+        _store = new(
+            (generation, input) => Do(() => OnResult(generation, input)), key => Post(new Changed(key)), clock, log);
+        _alarms = new(clock, alarm => Do(() => OnAlarm(alarm)));
     }
 
     /// <summary>Identifies the state machine's event loop, so that other code can check that it is running on this
@@ -46,7 +47,7 @@ public sealed class MetadataCore<TState> : ISessionListener
     /// an exception.</summary>
     public async Task RunAsync()
     {
-        // If one of the two fails, the broker must stop. The other one wouldn't end by itself.
+        // The broker must stop as soon as either task fails. WhenAll would wait for ever for the other task.
         await await Task.WhenAny([_loop.RunAsync(), _store.RunAsync()]).ConfigureAwait(false);
     }
 
@@ -95,30 +96,30 @@ public sealed class MetadataCore<TState> : ISessionListener
 
     private void TakeSessionEvent(Input input)
     {
-        _mark++;
+        _generation++;
         Take(input);
     }
 
-    private void OnResult(int mark, Input result)
+    private void OnResult(int generation, Input result)
     {
-        if (mark == _mark) Take(result);
+        if (generation == _generation) Take(result);
     }
 
-    private void Ring(Alarm alarm)
+    private void OnAlarm(Alarm alarm)
     {
-        if (alarm is RegistrationDue) _ = RingAfterSyncAsync(_client!, _mark, alarm);
-        else Take(new AlarmRang(alarm));
+        if (alarm is RegistrationDue) _ = FireAfterSyncAsync(_client!, _generation, alarm);
+        else Take(new AlarmFired(alarm));
     }
 
     /// <summary>Reports an expired timer to the state machine, but first confirms with a <c>sync</c> request that
     /// ZooKeeper has a leader. While ZooKeeper has no leader, no sessions expire, so dead brokers still look
     /// alive.</summary>
-    private async Task RingAfterSyncAsync(ZooKeeperClient client, int mark, Alarm alarm)
+    private async Task FireAfterSyncAsync(ZooKeeperClient client, int generation, Alarm alarm)
     {
         try
         {
             await client.SyncAsync().ConfigureAwait(false);
-            Do(() => OnResult(mark, new AlarmRang(alarm)));
+            Do(() => OnResult(generation, new AlarmFired(alarm)));
         }
         catch (ZooKeeperException)
         {
@@ -131,7 +132,7 @@ public sealed class MetadataCore<TState> : ISessionListener
         switch (effect)
         {
             case Watch or Read or List or Write:
-                _store.Run(_client!, _mark, effect);
+                _store.Run(_client!, _generation, effect);
                 break;
             case SetAlarm set:
                 _alarms.Set(set.Alarm, set.AfterMs);

@@ -9,39 +9,42 @@ namespace Reference.Broker.Cluster;
 
 /// <summary>Carries out a state machine's reads and writes in ZooKeeper. The results arrive in the same order as the
 /// requests.</summary>
-/// <param name="answer">Receives each result, with the mark of its request.</param>
+/// <param name="answer">Receives each result, with the generation number that the caller passed to
+/// <see cref="Run"/>.</param>
 /// <param name="changed">Called when a watched znode has changed.</param>
 /// <param name="clock">The clock for the timestamps in znodes.</param>
 /// <param name="log">Receives a line for each znode with unreadable data.</param>
 public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey> changed, IClock clock, ILogger log)
 {
-    // With the longest names, this is a third of what ZooKeeper accepts in one transaction.
+    // Even with the longest topic names, this many deletions fill only a third of ZooKeeper's largest transaction.
     private const int RemovalsPerWrite = 1000;
 
-    private readonly MessageQueue<(ZooKeeperClient Client, int Mark, Effect Order)> _orders = new(int.MaxValue);
-    private readonly MessageQueue<(int Mark, Task<Input?> Answer)> _answers = new(int.MaxValue);
+    private readonly MessageQueue<(ZooKeeperClient Client, int Generation, Effect Request)> _requests =
+        new(int.MaxValue);
+    private readonly MessageQueue<(int Generation, Task<Input?> Answer)> _answers = new(int.MaxValue);
     private readonly Dictionary<MetadataKey, Action<WatchedEvent>> _watchers = [];
 
     /// <summary>Keeps sending the queued requests to ZooKeeper until <see cref="Close"/> is called.</summary>
-    public Task RunAsync() => Task.WhenAll([OrderAllAsync(), AnswerAllAsync()]);
+    public Task RunAsync() => Task.WhenAll([SendAllAsync(), AnswerAllAsync()]);
 
     /// <summary>Queues a read or write request to ZooKeeper. If the connection is lost before ZooKeeper responds, no
     /// result is reported.</summary>
-    public void Run(ZooKeeperClient client, int mark, Effect order) => _orders.Post((client, mark, order));
+    public void Run(ZooKeeperClient client, int generation, Effect request) =>
+        _requests.Post((client, generation, request));
 
     /// <summary>Processes the requests that are already in the queue, and then stops.</summary>
-    public void Close() => _orders.Close();
+    public void Close() => _requests.Close();
 
-    private async Task OrderAllAsync()
+    private async Task SendAllAsync()
     {
-        while (await _orders.DrainAsync().ConfigureAwait(false) is { } batch)
+        while (await _requests.DrainAsync().ConfigureAwait(false) is { } batch)
         {
-            foreach (var (client, mark, order) in batch)
+            foreach (var (client, generation, request) in batch)
             {
                 // A request for a lost connection has no result.
                 if (client.State != ClientState.Connected) continue;
-                if (order is Watch watch) Watch(client, watch.Keys);
-                else _answers.Post((mark, await Issue(client, order).ConfigureAwait(false)));
+                if (request is Watch watch) Watch(client, watch.Keys);
+                else _answers.Post((generation, await Issue(client, request).ConfigureAwait(false)));
             }
         }
         _answers.Close();
@@ -51,46 +54,47 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
     {
         while (await _answers.DrainAsync().ConfigureAwait(false) is { } batch)
         {
-            foreach (var (mark, task) in batch)
-                if (await task.ConfigureAwait(false) is { } input) answer(mark, input);
+            foreach (var (generation, task) in batch)
+                if (await task.ConfigureAwait(false) is { } input) answer(generation, input);
         }
     }
 
-    private async ValueTask<Task<Input?>> Issue(ZooKeeperClient client, Effect order)
+    private async ValueTask<Task<Input?>> Issue(ZooKeeperClient client, Effect request)
     {
-        switch (order)
+        switch (request)
         {
-            case Read read: return Answered(ReadAll(client, read.Keys));
-            case List list: return Answered(ListAll(client, list.Folder));
+            case Read read: return NullIfLost(ReadAll(client, read.Keys));
+            case List list: return NullIfLost(ListAll(client, list.Folder));
             case Write write:
                 try
                 {
                     var operations = await Operations(client, write.Operations).ConfigureAwait(false);
-                    return Answered(WriteAll(client, operations));
+                    return NullIfLost(WriteAll(client, operations));
                 }
-                catch (ZooKeeperException e) when (IsLost(e))
+                catch (ZooKeeperException e) when (IsConnectionLost(e))
                 {
                     return Task.FromResult<Input?>(null);
                 }
-            default: throw new ArgumentOutOfRangeException(nameof(order), order, "no effect for the metadata store");
+            default:
+                throw new ArgumentOutOfRangeException(nameof(request), request, "no effect for the metadata store");
         }
     }
 
     /// <summary>Waits for the result of a request. Returns null if the connection to ZooKeeper is lost before the
     /// result arrives.</summary>
-    private static async Task<Input?> Answered(Task<Input> task)
+    private static async Task<Input?> NullIfLost(Task<Input> task)
     {
         try
         {
             return await task.ConfigureAwait(false);
         }
-        catch (ZooKeeperException e) when (IsLost(e))
+        catch (ZooKeeperException e) when (IsConnectionLost(e))
         {
             return null;
         }
     }
 
-    private static bool IsLost(ZooKeeperException e) =>
+    private static bool IsConnectionLost(ZooKeeperException e) =>
         e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired or ZooKeeperError.SessionMoved;
 
     private void Watch(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
@@ -98,13 +102,13 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         foreach (var key in keys)
         {
             if (!_watchers.TryGetValue(key, out var watcher)) _watchers[key] = watcher = _ => changed(key);
-            _ = Answered(key.IsFolder ? WatchFolder(client, key, watcher) : WatchEntry(client, key, watcher));
+            _ = NullIfLost(key.IsFolder ? WatchFolder(client, key, watcher) : WatchEntry(client, key, watcher));
         }
     }
 
-    private static async Task<Input> WatchFolder(ZooKeeperClient client, MetadataKey key,
-        Action<WatchedEvent> watcher) => new Listed(key, await client.GetChildrenAsync(key.Path, watcher)
-        .ConfigureAwait(false));
+    private static async Task<Input> WatchFolder(
+        ZooKeeperClient client, MetadataKey key, Action<WatchedEvent> watcher) =>
+        new Listed(key, await client.GetChildrenAsync(key.Path, watcher).ConfigureAwait(false));
 
     private static async Task<Input> WatchEntry(ZooKeeperClient client, MetadataKey key, Action<WatchedEvent> watcher)
     {
@@ -136,8 +140,8 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         try
         {
             var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
-            return new(key, Parse(key, data, stat.Version) is not { } value ? null
-                : new(value, stat.Version, stat.Czxid, stat.EphemeralOwner, stat.Mzxid));
+            if (Parse(key, data, stat.Version) is not { } value) return new(key, null);
+            return new(key, new(value, stat.Version, stat.Czxid, stat.EphemeralOwner, stat.Mzxid));
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
         {
@@ -145,9 +149,10 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         }
     }
 
-    /// <summary>Reads the data of a znode. Returns null if the data can't be understood.</summary>
-    /// <remarks>The controller epoch is an exception. If it counted as missing, each broker would try again and again
-    /// to create its znode.</remarks>
+    /// <summary>Parses the data of a znode. Returns null for invalid data, so that the znode counts as
+    /// missing.</summary>
+    /// <remarks>An invalid controller epoch counts as the highest possible epoch instead. If it counted as missing,
+    /// each broker would try again and again to create its znode.</remarks>
     private MetadataValue? Parse(MetadataKey key, Blob data, int version)
     {
         try
@@ -156,7 +161,7 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         }
         catch (InvalidDataException) when (key == MetadataKey.ControllerEpoch)
         {
-            return ControllerTerm.Last;
+            return ControllerEpochZnode.Max;
         }
         catch (InvalidDataException e)
         {
@@ -174,19 +179,21 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         }
         catch (ZooKeeperMultiException e) when (ErrorOf(e.Error) is { } error)
         {
-            return new Wrote(0, error, write.Index[e.Failed]);
+            return new Wrote(0, error, write.Index[e.FailedIndex]);
         }
     }
 
     /// <summary>Carries out all operations in one ZooKeeper transaction, and returns the transaction's zxid.</summary>
-    /// <remarks>The zxid comes from a znode that the transaction has created or changed.</remarks>
+    /// <remarks>The zxid comes from a znode that the transaction has created or changed. Without such a znode, the
+    /// result is 0.</remarks>
     private static async Task<long> Transact(ZooKeeperClient client, ImmutableArray<Operation> operations)
     {
         var multi = client.MultiAsync(operations);
         var made = operations.OfType<CreateOperation>().FirstOrDefault();
-        var look = made is null ? Task.FromResult<Reference.Coordination.Stat?>(null) : client.ExistsAsync(made.Path);
+        var stat = made is null ? Task.FromResult<Reference.Coordination.Stat?>(null) : client.ExistsAsync(made.Path);
         var results = await multi.ConfigureAwait(false);
-        return results.FirstOrDefault(r => r.Stat is not null)?.Stat?.Mzxid ?? (await look.ConfigureAwait(false))?.Czxid
+        return results.FirstOrDefault(r => r.Stat is not null)?.Stat?.Mzxid
+            ?? (await stat.ConfigureAwait(false))?.Czxid
             ?? 0;
     }
 
@@ -201,7 +208,8 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
     /// <summary>Translates metadata operations into the operations of one ZooKeeper transaction. One metadata operation
     /// can become several ZooKeeper operations. Also returns, for each ZooKeeper operation, the index of the metadata
     /// operation from which it came.</summary>
-    /// <remarks>Missing parent znodes are created first, with separate requests.</remarks>
+    /// <remarks>This method also writes to ZooKeeper, outside the transaction. It creates the missing parents of
+    /// partition states, and deletes most descendants of a large topic that is being removed.</remarks>
     private async ValueTask<(ImmutableArray<Operation>, ImmutableArray<int>)> Operations(ZooKeeperClient client,
         ImmutableArray<MetadataOperation> write)
     {
@@ -224,13 +232,15 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
                         create.Ephemeral ? CreateMode.Ephemeral : CreateMode.Persistent));
                     break;
                 case SetEntry set:
-                    operations.Add(new SetDataOperation(set.Key.Path,
-                        Blob.Wrap(ZnodeJson.Write(set.Value, clock.WallMs)), set.Version));
+                    operations.Add(new SetDataOperation(
+                        set.Key.Path, Blob.Wrap(ZnodeJson.Write(set.Value, clock.WallMs)), set.Version));
                     break;
                 case RemoveEntry remove:
                     if (remove.Key.Kind == MetadataKind.Topic)
-                        operations.AddRange(await RemoveBelow(client, remove.Key.Path,
-                            [.. operations.OfType<CheckOperation>()]).ConfigureAwait(false));
+                    {
+                        var removals = RemoveBelow(client, remove.Key.Path, [.. operations.OfType<CheckOperation>()]);
+                        operations.AddRange(await removals.ConfigureAwait(false));
+                    }
                     operations.Add(new DeleteOperation(remove.Key.Path, remove.Version));
                     break;
             }
@@ -255,7 +265,8 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         {
             await creation.ConfigureAwait(false);
         }
-        catch (ZooKeeperException e) when (e.Error is ZooKeeperError.NodeExists or ZooKeeperError.NoNode || IsLost(e))
+        catch (ZooKeeperException e) when (
+            e.Error is ZooKeeperError.NodeExists or ZooKeeperError.NoNode || IsConnectionLost(e))
         {
             // The znode exists already, or the write that needs it will fail and give the reason.
         }
@@ -263,8 +274,8 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
 
     /// <summary>Returns operations that delete all descendants of a znode. If there are too many descendants for one
     /// transaction, this method first deletes most of them in separate transactions.</summary>
-    /// <param name="checks">Checks at the start of each write, which fail if another broker is the controller
-    /// now.</param>
+    /// <param name="checks">The version checks that begin each of the separate transactions. They fail if another
+    /// broker has become the controller.</param>
     private static async Task<ImmutableArray<DeleteOperation>> RemoveBelow(ZooKeeperClient client, string path,
         ImmutableArray<Operation> checks)
     {
@@ -276,7 +287,7 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
                 await client.MultiAsync([.. checks, .. below[..RemovalsPerWrite]]).ConfigureAwait(false);
                 below = below[RemovalsPerWrite..];
             }
-            catch (ZooKeeperMultiException e) when (e.Failed < checks.Length)
+            catch (ZooKeeperMultiException e) when (e.FailedIndex < checks.Length)
             {
                 return [];      // the main write will fail for the same reason
             }

@@ -27,8 +27,11 @@ public static class OffsetsTopic
         [
             new() { Name = "cleanup.policy", Value = "compact" },
             new() { Name = "compression.type", Value = "producer" },
-            new() { Name = "segment.bytes",
-                Value = settings.OffsetsTopicSegmentBytes.ToString(System.Globalization.CultureInfo.InvariantCulture) },
+            new()
+            {
+                Name = "segment.bytes",
+                Value = settings.OffsetsTopicSegmentBytes.ToString(System.Globalization.CultureInfo.InvariantCulture),
+            },
         ],
     };
 }

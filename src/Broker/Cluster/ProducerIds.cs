@@ -16,7 +16,7 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
     private const string Path = "/latest_producer_id_block";
     private const int BlockSize = 1000;
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _gate = new(1);
     private long _next;
     private long _end = -1;     // the last id of the reserved block; no id is left if it is lower than _next
 
@@ -24,9 +24,8 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
     /// error, because transactions aren't supported.</summary>
     public async Task<InitProducerIdResponse> AnswerAsync(InitProducerIdRequest request)
     {
-        if (request.TransactionalId is { } transactional)
-            return new() { Error = transactional.Length == 0 ? ErrorCode.InvalidRequest
-                : ErrorCode.UnsupportedVersion };
+        if (request.TransactionalId is { } id)
+            return new() { Error = id.Length == 0 ? ErrorCode.InvalidRequest : ErrorCode.UnsupportedVersion };
         try
         {
             return new() { ProducerId = await NextAsync().ConfigureAwait(false), ProducerEpoch = 0 };
@@ -39,30 +38,30 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _turn.Dispose();
+    public void Dispose() => _gate.Dispose();
 
     private async Task<long> NextAsync()
     {
-        await _turn.WaitAsync().ConfigureAwait(false);
+        await _gate.WaitAsync().ConfigureAwait(false);
         try
         {
             if (_next > _end)
             {
-                _next = await cluster.Retry(TakeBlock).ConfigureAwait(false);
+                _next = await cluster.Retry(ReserveBlock).ConfigureAwait(false);
                 _end = _next + BlockSize - 1;
             }
             return _next++;
         }
         finally
         {
-            _turn.Release();
+            _gate.Release();
         }
     }
 
     /// <summary>Reserves the next thousand producer ids in ZooKeeper. If ZooKeeper's response is lost, the broker
     /// reserves another thousand ids.</summary>
     [Rule("REPL-IDEM-7")]
-    private async Task<long> TakeBlock(ZooKeeperClient client)
+    private async Task<long> ReserveBlock(ZooKeeperClient client)
     {
         while (true)
         {
@@ -89,8 +88,8 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
         if (bytes.Length == 0) return -1;
         try
         {
-            return long.Parse(JsonDocument.Parse(bytes).RootElement.GetProperty("block_end").GetString()
-                ?? "", NumberStyles.None, CultureInfo.InvariantCulture);
+            var end = JsonDocument.Parse(bytes).RootElement.GetProperty("block_end").GetString() ?? "";
+            return long.Parse(end, NumberStyles.None, CultureInfo.InvariantCulture);
         }
         catch (Exception e) when (
             e is JsonException or FormatException or OverflowException or KeyNotFoundException

@@ -20,7 +20,7 @@ public sealed class RegistrarHost
     private readonly MetadataCore<RegistrarState> _core;
     private readonly RegistrationEvents _events;
     private readonly ILogger _log;
-    private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _firstRegistration = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public RegistrarHost(RegistrarSettings settings, RegistrarState initial, RegistrationEvents events, IClock clock,
@@ -37,7 +37,7 @@ public sealed class RegistrarHost
     public Task<RegistrarState> StateAsync() => _core.StateAsync();
 
     /// <summary>This task completes when the broker has registered in ZooKeeper for the first time.</summary>
-    public Task Settled => _settled.Task;
+    public Task FirstRegistration => _firstRegistration.Task;
 
     /// <summary>Keeps the broker registered until <see cref="Close"/> is called. Throws a <see cref="UserError"/> if
     /// the broker can't register.</summary>
@@ -55,7 +55,7 @@ public sealed class RegistrarHost
             case Registered registered:
                 _log.LogInformation("registered in the ensemble, with broker epoch {Epoch}", registered.Epoch);
                 _events.Registered(registered.Epoch);
-                _settled.TrySetResult();
+                _firstRegistration.TrySetResult();
                 break;
             case Unregistered unregistered:
                 _log.LogWarning("not registered in the ensemble: {Why}", unregistered.Why);

@@ -3,8 +3,8 @@ using Reference.Broker.Settings;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Caches the settings of topics. The broker reads a topic's settings from ZooKeeper at the first use, and
-/// again after each change.</summary>
+/// <summary>Caches the settings of topics and of this broker. The broker reads a topic's settings from ZooKeeper before
+/// their first use, and again after each change.</summary>
 /// <param name="settings">The settings from the broker's file.</param>
 /// <param name="read">Reads the settings of a topic or broker from ZooKeeper. Returns null if the data can't be
 /// understood.</param>
@@ -15,49 +15,48 @@ public sealed class TopicConfigs(BrokerSettings settings,
     /// brokers.</summary>
     public const string AllBrokers = "<default>";
 
-    private static readonly ImmutableSortedDictionary<string, string> Nothing =
+    private static readonly ImmutableSortedDictionary<string, string> NoOverrides =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
     private readonly object _gate = new();
-    private BrokerLayers _layers = new(settings, Nothing, Nothing);
-    private TopicSettings _none = TopicSettings.Of(settings);
-    private ImmutableDictionary<string, TopicSettings> _known = ImmutableDictionary<string, TopicSettings>.Empty;
+    private BrokerConfigLayers _layers = new(settings, NoOverrides, NoOverrides);
+    private TopicSettings _defaults = TopicSettings.Of(settings);
+    private ImmutableDictionary<string, TopicSettings> _cached = ImmutableDictionary<string, TopicSettings>.Empty;
 
     /// <summary>Returns the current settings of a topic. If the broker hasn't read these settings from ZooKeeper yet,
     /// returns the default settings for topics.</summary>
     public TopicSettings Of(string topic) =>
-        Volatile.Read(ref _known).GetValueOrDefault(topic, Volatile.Read(ref _none));
+        Volatile.Read(ref _cached).GetValueOrDefault(topic, Volatile.Read(ref _defaults));
 
     /// <summary>The current settings of this broker, from the broker's file and from ZooKeeper.</summary>
-    public BrokerLayers Broker => Volatile.Read(ref _layers);
+    public BrokerConfigLayers Broker => Volatile.Read(ref _layers);
 
     /// <summary>Reads this broker's settings from ZooKeeper again. Returns whether the settings have changed.</summary>
     public async Task<bool> ReadBroker()
     {
-        var (all, own) =
-            (await read(ConfigKind.Broker, AllBrokers)
-                .ConfigureAwait(false),
-                await read(ConfigKind.Broker, settings.BrokerId.ToString(CultureInfo.InvariantCulture))
-                .ConfigureAwait(false));
+        var all = await read(ConfigKind.Broker, AllBrokers).ConfigureAwait(false);
+        var own = await read(ConfigKind.Broker, settings.BrokerId.ToString(CultureInfo.InvariantCulture))
+            .ConfigureAwait(false);
         lock (_gate)
         {
             var before = _layers;
-            var now = new BrokerLayers(DynamicSettings.Over(settings, all ?? before.OfAll, own ?? before.Own), all
-                ?? before.OfAll, own ?? before.Own);
+            all ??= before.OfAll;
+            own ??= before.Own;
+            var now = new BrokerConfigLayers(DynamicSettings.Merge(settings, all, own), all, own);
             if (before.OfAll.SequenceEqual(now.OfAll) && before.Own.SequenceEqual(now.Own)) return false;
             Volatile.Write(ref _layers, now);
-            Volatile.Write(ref _none, TopicSettings.Of(now.Settings));
-            Volatile.Write(ref _known,
-                _known.ToImmutableDictionary(t => t.Key, t => TopicSettings.Of(now.Settings, t.Value.Overrides)));
+            Volatile.Write(ref _defaults, TopicSettings.Of(now.Settings));
+            Volatile.Write(ref _cached,
+                _cached.ToImmutableDictionary(t => t.Key, t => TopicSettings.Of(now.Settings, t.Value.Overrides)));
             return true;
         }
     }
 
     /// <summary>Reads the settings of several topics from ZooKeeper. Skips topics whose settings the broker already
     /// knows.</summary>
-    public async Task ReadUnknown(IEnumerable<string> topics)
+    public async Task ReadUncached(IEnumerable<string> topics)
     {
-        var known = Volatile.Read(ref _known);
+        var known = Volatile.Read(ref _cached);
         await Task.WhenAll([.. topics.Where(topic => !known.ContainsKey(topic)).Select(Read)]).ConfigureAwait(false);
     }
 
@@ -65,28 +64,29 @@ public sealed class TopicConfigs(BrokerSettings settings,
     /// nothing if the broker has never read the settings of this topic.</summary>
     public async Task<bool> ReadAgain(string topic)
     {
-        if (!Volatile.Read(ref _known).TryGetValue(topic, out var before)) return false;
+        if (!Volatile.Read(ref _cached).TryGetValue(topic, out var before)) return false;
         await Read(topic).ConfigureAwait(false);
         return !Of(topic).Overrides.SequenceEqual(before.Overrides);
     }
 
     /// <summary>The topics whose settings this broker has read from ZooKeeper.</summary>
-    public IEnumerable<string> Known => Volatile.Read(ref _known).Keys.Order(StringComparer.Ordinal);
+    public IEnumerable<string> CachedTopics => Volatile.Read(ref _cached).Keys.Order(StringComparer.Ordinal);
 
     /// <summary>Removes the cached settings of a deleted topic, because a new topic with the same name can have
     /// different settings.</summary>
     public void Forget(string topic)
     {
-        lock (_gate) Volatile.Write(ref _known, _known.Remove(topic));
+        lock (_gate) Volatile.Write(ref _cached, _cached.Remove(topic));
     }
 
     private async Task Read(string topic)
     {
         var overrides = await read(ConfigKind.Topic, topic).ConfigureAwait(false);
         lock (_gate)
-            Volatile.Write(ref _known,
-                _known.SetItem(topic, TopicSettings.Of(_layers.Settings, overrides
-                    ?? (_known.TryGetValue(topic, out var before) ? before.Overrides : Nothing))));
+        {
+            overrides ??= _cached.TryGetValue(topic, out var before) ? before.Overrides : NoOverrides;
+            Volatile.Write(ref _cached, _cached.SetItem(topic, TopicSettings.Of(_layers.Settings, overrides)));
+        }
     }
 }
 
@@ -104,5 +104,5 @@ public enum ConfigKind
 /// <param name="Settings">The current settings.</param>
 /// <param name="OfAll">The settings in ZooKeeper for all brokers.</param>
 /// <param name="Own">The settings in ZooKeeper for this broker, which override the settings for all brokers.</param>
-public sealed record BrokerLayers(BrokerSettings Settings, ImmutableSortedDictionary<string, string> OfAll,
+public sealed record BrokerConfigLayers(BrokerSettings Settings, ImmutableSortedDictionary<string, string> OfAll,
     ImmutableSortedDictionary<string, string> Own);

@@ -9,21 +9,21 @@ namespace Reference.Broker.Cluster;
 
 /// <summary>Handles Metadata requests. If a requested topic doesn't exist, the broker can create the topic
 /// automatically.</summary>
-/// <remarks>The response waits a short time for the new topic. If the creation fails, the response gives the reason.
-/// Otherwise the topic has no leader yet, and the client asks again.</remarks>
+/// <remarks>The response waits up to half a second for the new topic. It reports an invalid name, partition count or
+/// replication factor. In all other cases it says LEADER_NOT_AVAILABLE, and the client asks again.</remarks>
 public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster, ControllerHost controller,
     IClock clock, ILogger log)
 {
-    private const int MomentMs = 500;
-    private const short FirstVersionThatSaysWhetherToCreate = 4;
+    private const int ResponseWaitMs = 500;
+    private const short FirstVersionWithAutoCreateFlag = 4;
     private const int CreationTimeoutMs = 5000;
 
-    private readonly ConcurrentDictionary<string, Task<ErrorCode>> _underWay = [];
+    private readonly ConcurrentDictionary<string, Task<ErrorCode>> _inFlight = [];
 
     /// <summary>Handles a Metadata request, which asks for the cluster's brokers, topics and partitions.</summary>
     public async Task<MetadataResponse> MetadataAsync(MetadataRequest request, short version)
     {
-        await cluster.KnownAsync().ConfigureAwait(false);
+        await cluster.WaitForMetadataAsync().ConfigureAwait(false);
         var view = cluster.View;
         var response = MetadataAnswer.Of(view, cluster.ClusterId);
         if (request.Topics is null || (version == 0 && request.Topics.Length == 0))
@@ -33,7 +33,7 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         }
 
         var create = settings.AutoCreateTopicsEnable
-            && (version < FirstVersionThatSaysWhetherToCreate || request.AllowAutoTopicCreation);
+            && (version < FirstVersionWithAutoCreateFlag || request.AllowAutoTopicCreation);
         var topics = request.Topics.Select(t => t.Name).Distinct().ToArray();
         response.Topics = await Task.WhenAll([.. topics.Select(name => Topic(view, name, create))])
             .ConfigureAwait(false);
@@ -46,9 +46,9 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         if (!MetadataAnswer.IsTopicName(name)) return MetadataAnswer.Missing(name, ErrorCode.InvalidTopicException);
         if (!create) return MetadataAnswer.Missing(name, ErrorCode.UnknownTopicOrPartition);
         var error = await CreateAsync(name).ConfigureAwait(false);
-        return MetadataAnswer.Missing(name,
-            error is ErrorCode.InvalidReplicationFactor or ErrorCode.InvalidTopicException
-                or ErrorCode.InvalidPartitions ? error : ErrorCode.LeaderNotAvailable);
+        var isInvalid = error
+            is ErrorCode.InvalidReplicationFactor or ErrorCode.InvalidTopicException or ErrorCode.InvalidPartitions;
+        return MetadataAnswer.Missing(name, isInvalid ? error : ErrorCode.LeaderNotAvailable);
     }
 
     /// <summary>Asks the controller to create a topic. If the controller doesn't respond within half a second, returns
@@ -56,20 +56,21 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
     /// <remarks>Calls for the same topic share one request to the controller.</remarks>
     public async Task<ErrorCode> CreateAsync(string name)
     {
-        var creation = _underWay.GetOrAdd(name, Create);
-        return await IsDoneWithin(creation, MomentMs).ConfigureAwait(false) ? await creation.ConfigureAwait(false)
+        var creation = _inFlight.GetOrAdd(name, Create);
+        return await IsDoneWithin(creation, ResponseWaitMs).ConfigureAwait(false)
+            ? await creation.ConfigureAwait(false)
             : ErrorCode.LeaderNotAvailable;
     }
 
-    private CreatableTopic Form(string name) => name == InternalTopics.ConsumerOffsets
-        ? OffsetsTopic.ToCreate(settings) : new() { Name = name };
+    private CreatableTopic ToCreate(string name) =>
+        name == InternalTopics.ConsumerOffsets ? OffsetsTopic.ToCreate(settings) : new() { Name = name };
 
     private async Task<ErrorCode> Create(string name)
     {
         try
         {
             await Task.Yield();
-            var request = new CreateTopicsRequest { Topics = [Form(name)], TimeoutMs = CreationTimeoutMs };
+            var request = new CreateTopicsRequest { Topics = [ToCreate(name)], TimeoutMs = CreationTimeoutMs };
             var response = await AskController(request).ConfigureAwait(false);
             var result = response.Topics[0];
             log.LogInformation("a client asked for the missing topic {Topic}: {Result}", name,
@@ -83,7 +84,7 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         }
         finally
         {
-            _underWay.TryRemove(name, out _);
+            _inFlight.TryRemove(name, out _);
         }
     }
 
@@ -93,16 +94,17 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         if (at == cluster.Self) return await controller.CreateTopicsAsync(request).ConfigureAwait(false);
         using var connection = await cluster.Connect(at, default).ConfigureAwait(false);
         var answer = connection.Send(Apis.CreateTopics, request);
-        return await IsDoneWithin(answer, CreationTimeoutMs).ConfigureAwait(false) ? await answer.ConfigureAwait(false)
+        return await IsDoneWithin(answer, CreationTimeoutMs).ConfigureAwait(false)
+            ? await answer.ConfigureAwait(false)
             : throw new IOException($"broker {at} doesn't respond within {CreationTimeoutMs} ms");
     }
 
     private async Task<bool> IsDoneWithin(Task task, int ms)
     {
         if (task.IsCompleted) return true;
-        using var given = new CancellationTokenSource();
-        await Task.WhenAny([task, clock.Delay(ms, given.Token)]).ConfigureAwait(false);
-        await given.CancelAsync().ConfigureAwait(false);
+        using var timer = new CancellationTokenSource();
+        await Task.WhenAny([task, clock.Delay(ms, timer.Token)]).ConfigureAwait(false);
+        await timer.CancelAsync().ConfigureAwait(false);
         return task.IsCompleted;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class WritesInFlight
     }
 
     /// <summary>Waits for the end of all writes that have begun so far.</summary>
-    public Task EndedAsync()
+    public Task WaitForAllAsync()
     {
         lock (_writes) return Task.WhenAll([.. _writes]);
     }

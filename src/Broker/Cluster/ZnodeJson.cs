@@ -20,14 +20,14 @@ public static class ZnodeJson
     /// <param name="wallMs">The current time, which the znode of the controller contains.</param>
     public static byte[] Write(MetadataValue value, long wallMs) => value switch
     {
-        ControllerSeat seat => Json(w =>
+        ControllerZnode controller => Json(w =>
         {
             w.WriteNumber("version", 1);
-            w.WriteNumber("brokerid", seat.Broker.Value);
+            w.WriteNumber("brokerid", controller.Broker.Value);
             w.WriteString("timestamp", Text(wallMs));
         }),
-        ControllerTerm term => Encoding.ASCII.GetBytes(Text(term.Epoch)),
-        ClusterName cluster => Json(w =>
+        ControllerEpochZnode znode => Encoding.ASCII.GetBytes(Text(znode.Epoch)),
+        ClusterIdZnode cluster => Json(w =>
         {
             w.WriteString("version", "1");
             w.WriteString("id", cluster.Id);
@@ -44,7 +44,7 @@ public static class ZnodeJson
             w.WriteStartObject("removing_replicas");
             w.WriteEndObject();
         }),
-        Replication.Controllers.TopicOverrides settings => Json(w =>
+        TopicOverrides settings => Json(w =>
         {
             w.WriteNumber("version", 1);
             w.WriteStartObject("config");
@@ -81,7 +81,7 @@ public static class ZnodeJson
             return key.Kind switch
             {
                 MetadataKind.ControllerEpoch =>
-                    new ControllerTerm(int.Parse(bytes.Span, NumberStyles.None, CultureInfo.InvariantCulture)),
+                    new ControllerEpochZnode(int.Parse(bytes.Span, NumberStyles.None, CultureInfo.InvariantCulture)),
                 MetadataKind.Deletion => EmptyEntry.Instance,
                 _ => Read(key, JsonDocument.Parse(bytes).RootElement, version),
             };
@@ -97,11 +97,11 @@ public static class ZnodeJson
 
     private static MetadataValue Read(MetadataKey key, JsonElement json, int version) => key.Kind switch
     {
-        MetadataKind.Controller => new ControllerSeat(new(json.GetProperty("brokerid").GetInt32())),
-        MetadataKind.Cluster => new ClusterName(json.GetProperty("id").GetString()!),
+        MetadataKind.Controller => new ControllerZnode(new(json.GetProperty("brokerid").GetInt32())),
+        MetadataKind.Cluster => new ClusterIdZnode(json.GetProperty("id").GetString()!),
         MetadataKind.Broker => ReadRegistration(json),
         MetadataKind.Topic => ReadAssignment(json.GetProperty("partitions")),
-        MetadataKind.TopicSettings => new Replication.Controllers.TopicOverrides(
+        MetadataKind.TopicSettings => new TopicOverrides(
             json.GetProperty("config").EnumerateObject()
                 .ToImmutableSortedDictionary(p => p.Name, p => p.Value.GetString() ?? "", StringComparer.Ordinal)),
         MetadataKind.Partition => new PartitionEntry(new(
@@ -112,13 +112,13 @@ public static class ZnodeJson
             json.GetProperty("controller_epoch").GetInt32(),
             version)
         {
-            LastKnown = json.TryGetProperty("last_known_elr", out var lastKnown) ? BrokerSet.Of(Brokers(lastKnown))
+            LastKnown = json.TryGetProperty("last_known_elr", out var lastKnown)
+                ? BrokerSet.Of(Brokers(lastKnown))
                 : BrokerSet.Empty,
         }),
         MetadataKind.IsrChange or MetadataKind.PreferredElection => new PartitionList(
-            [.. json.GetProperty("partitions").EnumerateArray()
-                .Select(p => new PartitionId(p.GetProperty("topic").GetString()!, p.GetProperty("partition")
-                    .GetInt32()))]),
+            [.. json.GetProperty("partitions").EnumerateArray().Select(p =>
+                new PartitionId(p.GetProperty("topic").GetString()!, p.GetProperty("partition").GetInt32()))]),
         _ => throw new ArgumentOutOfRangeException(nameof(key), key, "this znode has no data"),
     };
 
@@ -155,10 +155,12 @@ public static class ZnodeJson
         w.WriteEndObject();
     }
 
-    private static LostLogs ReadLost(JsonElement json) =>
-        new(
-            [.. json.EnumerateObject().SelectMany(topic => topic.Value.EnumerateArray()
-                .Select(partition => new PartitionId(topic.Name, partition.GetInt32()))).Order()]);
+    private static LostLogs ReadLost(JsonElement json)
+    {
+        var partitions = json.EnumerateObject().SelectMany(topic =>
+            topic.Value.EnumerateArray().Select(partition => new PartitionId(topic.Name, partition.GetInt32())));
+        return new([.. partitions.Order()]);
+    }
 
     private static BrokerRegistration ReadRegistration(JsonElement json)
     {
@@ -172,10 +174,13 @@ public static class ZnodeJson
             json.TryGetProperty("directory", out var directory) ? directory.GetString()! : "",
             json.TryGetProperty("jmx_port", out var jmx) ? jmx.GetInt32() : -1,
             json.TryGetProperty("timestamp", out var time)
-                && long.TryParse(time.GetString(), CultureInfo.InvariantCulture, out var ms) ? ms : 0)
+                && long.TryParse(time.GetString(), CultureInfo.InvariantCulture, out var ms)
+                ? ms
+                : 0)
         {
             Lost = json.TryGetProperty("lost", out var lost) ? ReadLost(lost) : LostLogs.None,
-            ClearedFor = json.TryGetProperty("cleared_for", out var epoch) ? new(epoch.GetInt64())
+            ClearedFor = json.TryGetProperty("cleared_for", out var epoch)
+                ? new(epoch.GetInt64())
                 : BrokerEpoch.Unknown,
         };
     }
@@ -187,16 +192,17 @@ public static class ZnodeJson
         if (scheme < 1 || colon <= scheme + 2) throw new FormatException($"{text} isn't an endpoint");
         var listener = text[..scheme];
         var protocol = protocols.ValueKind == JsonValueKind.Object && protocols.TryGetProperty(listener, out var p)
-            ? p.GetString()! : listener;
+            ? p.GetString()!
+            : listener;
         return new(listener, protocol, text[(scheme + 3)..colon],
             int.Parse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture));
     }
 
     private static TopicAssignment ReadAssignment(JsonElement partitions)
     {
-        var byNumber = partitions.EnumerateObject()
-            .ToImmutableSortedDictionary(p => int.Parse(p.Name, NumberStyles.None, CultureInfo.InvariantCulture),
-                p => Brokers(p.Value).ToImmutableArray());
+        var byNumber = partitions.EnumerateObject().ToImmutableSortedDictionary(
+            p => int.Parse(p.Name, NumberStyles.None, CultureInfo.InvariantCulture),
+            p => Brokers(p.Value).ToImmutableArray());
         if (!byNumber.IsEmpty && byNumber.Last().Key != byNumber.Count - 1)
             throw new FormatException("a partition number is missing");
         return new([.. byNumber.Values]);

@@ -8,9 +8,10 @@ namespace Reference.Broker.Connections;
 public static class ApiVersionsAnswer
 {
     /// <summary>Returns a list of all supported request types and their versions.</summary>
-    public static ApiVersionsResponse All() =>
-        new() { Apis = [
-            .. Apis.All.Select(api => new ApiVersion { Key = (short)api.Key, First = api.First, Last = api.Last })] };
+    public static ApiVersionsResponse All() => new()
+    {
+        Apis = [.. Apis.All.Select(api => new ApiVersion { Key = (short)api.Key, First = api.First, Last = api.Last })],
+    };
 
     /// <summary>Returns the response to an ApiVersions request whose version isn't supported. The client can then
     /// choose a supported version from the response.</summary>

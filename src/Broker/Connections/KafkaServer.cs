@@ -26,7 +26,7 @@ public sealed class KafkaServer(
 {
     /// <summary>The server checks for idle connections this many times during each period of
     /// <c>connections.max.idle.ms</c>.</summary>
-    private const int LooksPerLimit = 10;
+    private const int ChecksPerTimeout = 10;
 
     private readonly object _gate = new();
     private readonly CancellationTokenSource _disposed = new();
@@ -57,8 +57,8 @@ public sealed class KafkaServer(
     public async Task RunAsync()
     {
         if (maxIdleMs >= 0) _ = CloseIdleAsync();
-        var door = new Door(_listener!, clock, log);
-        while (await door.AcceptAsync().ConfigureAwait(false) is { } accepted)
+        var acceptor = new Acceptor(_listener!, clock, log);
+        while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
             var connection = new ServerConnection(memory.Add(accepted), handler, _next++, requestMaxBytes, Times, log);
             lock (_gate)
@@ -89,7 +89,7 @@ public sealed class KafkaServer(
         {
             while (true)
             {
-                await clock.Delay(Math.Max(1, maxIdleMs / LooksPerLimit), _disposed.Token).ConfigureAwait(false);
+                await clock.Delay(Math.Max(1, maxIdleMs / ChecksPerTimeout), _disposed.Token).ConfigureAwait(false);
                 ServerConnection[] open;
                 lock (_gate) open = [.. _connections];
                 foreach (var connection in open) connection.AbortIfIdle(clock.NowMs - maxIdleMs);

@@ -2,7 +2,7 @@ namespace Reference.Broker.Connections;
 
 /// <summary>Limits the number and the total size of the unfinished requests of one connection. At the limit, the broker
 /// stops reading from the connection.</summary>
-public sealed class Budget(int requests, long bytes)
+public sealed class RequestBudget(int requests, long bytes)
 {
     private readonly object _gate = new();
     private int _requests;
@@ -20,7 +20,7 @@ public sealed class Budget(int requests, long bytes)
 
     /// <summary>Waits until the connection has room for another request. Both the number and the total size of its
     /// unfinished requests are limited.</summary>
-    public ValueTask RoomAsync()
+    public ValueTask WaitForRoomAsync()
     {
         lock (_gate)
         {
@@ -42,7 +42,7 @@ public sealed class Budget(int requests, long bytes)
 
     /// <summary>Records that a request of the given size has finished, so that it no longer counts towards the
     /// connection's limits.</summary>
-    public void Give(int size)
+    public void Release(int size)
     {
         TaskCompletionSource? room = null;
         lock (_gate)

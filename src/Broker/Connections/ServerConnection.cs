@@ -8,9 +8,9 @@ namespace Reference.Broker.Connections;
 
 /// <summary>Processes the requests of one client connection. The responses are sent in the order of the
 /// requests.</summary>
-/// <remarks>A request that changes something begins at once, even if others are still being processed. A request that
-/// only reads waits until the network has taken all earlier responses. So a client that sends many requests but reads
-/// nothing makes the broker hold only one response.</remarks>
+/// <remarks>A request that changes something begins at once, even while earlier requests are in flight. A read-only
+/// request waits until all earlier responses have been sent or fit into a small send buffer. So a client that never
+/// reads its responses can't make the broker hold many large ones.</remarks>
 public sealed class ServerConnection(
     ClientMemory.Client connection,
     IRequestHandler handler,
@@ -19,15 +19,15 @@ public sealed class ServerConnection(
     RequestTimes times,
     ILogger log)
 {
-    private const int RequestsUnderWay = 100;
-    private const int BytesUnderWay = 16 * 1024 * 1024;
+    private const int MaxRequestsInFlight = 100;
+    private const int MaxBytesInFlight = 16 * 1024 * 1024;
 
     /// <summary>The broker collects small responses and sends them together. When the collected responses exceed this
     /// size in bytes, the broker sends them immediately.</summary>
     private const int FlushBytes = 256 * 1024;
 
     private readonly MessageQueue<Reply> _replies = new(int.MaxValue);
-    private readonly Budget _budget = new(RequestsUnderWay, BytesUnderWay);
+    private readonly RequestBudget _budget = new(MaxRequestsInFlight, MaxBytesInFlight);
     private readonly CancellationTokenSource _closed = new();
     private readonly List<Reply> _sending = [];
     private readonly string _host = $"/{connection.Remote.Address}";
@@ -52,8 +52,9 @@ public sealed class ServerConnection(
     public void AbortIfIdle(long sinceMs)
     {
         if (connection.LastActiveMs > sinceMs || !(_budget.IsUnused || connection.HasUnread)) return;
-        log.LogInformation("{Remote}: closed, because the connection was idle for longer than connections.max.idle.ms "
-            + "allows", connection.Remote);
+        log.LogInformation(
+            "{Remote}: closed, because the connection was idle for longer than connections.max.idle.ms allows",
+            connection.Remote);
         connection.Abort();
     }
 
@@ -68,7 +69,7 @@ public sealed class ServerConnection(
             while (await frames.ReadAsync().ConfigureAwait(false) is { } frame)
             {
                 Take(frame);
-                await _budget.RoomAsync().ConfigureAwait(false);
+                await _budget.WaitForRoomAsync().ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is MalformedRequestException or MalformedFrameException)
@@ -117,20 +118,20 @@ public sealed class ServerConnection(
         var bytes = frame.Bytes.Length;
         if (request is ProduceRequest) request.Hold(frame);
         else frame.Dispose();
-        return new(api, header, OnlyReads(api.Key) ? null : Handle(api, header, request), request, bytes, receivedUs);
+        return new(api, header, IsReadOnly(api.Key) ? null : Handle(api, header, request), request, bytes, receivedUs);
     }
 
     private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request)
     {
-        var (version, correlation, client) = (header.Version, header.Correlation, header.ClientId);
+        var (version, correlation, client) = (header.Version, header.CorrelationId, header.ClientId);
         var caller = new Caller(number, version, correlation, client, _host, connection, _closed.Token);
         return handler.Handle(api, request, caller);
     }
 
-    /// <summary>Returns whether requests of the given type only read data. The broker processes a read-only request
-    /// only after it has responded to the connection's earlier requests.</summary>
+    /// <summary>Returns whether requests of the given type only read data. The broker starts a read-only request only
+    /// after it has completed the connection's earlier requests.</summary>
     [Rule("LIMIT-RESPONSE-1")]
-    private static bool OnlyReads(ApiKey key) =>
+    private static bool IsReadOnly(ApiKey key) =>
         key is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.Metadata or ApiKey.OffsetFetch
             or ApiKey.OffsetForLeaderEpoch or ApiKey.DescribeGroups or ApiKey.ListGroups or ApiKey.DescribeConfigs
             or ApiKey.ApiVersions;
@@ -146,7 +147,7 @@ public sealed class ServerConnection(
                 if (!broken && writer.Length > FlushBytes) broken = !await FlushAsync(writer).ConfigureAwait(false);
                 if (broken && reply.Response is null)
                 {
-                    Done(reply);
+                    Release(reply);
                     continue;
                 }
                 var response = reply.Response ?? Handle(reply.Api, reply.Header, reply.Request!);
@@ -155,7 +156,7 @@ public sealed class ServerConnection(
                 if (!await WriteAsync(writer, reply, response).ConfigureAwait(false)) broken = true;
             }
             if (!broken) broken = !await FlushAsync(writer).ConfigureAwait(false);
-            if (broken) Forget(writer);
+            if (broken) ReleaseAll(writer);
         }
     }
 
@@ -177,10 +178,10 @@ public sealed class ServerConnection(
         }
         catch (Exception e)
         {
-            log.LogError(e, "{Remote}: closed, because the request {Api} {Version} failed", connection.Remote,
-                reply.Api.Key, reply.Header.Version);
+            log.LogError(e, "{Remote}: closed, because the request {Api} {Version} failed",
+                connection.Remote, reply.Api.Key, reply.Header.Version);
         }
-        Done(reply);
+        Release(reply);
         connection.Abort();
         return false;
     }
@@ -188,7 +189,7 @@ public sealed class ServerConnection(
     private static void Write(WireWriter writer, Reply reply, Message answer)
     {
         writer.BeginFrame();
-        writer.Int32(reply.Header.Correlation);
+        writer.Int32(reply.Header.CorrelationId);
         if (reply.Api.FlexibleResponseHeader(reply.Header.Version)) writer.UnsignedVarint(0);
         reply.Api.WriteResponse(writer, answer, reply.Header.Version);
         writer.EndFrame();
@@ -196,7 +197,7 @@ public sealed class ServerConnection(
 
     private async ValueTask<bool> FlushAsync(WireWriter writer)
     {
-        var copied = writer.Copied;
+        var copied = writer.BufferedBytes;
         connection.Take(copied);
         try
         {
@@ -211,31 +212,31 @@ public sealed class ServerConnection(
         }
         finally
         {
-            connection.Give(copied);
-            Forget(writer);
+            connection.Release(copied);
+            ReleaseAll(writer);
         }
     }
 
     /// <summary>Releases the memory of responses that were sent. If the connection is broken, also releases the memory
     /// of unsent responses.</summary>
-    private void Forget(WireWriter writer)
+    private void ReleaseAll(WireWriter writer)
     {
         writer.Clear();
-        foreach (var reply in _sending) Done(reply);
+        foreach (var reply in _sending) Release(reply);
         _sending.Clear();
     }
 
-    private void Done(Reply reply)
+    private void Release(Reply reply)
     {
         reply.Answer?.Dispose();
         reply.Request?.Dispose();
-        _budget.Give(reply.Bytes);
+        _budget.Release(reply.Bytes);
     }
 
     /// <param name="Api">The kind of the request.</param>
     /// <param name="Header">The request's header.</param>
-    /// <param name="Response">The response that is being computed. Null if the request begins only after all earlier
-    /// responses.</param>
+    /// <param name="Response">The task that computes the response. Null for a read-only request, which starts only
+    /// after all earlier requests have completed.</param>
     /// <param name="Request">The request, or null if the broker responds without reading it.</param>
     /// <param name="Bytes">The size of the request in bytes.</param>
     /// <param name="ReceivedUs">When the request arrived, in microseconds.</param>

@@ -22,7 +22,7 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
         var errors = new Dictionary<TopicPartition, ErrorCode>();
         foreach (var topic in request.Topics)
             foreach (var p in topic.Partitions)
-                errors[new(topic.Name, p.Index)] = await Keep(request.GroupId, new(topic.Name, p.Index), p.Offset)
+                errors[new(topic.Name, p.Index)] = await Store(request.GroupId, new(topic.Name, p.Index), p.Offset)
                     .ConfigureAwait(false);
         return Answer(request, p => errors[p]);
     }
@@ -42,22 +42,18 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
     /// <summary>Creates the response to an OffsetCommit request, with an error code for each partition.</summary>
     public static OffsetCommitResponse Answer(OffsetCommitRequest request, Func<TopicPartition, ErrorCode> error) =>
         new()
-    {
-        Topics =
-        [
-            .. request.Topics.Select(t => new OffsetCommitTopicResult
+        {
+            Topics = [.. request.Topics.Select(t => new OffsetCommitTopicResult
             {
                 Name = t.Name,
-                Partitions =
-                    [.. t.Partitions.Select(p =>
-                        new OffsetCommitPartitionResult { Index = p.Index, Error = error(new(t.Name, p.Index)) })],
-            }),
-        ],
-    };
+                Partitions = [.. t.Partitions.Select(p =>
+                    new OffsetCommitPartitionResult { Index = p.Index, Error = error(new(t.Name, p.Index)) })],
+            })],
+        };
 
-    private async Task<ErrorCode> Keep(string group, TopicPartition partition, long offset)
+    private async Task<ErrorCode> Store(string group, TopicPartition partition, long offset)
     {
-        if (!IsName(group)) return ErrorCode.InvalidGroupId;
+        if (!IsZnodeName(group)) return ErrorCode.InvalidGroupId;
         if (!cluster.View.Topics.TryGetValue(partition.Topic, out var known) || !known.ContainsKey(partition.Partition))
             return ErrorCode.UnknownTopicOrPartition;
         var data = Blob.Wrap(Encoding.ASCII.GetBytes(offset.ToString(CultureInfo.InvariantCulture)));
@@ -72,14 +68,16 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
     {
         var result =
             new OffsetFetchPartitionResult { Index = partition.Partition, Error = ErrorCode.UnknownTopicOrPartition };
-        if (!IsName(group) || !MetadataAnswer.IsTopicName(partition.Topic) || partition.Partition < 0) return result;
+        if (!IsZnodeName(group) || !MetadataAnswer.IsTopicName(partition.Topic) || partition.Partition < 0)
+            return result;
         return await cluster.Retry(async client =>
         {
             try
             {
                 var (data, _) = await client.GetDataAsync(PathOf(group, partition)).ConfigureAwait(false);
-                if (!long.TryParse(Encoding.ASCII.GetString(data.Memory.Span), NumberStyles.AllowLeadingSign,
-                    CultureInfo.InvariantCulture, out var offset)) return result;
+                var text = Encoding.ASCII.GetString(data.Memory.Span);
+                if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var offset))
+                    return result;
                 (result.Offset, result.Error) = (offset, ErrorCode.None);
             }
             catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
@@ -106,7 +104,8 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
         }
     }
 
-    /// <summary>Creates a znode and its missing parents.</summary>
+    /// <summary>Creates the first missing znode on the given path. The caller repeats the call until the whole path
+    /// exists.</summary>
     private static async Task Create(ZooKeeperClient client, string path, Blob data)
     {
         try
@@ -128,7 +127,7 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
             $"/consumers/{group}/offsets/{partition.Topic}/{partition.Partition}");
 
     /// <summary>Returns whether the name of a consumer group is also valid as the name of a znode.</summary>
-    private static bool IsName(string group) =>
+    private static bool IsZnodeName(string group) =>
         group.Length > 0 && group is not ("." or "..") && !group.Contains('/', StringComparison.Ordinal)
             && group.All(c => c is > '\u001f' and < '\u007f' or > '\u009f' and < '\ud800');
 }

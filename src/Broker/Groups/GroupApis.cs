@@ -13,28 +13,31 @@ namespace Reference.Broker.Groups;
 /// result into a response.</summary>
 public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, GroupHost groups, TopicCreation topics)
 {
-    private const sbyte OfGroup = 0;
-    private const short FirstVersionThatTellsTheId = 4;
-    private const short FirstVersionWithMembersThatLeave = 3;
+    private const sbyte GroupKeyType = 0;
+    private const short FirstVersionRequiringId = 4;
+    private const short FirstVersionWithBatchLeave = 3;
 
-    /// <summary>Handles a FindCoordinator request, which asks which broker coordinates a consumer group. The first such
-    /// request creates the topic <c>__consumer_offsets</c>.</summary>
+    /// <summary>Handles a FindCoordinator request, with which a client looks up the coordinator of a consumer group.
+    /// Creates the topic <c>__consumer_offsets</c> if it doesn't exist yet.</summary>
     public async Task<FindCoordinatorResponse> FindAsync(FindCoordinatorRequest request)
     {
-        if (request.KeyType != OfGroup)
-            return new() { Error = ErrorCode.InvalidRequest,
-                ErrorMessage = "Only consumer groups have coordinators. Transactions aren't supported." };
+        if (request.KeyType != GroupKeyType)
+            return new()
+            {
+                Error = ErrorCode.InvalidRequest,
+                ErrorMessage = "Only consumer groups have coordinators. Transactions aren't supported.",
+            };
         if (request.Key.Length == 0)
             return new() { Error = ErrorCode.InvalidGroupId, ErrorMessage = "The id of a group can't be empty." };
-        await cluster.KnownAsync().ConfigureAwait(false);
+        await cluster.WaitForMetadataAsync().ConfigureAwait(false);
         if (!cluster.View.Topics.TryGetValue(InternalTopics.ConsumerOffsets, out var partitions))
         {
             await topics.CreateAsync(InternalTopics.ConsumerOffsets).ConfigureAwait(false);
             return Unavailable("The offsets topic is being created. Try again.");
         }
         var view = cluster.View;
-        var leader = partitions.GetValueOrDefault(OffsetsTopic.PartitionOf(request.Key, partitions.Count))?.Leader
-            ?? -1;
+        var index = OffsetsTopic.PartitionOf(request.Key, partitions.Count);
+        var leader = partitions.GetValueOrDefault(index)?.Leader ?? -1;
         return view.Brokers.TryGetValue(leader, out var address)
             ? new() { NodeId = leader, Host = address.Host, Port = address.Port }
             : Unavailable("The group's partition of the offsets topic has no leader now. Try again.");
@@ -52,10 +55,9 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
         var protocols = r.Protocols.Select(p => new GroupProtocol(p.Name, OffsetsRecords.Wrap(p.Metadata)))
             .ToImmutableArray();
         var rebalanceMs = r.RebalanceTimeoutMs < 0 ? r.SessionTimeoutMs : r.RebalanceTimeoutMs;
-        var answer =
-            (JoinAnswer)await Ask(r.GroupId, (token, now) => new JoinRequested(token, r.GroupId, r.MemberId, id,
-                r.GroupInstanceId, client, caller.Host, r.SessionTimeoutMs, rebalanceMs,
-            r.ProtocolType, protocols, caller.Version >= FirstVersionThatTellsTheId, now)).ConfigureAwait(false);
+        var answer = (JoinAnswer)await Ask(r.GroupId, (token, now) => new JoinRequested(
+            token, r.GroupId, r.MemberId, id, r.GroupInstanceId, client, caller.Host, r.SessionTimeoutMs, rebalanceMs,
+            r.ProtocolType, protocols, caller.Version >= FirstVersionRequiringId, now)).ConfigureAwait(false);
         return new()
         {
             Error = (ErrorCode)answer.Error,
@@ -63,9 +65,12 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
             ProtocolName = answer.Protocol ?? "",
             Leader = answer.Leader ?? "",
             MemberId = answer.Member,
-            Members =
-                [.. answer.Members.Select(m => new JoinGroupMember { MemberId = m.Id, GroupInstanceId = m.Instance,
-                    Metadata = OffsetsRecords.Unwrap(m.Metadata) })],
+            Members = [.. answer.Members.Select(m => new JoinGroupMember
+            {
+                MemberId = m.Id,
+                GroupInstanceId = m.Instance,
+                Metadata = OffsetsRecords.Unwrap(m.Metadata),
+            })],
         };
     }
 
@@ -73,20 +78,17 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
     /// until the group leader's assignment is stored.</summary>
     public async Task<SyncGroupResponse> SyncAsync(SyncGroupRequest r)
     {
-        var assignments = r.Assignments.DistinctBy(a => a.MemberId)
-            .ToImmutableSortedDictionary(a => a.MemberId, a => OffsetsRecords.Wrap(a.Assignment),
-                StringComparer.Ordinal);
-        var answer =
-            (SyncAnswer)await Ask(r.GroupId, (token, now) => new SyncRequested(token, r.GroupId, r.GenerationId,
-                r.MemberId, r.GroupInstanceId, assignments, now)).ConfigureAwait(false);
+        var assignments = r.Assignments.DistinctBy(a => a.MemberId).ToImmutableSortedDictionary(
+            a => a.MemberId, a => OffsetsRecords.Wrap(a.Assignment), StringComparer.Ordinal);
+        var answer = (SyncAnswer)await Ask(r.GroupId, (token, now) => new SyncRequested(
+            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, assignments, now)).ConfigureAwait(false);
         return new() { Error = (ErrorCode)answer.Error, Assignment = OffsetsRecords.Unwrap(answer.Assignment) };
     }
 
     public async Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest r)
     {
-        var answer =
-            await Ask(r.GroupId, (token, now) => new HeartbeatReceived(token, r.GroupId, r.GenerationId, r.MemberId,
-                r.GroupInstanceId, now)).ConfigureAwait(false);
+        var answer = await Ask(r.GroupId, (token, now) => new HeartbeatReceived(
+            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, now)).ConfigureAwait(false);
         return new() { Error = (ErrorCode)answer.Error };
     }
 
@@ -94,19 +96,20 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
     /// group.</summary>
     public async Task<LeaveGroupResponse> LeaveAsync(LeaveGroupRequest r, short version)
     {
-        var leaving = version < FirstVersionWithMembersThatLeave ? [new LeavingMember { MemberId = r.MemberId }]
-            : r.Members;
-        var answer =
-            (LeaveAnswer)await Ask(r.GroupId, (token, now) => new LeaveRequested(token, r.GroupId,
-                [.. leaving.Select(m => (m.MemberId, m.GroupInstanceId))], now)).ConfigureAwait(false);
-        if (version < FirstVersionWithMembersThatLeave)
+        var leaving = version < FirstVersionWithBatchLeave ? [new LeavingMember { MemberId = r.MemberId }] : r.Members;
+        var answer = (LeaveAnswer)await Ask(r.GroupId, (token, now) => new LeaveRequested(
+            token, r.GroupId, [.. leaving.Select(m => (m.MemberId, m.GroupInstanceId))], now)).ConfigureAwait(false);
+        if (version < FirstVersionWithBatchLeave)
             return new() { Error = (ErrorCode)(answer.Error != GroupError.None ? answer.Error : answer.Members[0]) };
         return new()
         {
             Error = (ErrorCode)answer.Error,
-            Members =
-                [.. leaving.Zip(answer.Members, (m, error) => new LeftMember { MemberId = m.MemberId,
-                    GroupInstanceId = m.GroupInstanceId, Error = (ErrorCode)error })],
+            Members = [.. leaving.Zip(answer.Members, (m, error) => new LeftMember
+            {
+                MemberId = m.MemberId,
+                GroupInstanceId = m.GroupInstanceId,
+                Error = (ErrorCode)error,
+            })],
         };
     }
 
@@ -128,11 +131,12 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
                 else offsets[partition] = (p.Offset, p.LeaderEpoch, p.Metadata ?? "");
             }
         }
-        var answer =
-            await Ask(r.GroupId,
-                (token, now) => new CommitRequested(token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId,
-            offsets.ToImmutableSortedDictionary(o => o.Key, o =>
-                new CommittedOffset(o.Value.Offset, o.Value.Epoch, o.Value.Metadata, now)), now)).ConfigureAwait(false);
+        var answer = await Ask(r.GroupId, (token, now) =>
+        {
+            var commits = offsets.ToImmutableSortedDictionary(
+                o => o.Key, o => new CommittedOffset(o.Value.Offset, o.Value.Epoch, o.Value.Metadata, now));
+            return new CommitRequested(token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, commits, now);
+        }).ConfigureAwait(false);
         return ConsumerZnodes.Answer(r, p => refused.GetValueOrDefault(p, (ErrorCode)answer.Error));
     }
 
@@ -141,12 +145,14 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
     public async Task<OffsetFetchResponse> FetchAsync(OffsetFetchRequest r)
     {
         ImmutableArray<TopicPartition>? asked = r.Topics is { } topicsAsked
-            ? [.. topicsAsked.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p)))] : null;
+            ? [.. topicsAsked.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p)))]
+            : null;
         var answer =
             (OffsetsAnswer)await Ask(r.GroupId, (token, now) => new OffsetsRequested(token, r.GroupId, asked, now))
                 .ConfigureAwait(false);
         var error = (ErrorCode)answer.Error;
-        var found = error == ErrorCode.None ? answer.Offsets
+        var found = error == ErrorCode.None
+            ? answer.Offsets
             : [.. (asked ?? []).Select(p => (p, (CommittedOffset?)null))];
         return new()
         {
@@ -157,8 +163,13 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
                 {
                     Name = t.Key,
                     Partitions = [.. t.Select(o => o.Offset is { } at
-                        ? new OffsetFetchPartitionResult { Index = o.Partition.Partition, Offset = at.Offset,
-                            LeaderEpoch = at.LeaderEpoch, Metadata = at.Metadata }
+                        ? new OffsetFetchPartitionResult
+                        {
+                            Index = o.Partition.Partition,
+                            Offset = at.Offset,
+                            LeaderEpoch = at.LeaderEpoch,
+                            Metadata = at.Metadata,
+                        }
                         : new OffsetFetchPartitionResult { Index = o.Partition.Partition, Error = error })],
                 }),
             ],
@@ -227,7 +238,11 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
 
     /// <summary>Passes a request to the coordinator of a consumer group. If this broker doesn't coordinate the group,
     /// the response is an error.</summary>
-    private Task<GroupAnswer> Ask(string group, Func<long, long, GroupInput> input) =>
-        groups.Ask(cluster.View.Topics.TryGetValue(InternalTopics.ConsumerOffsets, out var partitions)
-            ? OffsetsTopic.PartitionOf(group, partitions.Count) : 0, input);
+    private Task<GroupAnswer> Ask(string group, Func<long, long, GroupInput> input)
+    {
+        var index = cluster.View.Topics.TryGetValue(InternalTopics.ConsumerOffsets, out var partitions)
+            ? OffsetsTopic.PartitionOf(group, partitions.Count)
+            : 0;
+        return groups.Ask(index, input);
+    }
 }

@@ -8,8 +8,8 @@ using Reference.Replication.Groups;
 namespace Reference.Broker.Groups;
 
 /// <summary>Creates objects that observe each step of a group coordinator, for example to check invariants.</summary>
-public delegate IReadOnlyList<IStepObserver<CoordinatorState, GroupInput, GroupEffect>> GroupObservers(int partition,
-    GroupSettings settings);
+public delegate IReadOnlyList<IStepObserver<CoordinatorState, GroupInput, GroupEffect>> GroupObservers(
+    int partition, GroupSettings settings);
 
 /// <summary>Runs the broker's group coordinators on one event loop. Each partition of the topic
 /// <c>__consumer_offsets</c> has its own coordinator.</summary>
@@ -19,12 +19,12 @@ public sealed class GroupHost
 
     private readonly IClock _clock;
     private readonly GroupObservers _observers;
-    private readonly GroupSettings _coordination;
+    private readonly GroupSettings _groupSettings;
     private readonly Coordinator _coordinator;
     private readonly EventLoop<Action> _loop;
     private readonly Alarms<GroupAlarm> _alarms;
     private readonly Dictionary<int, GroupPartition> _partitions = [];
-    private readonly Dictionary<long, TaskCompletionSource<GroupAnswer>> _asked = [];
+    private readonly Dictionary<long, TaskCompletionSource<GroupAnswer>> _pending = [];
     private readonly long _wallOffsetMs;
     private long _token;
 
@@ -33,11 +33,11 @@ public sealed class GroupHost
     {
         (Settings, Partitions, Log, _clock, _observers) = (settings, partitions, log, clock, observers);
         _wallOffsetMs = clock.WallMs - clock.NowMs;
-        _coordination = new(settings.GroupMinSessionTimeoutMs, settings.GroupMaxSessionTimeoutMs,
+        _groupSettings = new(settings.GroupMinSessionTimeoutMs, settings.GroupMaxSessionTimeoutMs,
             settings.GroupInitialRebalanceDelayMs, settings.OffsetsRetentionMs);
-        _coordinator = new(_coordination);
+        _coordinator = new(_groupSettings);
         _loop = new("the group coordinators", Capacity, run => run(), () => { });
-        _alarms = new(clock, alarm => Post(() => Ring(alarm)));
+        _alarms = new(clock, alarm => Post(() => OnAlarm(alarm)));
         partitions.WhenLeadershipChanges(OnLeadershipChanged);
         SetExpiryAlarm();
     }
@@ -67,14 +67,15 @@ public sealed class GroupHost
         _alarms.Dispose();
         _loop.Inbox.Close(() =>
         {
-            foreach (var asked in _asked.Values) asked.SetCanceled();
+            foreach (var asked in _pending.Values) asked.SetCanceled();
         });
     }
 
     /// <summary>Passes a request to the coordinator for one partition of <c>__consumer_offsets</c>. If this broker
     /// doesn't lead the partition, the response is an error.</summary>
     /// <param name="partition">The partition of the offsets topic.</param>
-    /// <param name="input">Creates the request for the coordinator, from a token and the current time.</param>
+    /// <param name="input">Creates the coordinator's input from a number that identifies the request, and from the
+    /// current time.</param>
     public Task<GroupAnswer> Ask(int partition, Func<long, long, GroupInput> input)
     {
         var answered = new TaskCompletionSource<GroupAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -82,7 +83,8 @@ public sealed class GroupHost
         return answered.Task;
     }
 
-    /// <summary>Passes a request to every group coordinator on this broker, and returns all responses.</summary>
+    /// <summary>Passes a request to the coordinators of all partitions that this broker leads, and returns their
+    /// responses.</summary>
     public async Task<IReadOnlyList<GroupAnswer>> AskAll(Func<long, long, GroupInput> input)
     {
         var active =
@@ -113,35 +115,35 @@ public sealed class GroupHost
 
     internal void Answer(Answer answer)
     {
-        if (_asked.Remove(answer.Token, out var asked)) asked.SetResult(answer.Body);
+        if (_pending.Remove(answer.Token, out var asked)) asked.SetResult(answer.Body);
     }
 
     internal void SetAlarm(GroupAlarm alarm, long atMs) => _alarms.Set(alarm, Math.Max(0, atMs - NowMs));
 
-    internal void Report(string what) => Log.LogInformation("{What}", what);
+    internal void LogInfo(string what) => Log.LogInformation("{What}", what);
 
     private void Take(int partition, Func<long, long, GroupInput> input, TaskCompletionSource<GroupAnswer> answered)
     {
         var token = ++_token;
-        _asked[token] = answered;
-        Of(partition).Take(input(token, NowMs));
+        _pending[token] = answered;
+        PartitionAt(partition).Take(input(token, NowMs));
     }
 
-    private GroupPartition Of(int index)
+    private GroupPartition PartitionAt(int index)
     {
         if (!_partitions.TryGetValue(index, out var partition))
             _partitions[index] = partition =
-                new(this, index, new(CoordinatorState.Start, _coordinator.Take, _observers(index, _coordination)));
+                new(this, index, new(CoordinatorState.Start, _coordinator.Take, _observers(index, _groupSettings)));
         return partition;
     }
 
     private void OnLeadershipChanged(PartitionId partition, LeaderEpoch term, bool leads)
     {
-        if (partition.Topic == InternalTopics.ConsumerOffsets)
-            Post(() => Of(partition.Partition).Take(leads ? new Elected(term.Value) : new Resigned(term.Value)));
+        if (partition.Topic != InternalTopics.ConsumerOffsets) return;
+        Post(() => PartitionAt(partition.Partition).Take(leads ? new Elected(term.Value) : new Resigned(term.Value)));
     }
 
-    private void Ring(GroupAlarm alarm)
+    private void OnAlarm(GroupAlarm alarm)
     {
         if (alarm.Partition == GroupAlarm.Expiry.Partition)
         {
@@ -149,7 +151,8 @@ public sealed class GroupHost
             SetExpiryAlarm();
             return;
         }
-        Of(alarm.Partition).Take(alarm.Member is { } member ? new SessionDue(alarm.Group, member, NowMs)
+        PartitionAt(alarm.Partition).Take(alarm.Member is { } member
+            ? new SessionDue(alarm.Group, member, NowMs)
             : new RebalanceDue(alarm.Group, NowMs));
     }
 

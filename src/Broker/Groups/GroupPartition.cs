@@ -15,11 +15,11 @@ namespace Reference.Broker.Groups;
 /// <remarks>This object belongs to the event loop of the coordinators.</remarks>
 public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorState, GroupInput, GroupEffect> core)
 {
-    private const int SmallBatch = 512;
+    private const int InitialBatchBytes = 512;
 
     private readonly PartitionId _id = new(InternalTopics.ConsumerOffsets, index);
-    // by the reason for skipping
-    private readonly Dictionary<string, (long Count, long First, string File)> _passedOver = [];
+    // The records that were skipped while loading the log, grouped by the reason.
+    private readonly Dictionary<string, (long Count, long First, string File)> _skipped = [];
 
     public CoordinatorState State
     {
@@ -52,21 +52,21 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         }
     }
 
-    private void RunLoad(int term)
+    private void RunLoad(int epoch)
     {
-        host.Report($"{_id}: loading the consumer groups, in leader epoch {term}");
-        _passedOver.Clear();
-        host.Partitions.Order(new CommittedRead(host.Partitions, _id, new(term),
-            (read, slice) => host.Post(() => Fold(term, read, slice)),
-            all => host.Post(() => OnRead(term, all))));
+        host.LogInfo($"{_id}: loading the consumer groups, in leader epoch {epoch}");
+        _skipped.Clear();
+        host.Partitions.Enqueue(new CommittedRead(host.Partitions, _id, new(epoch),
+            (read, slice) => host.Post(() => LoadBatches(epoch, read, slice)),
+            isComplete => host.Post(() => OnReadEnded(epoch, isComplete))));
     }
 
-    private void Fold(int term, CommittedRead read, RecordSlice slice)
+    private void LoadBatches(int epoch, CommittedRead read, RecordSlice slice)
     {
         try
         {
-            Take(new RecordsRead(term, OffsetsRecords.Read(slice.Memory.Span, PassOver)));
-            read.Next();
+            Take(new RecordsRead(epoch, OffsetsRecords.Read(slice.Memory.Span, CountSkipped)));
+            read.ReadNext();
         }
         catch (DamagedRecordException e)
         {
@@ -75,47 +75,51 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
                 + "to look at the record. Then delete all records below offset {Next} with DeleteRecords, and restart "
                 + "this broker. A group that loses its last commit continues where its auto.offset.reset says",
                 _id, e.Offset, read.File, e.Message, e.Offset + 1);
-            Take(new Resigned(term));
+            Take(new Resigned(epoch));
         }
         finally
         {
             slice.Release();
         }
 
-        void PassOver(long offset, string why)
+        void CountSkipped(long offset, string why)
         {
-            var (count, first, file) = _passedOver.GetValueOrDefault(why, (0, offset, read.File));
-            _passedOver[why] = (count + 1, first, file);
+            var (count, first, file) = _skipped.GetValueOrDefault(why, (0, offset, read.File));
+            _skipped[why] = (count + 1, first, file);
         }
     }
 
-    private void OnRead(int term, bool all)
+    private void OnReadEnded(int epoch, bool isComplete)
     {
-        if (!all) return;
-        foreach (var (why, (count, first, file)) in _passedOver)
+        if (!isComplete) return;
+        foreach (var (why, (count, first, file)) in _skipped)
             host.Log.LogWarning("{Partition}: skipped {Count} records of an unknown type ({Why}). "
-                + "The first one is at offset {Offset} of {File}", _id, count, why, first, file);
-        Take(new LogRead(term, host.NowMs));
+                + "The first one is at offset {Offset} of {File}",
+                _id, count, why, first, file);
+        Take(new LogRead(epoch, host.NowMs));
         if (State.Phase == CoordinatorPhase.Active)
-            host.Report($"{_id}: coordinating {State.Groups.Count} consumer groups, in leader epoch {term}");
+            host.LogInfo($"{_id}: coordinating {State.Groups.Count} consumer groups, in leader epoch {epoch}");
     }
 
     private void RunAppend(Append e)
     {
-        var batch = new BatchBuilder(SmallBatch);
+        var batch = new BatchBuilder(InitialBatchBytes);
         foreach (var record in e.Records) OffsetsRecords.Add(batch, record, host.NowMs);
-        host.Partitions.Order(new OwnAppend(host.Partitions, _id, new(State.Epoch), batch.Seal(Compression.None),
-            host.Settings.OffsetsCommitTimeoutMs, error => host.Post(() =>
-        {
-            batch.Dispose();
-            Take(error == ErrorCode.None ? new Appended(e.Number, host.NowMs)
-                : new AppendFailed(e.Number, ErrorOf(error), host.NowMs));
-        })));
+        host.Partitions.Enqueue(new InternalAppend(
+            host.Partitions, _id, new(State.Epoch), batch.Seal(Compression.None), host.Settings.OffsetsCommitTimeoutMs,
+            error => host.Post(() =>
+            {
+                batch.Dispose();
+                Take(error == ErrorCode.None
+                    ? new Appended(e.Number, host.NowMs)
+                    : new AppendFailed(e.Number, ErrorOf(error), host.NowMs));
+            })));
     }
 
     /// <summary>Converts the error from a failed write to the coordinator's log into an error for the client. The
     /// result tells the client either to retry or to look for the group's new coordinator.</summary>
     private static GroupError ErrorOf(ErrorCode error) =>
-        error is ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError ? GroupError.NotCoordinator
+        error is ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError
+            ? GroupError.NotCoordinator
             : GroupError.NotAvailable;
 }

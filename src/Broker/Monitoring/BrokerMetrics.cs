@@ -40,7 +40,7 @@ internal static class BrokerMetrics
         .. OfLeaders([.. report.Partitions.Where(p => p.State.Lead is not null)]),
     ];
 
-    public static Metric[] OfController(ControllerState state, Elections elections)
+    public static Metric[] OfController(ControllerState state, ElectionCounter elections)
     {
         var isActive = state.Phase == ControllerPhase.Active;
         var s = isActive ? state : ControllerState.Initial;
@@ -55,7 +55,7 @@ internal static class BrokerMetrics
             new(Controller + "globaltopiccount", "The number of topics in the cluster.", s.Topics.Count),
             new(Controller + "globalpartitioncount", "The number of partitions in the cluster.", s.Partitions.Count),
             new(Controller + "offlinepartitionscount", "The number of partitions without a leader.",
-                partitions.Count(p => p.State is null ? p.Known && !p.Busy : p.State.Leader == BrokerId.None)),
+                partitions.Count(p => p.State is null ? p.IsLoaded && !p.IsWriting : p.State.Leader == BrokerId.None)),
             new(Controller + "preferredreplicaimbalancecount",
                 "The number of partitions whose leader isn't the preferred replica.",
                 partitions.Count(p => p is { State: { } now, Replicas: [var first, ..] } && now.Leader != first)),
@@ -68,8 +68,12 @@ internal static class BrokerMetrics
 
     public static Metric[] OfGroups(Group[] groups, Dictionary<TopicPartition, long> ends)
     {
-        var offsets = groups.SelectMany(g => g.Offsets, (g, o) => (Partition: o.Key, Sample: new Sample(o.Value.Offset,
-            ("consumergroup", g.Name), ("topic", o.Key.Topic), ("partition", o.Key.Partition)))).ToList();
+        var offsets = groups
+            .SelectMany(g => g.Offsets, (g, o) => (
+                Partition: o.Key,
+                Sample: new Sample(
+                    o.Value.Offset, ("consumergroup", g.Name), ("topic", o.Key.Topic), ("partition", o.Key.Partition))))
+            .ToList();
         return
         [
             new("kafka_coordinator_group_groupmetadatamanager_numgroups",

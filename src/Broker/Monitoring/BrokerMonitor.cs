@@ -14,14 +14,14 @@ namespace Reference.Broker.Monitoring;
 
 /// <summary>Collects the metrics and the state of a running broker for the admin port.</summary>
 public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session, HostedPartitions partitions,
-    GroupHost groups, ControllerHost controller, Elections elections, RegistrarHost registrar, KafkaServer server)
+    GroupHost groups, ControllerHost controller, ElectionCounter elections, RegistrarHost registrar, KafkaServer server)
     : IMonitored
 {
-    private const int OtherBrokerMs = 500;
+    private const int LeaderTimeoutMs = 500;
 
     /// <inheritdoc/>
-    /// <remarks>A broker is ready only after its replicas have caught up. A rolling restart that waits for this never
-    /// takes two replicas out of the same ISR.</remarks>
+    /// <remarks>A broker is ready only after its replicas have caught up. If a rolling restart waits until each broker
+    /// is ready, no ISR loses two replicas at once.</remarks>
     public string? WhyNotReady
     {
         get
@@ -48,7 +48,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
             .. BrokerMetrics.OfRequests(server),
             .. BrokerMetrics.OfReplicas(await partitions.SnapshotAsync().ConfigureAwait(false)),
             .. BrokerMetrics.OfController(await controller.StateAsync().ConfigureAwait(false), elections),
-            .. BrokerMetrics.OfGroups(coordinated, await EndsAsync(coordinated).ConfigureAwait(false)),
+            .. BrokerMetrics.OfGroups(coordinated, await HighWatermarksAsync(coordinated).ConfigureAwait(false)),
             .. ProcessMetrics.Read(),
         ];
     }
@@ -71,7 +71,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     /// <summary>Asks the leaders for the high watermarks of all partitions that the given groups read. If a leader
     /// doesn't respond in time, its partitions are missing from the result.</summary>
-    private async Task<Dictionary<TopicPartition, long>> EndsAsync(Group[] readers)
+    private async Task<Dictionary<TopicPartition, long>> HighWatermarksAsync(Group[] readers)
     {
         var topics = cluster.View.Topics;
         var byLeader = readers.SelectMany(group => group.Offsets.Keys).Distinct()
@@ -81,11 +81,11 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     private async Task<Dictionary<TopicPartition, long>> AskLeader(IGrouping<int, TopicPartition> led)
     {
-        using var late = new CancellationTokenSource(OtherBrokerMs);
+        using var timeout = new CancellationTokenSource(LeaderTimeoutMs);
         try
         {
-            using var connection = await cluster.Connect(new(led.Key), late.Token).ConfigureAwait(false);
-            return await EndOffsets.AskAsync(connection, led, EndOffsets.Committed).WaitAsync(late.Token)
+            using var connection = await cluster.Connect(new(led.Key), timeout.Token).ConfigureAwait(false);
+            return await EndOffsets.AskAsync(connection, led, EndOffsets.ConsumerReplicaId).WaitAsync(timeout.Token)
                 .ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)

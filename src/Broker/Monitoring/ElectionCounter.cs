@@ -5,7 +5,7 @@ using Reference.Replication.Controllers;
 namespace Reference.Broker.Monitoring;
 
 /// <summary>Counts how many times this broker, as the controller, has given a partition another leader.</summary>
-public sealed class Elections : IStepObserver<ControllerState, Input, Effect>
+public sealed class ElectionCounter : IStepObserver<ControllerState, Input, Effect>
 {
     private long _all, _unclean;
 
@@ -24,7 +24,7 @@ public sealed class Elections : IStepObserver<ControllerState, Input, Effect>
             var (old, leader) = (before.Partitions.GetValueOrDefault(change.Partition)?.State, change.State.Leader);
             if (old is null || leader == old.Leader || leader == BrokerId.None) continue;
             Interlocked.Increment(ref _all);
-            if (!old.Isr.Union(old.Elr).Except(change.Doubtful).Contains(leader)) Interlocked.Increment(ref _unclean);
+            if (!old.Isr.Union(old.Elr).Except(change.Suspects).Contains(leader)) Interlocked.Increment(ref _unclean);
         }
     }
 }

@@ -26,7 +26,7 @@ public static class StateJson
         ["controllerEpoch"] = s.Epoch,
         ["registeredBrokers"] = Of(s.Brokers.Keys),
         ["unreachableBrokers"] = Of(s.Doubted),
-        ["stoppingBrokers"] = Of(s.Leaving),
+        ["stoppingBrokers"] = Of(s.ShuttingDown),
         ["writesInFlight"] = s.Writes.Count,
         ["partitions"] = s.Partitions.ToJson(p => Of(p.Key, p.Value.Replicas, p.Value.State)),
     };

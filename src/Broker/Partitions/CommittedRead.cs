@@ -10,7 +10,7 @@ namespace Reference.Broker.Partitions;
 /// <param name="term">The leader epoch in which this broker started to lead. The read ends early when the broker stops
 /// leading.</param>
 /// <param name="take">Receives the next batches, on the event loop of the partitions. The receiver must release them
-/// and then call <see cref="Next"/>.</param>
+/// and then call <see cref="ReadNext"/>.</param>
 /// <param name="done">Called once at the end. It must not block. The argument says whether all records were
 /// read.</param>
 public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderEpoch term,
@@ -37,7 +37,7 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
             return;
         }
         if (_next < 0) (_next, _end) = (partition.Log.StartOffset, partition.Log.EndOffset);
-        if (partition.State.HighWatermark < _end) Await(partition);
+        if (partition.State.HighWatermark < _end) WaitForCommit(partition);
         else Read(partition);
     }
 
@@ -45,9 +45,9 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
     public override void Cancel() => End(false);
 
     /// <summary>Reads the next batches of the partition.</summary>
-    public void Next() => host.Order(this);
+    public void ReadNext() => host.Enqueue(this);
 
-    private void Await(HostedPartition partition)
+    private void WaitForCommit(HostedPartition partition)
     {
         if (!_waits) partition.WaitingReads.Add(this);
         _waits = true;
@@ -55,7 +55,7 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
 
     /// <summary>Checks whether this waiting read request can continue. The request ends if the broker no longer leads
     /// the partition.</summary>
-    public void Look()
+    public void Resume()
     {
         _waits = false;
         Run();
@@ -64,7 +64,7 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
     private void Read(HostedPartition partition)
     {
         _next = Math.Max(_next, partition.Log.StartOffset);
-        var slice = _next < _end ? partition.Log.Read(_next, ChunkBytes, firstWhatever: true, _end) : RecordSlice.Empty;
+        var slice = _next < _end ? partition.Log.Read(_next, ChunkBytes, minOneBatch: true, _end) : RecordSlice.Empty;
         if (slice.Length == 0)
         {
             End(true);
@@ -80,9 +80,9 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
         take(this, slice);
     }
 
-    private void End(bool all)
+    private void End(bool isComplete)
     {
         _isOver = true;
-        done(all);
+        done(isComplete);
     }
 }

@@ -25,13 +25,13 @@ public sealed class FetchedPartition(PartitionId id)
     public ReplicaError Refusal { get; set; }
 
     /// <summary>The latest high watermark that the broker has sent to the client, or −1 if there is none.</summary>
-    public long ToldHighWatermark { get; set; } = -1;
+    public long SentHighWatermark { get; set; } = -1;
 
     /// <summary>The log start offset that the broker last reported to the client, or −1 if none has been
     /// reported.</summary>
-    public long ToldLogStart { get; set; } = -1;
+    public long SentLogStart { get; set; } = -1;
 
-    public void Want(FetchPartition wanted) =>
+    public void Update(FetchPartition wanted) =>
         (LeaderEpoch, Offset, LogStart, MaxBytes) =
             (new(wanted.CurrentLeaderEpoch), wanted.FetchOffset, wanted.LogStartOffset, wanted.MaxBytes);
 }
@@ -39,9 +39,9 @@ public sealed class FetchedPartition(PartitionId id)
 /// <summary>Remembers which partitions a client fetches. A later request or response then contains only what has
 /// changed (KIP-227).</summary>
 /// <param name="id">The number of the session, or 0 if it lasts for one request only.</param>
-/// <param name="isFollowers">Whether the client is a follower. Followers may take session slots from consumers.</param>
+/// <param name="isFollower">Whether the client is a follower. Followers may take session slots from consumers.</param>
 /// <param name="nowMs">The current time.</param>
-public sealed class FetchSession(int id, bool isFollowers, long nowMs)
+public sealed class FetchSession(int id, bool isFollower, long nowMs)
 {
     private readonly Dictionary<PartitionId, FetchedPartition> _byId = [];
     private int _first;
@@ -51,15 +51,15 @@ public sealed class FetchSession(int id, bool isFollowers, long nowMs)
     /// <summary>The client's next request in this fetch session must contain this epoch.</summary>
     public int NextEpoch { get; private set; } = 1;
 
-    public bool IsFollowers => isFollowers;
+    public bool IsFollower => isFollower;
 
-    public long UsedMs { get; private set; } = nowMs;
+    public long LastUsedMs { get; private set; } = nowMs;
 
     /// <summary>The partitions in this fetch session, in the order in which the client added them.</summary>
     public List<FetchedPartition> Partitions { get; } = [];
 
     /// <summary>The index of the partition that comes first in the next fetch response.</summary>
-    public int First => _first < Partitions.Count ? _first : 0;
+    public int FirstIndex => _first < Partitions.Count ? _first : 0;
 
     /// <summary>Remembers the high watermarks and log start offsets that a fetch response reports to the
     /// client.</summary>
@@ -68,15 +68,16 @@ public sealed class FetchSession(int id, bool isFollowers, long nowMs)
     /// <param name="response">A response that lists only partitions of this session.</param>
     public void NoteSent(FetchResponse response)
     {
-        var at = First;
+        var at = FirstIndex;
         foreach (var topic in response.Topics)
         {
             foreach (var result in topic.Partitions)
             {
                 // A response keeps the session's order, so one pass over the session finds all partitions.
                 while (Partitions[at].Id != new PartitionId(topic.Name, result.Index)) at = (at + 1) % Partitions.Count;
-                (Partitions[at].ToldHighWatermark, Partitions[at].ToldLogStart) = result.Error == ErrorCode.None
-                    ? (result.HighWatermark, result.LogStartOffset) : (-1, -1);
+                (Partitions[at].SentHighWatermark, Partitions[at].SentLogStart) = result.Error == ErrorCode.None
+                    ? (result.HighWatermark, result.LogStartOffset)
+                    : (-1, -1);
                 if (result.Records.Length > 0) _first = at + 1;
             }
         }
@@ -102,11 +103,11 @@ public sealed class FetchSession(int id, bool isFollowers, long nowMs)
                     _byId[id] = partition = new(id);
                     Partitions.Add(partition);
                 }
-                partition.Want(wanted);
+                partition.Update(wanted);
             }
         }
-        UsedMs = nowMs;
+        LastUsedMs = nowMs;
     }
 
-    public void Advance() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
+    public void AdvanceEpoch() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
 }

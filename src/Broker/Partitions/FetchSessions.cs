@@ -15,38 +15,38 @@ public sealed class FetchSessions(int slots)
     /// <summary>Finds or creates the fetch session for a request, and updates the session's partitions. Returns an
     /// error if the request has an unknown session id or a wrong epoch.</summary>
     [Rule("FETCH-SESSION-1"), Rule("FETCH-SESSION-2")]
-    public (FetchSession? Session, ErrorCode Error, bool IsWhole) For(FetchRequest request, long nowMs)
+    public (FetchSession? Session, ErrorCode Error, bool IsFullFetch) FindOrCreate(FetchRequest request, long nowMs)
     {
         if (request.SessionEpoch is FinalEpoch or InitialEpoch)
         {
             _sessions.Remove(request.SessionId);
-            var isFollowers = request.ReplicaId >= 0;
+            var isFollower = request.ReplicaId >= 0;
             var wantsSession = request.SessionEpoch == InitialEpoch
                 && request.Topics.Any(topic => topic.Partitions.Length > 0);
-            var id = wantsSession && HasRoom(isFollowers, nowMs) ? NewId() : Sessionless;
-            var whole = new FetchSession(id, isFollowers, nowMs);
-            whole.Update(request, nowMs);
-            if (whole.Id != Sessionless) _sessions[whole.Id] = whole;
-            return (whole, ErrorCode.None, true);
+            var id = wantsSession && TryMakeRoom(isFollower, nowMs) ? NewId() : Sessionless;
+            var created = new FetchSession(id, isFollower, nowMs);
+            created.Update(request, nowMs);
+            if (created.Id != Sessionless) _sessions[created.Id] = created;
+            return (created, ErrorCode.None, true);
         }
 
         if (!_sessions.TryGetValue(request.SessionId, out var session))
             return (null, ErrorCode.FetchSessionIdNotFound, false);
         if (session.NextEpoch != request.SessionEpoch) return (null, ErrorCode.InvalidFetchSessionEpoch, false);
         session.Update(request, nowMs);
-        session.Advance();
+        session.AdvanceEpoch();
         return (session, ErrorCode.None, false);
     }
 
     /// <summary>Returns whether the broker can store another fetch session. If there are too many sessions, the broker
     /// first tries to delete an old one.</summary>
     [Rule("FETCH-SESSION-3")]
-    private bool HasRoom(bool isFollowers, long nowMs)
+    private bool TryMakeRoom(bool isFollower, long nowMs)
     {
         if (_sessions.Count < slots) return true;
         var evicted = _sessions.Values
-            .Where(session => nowMs - session.UsedMs >= EvictableAfterMs || (isFollowers && !session.IsFollowers))
-            .MinBy(session => session.UsedMs);
+            .Where(session => nowMs - session.LastUsedMs >= EvictableAfterMs || (isFollower && !session.IsFollower))
+            .MinBy(session => session.LastUsedMs);
         return evicted is not null && _sessions.Remove(evicted.Id);
     }
 

@@ -8,40 +8,42 @@ namespace Reference.Broker.Partitions;
 
 /// <summary>Contains the leader's fetch response for one partition. The follower has already checked the record batches
 /// in the response.</summary>
-/// <param name="Order">The follower's request.</param>
+/// <param name="Request">The follower's request.</param>
 /// <param name="Answer">The response as an input for the replica.</param>
 /// <param name="Bytes">The bytes of all complete batches. They are valid until the response is disposed.</param>
-/// <param name="Fault">The fault in the bytes, or null if the follower can append them.</param>
-public readonly record struct FetchedBatches(FetchOrder Order, FetchAnswered Answer, ReadOnlyMemory<byte> Bytes,
+/// <param name="Fault">The reason why the batches are invalid, or null if the follower can append them.</param>
+public readonly record struct FetchedBatches(PartitionFetch Request, FetchAnswered Answer, ReadOnlyMemory<byte> Bytes,
     BatchFault? Fault)
 {
     /// <summary>Returns the results of a fetch response, but leaves out partitions that have nothing new for the
     /// follower.</summary>
     [Rule("REPL-FETCH-2")]
-    public static List<FetchedBatches> In(FetchResponse response, Dictionary<PartitionId, FetchOrder> asked)
+    public static List<FetchedBatches> In(FetchResponse response, Dictionary<PartitionId, PartitionFetch> asked)
     {
         var answers = new List<FetchedBatches>();
         foreach (var topic in response.Topics)
         {
             foreach (var partition in topic.Partitions)
             {
-                if (asked.TryGetValue(new(topic.Name, partition.Index), out var order)
-                    && Of(order, partition) is { } answer) answers.Add(answer);
+                if (!asked.TryGetValue(new(topic.Name, partition.Index), out var request)) continue;
+                if (Of(request, partition) is { } answer) answers.Add(answer);
             }
         }
         return answers;
     }
 
-    private static FetchedBatches? Of(FetchOrder order, FetchPartitionResult result)
+    private static FetchedBatches? Of(PartitionFetch request, FetchPartitionResult result)
     {
         var batches = ImmutableArray<Batch>.Empty;
         var (length, fault) = (0, (BatchFault?)null);
         if (result.Error == ErrorCode.None && result.Records.Length > 0)
             (batches, length, fault) = Check(result.Records.Memory.Span);
-        if (result.Error == ErrorCode.None && fault is null && batches.IsEmpty && !IsNews(order, result)) return null;
+        if (result.Error == ErrorCode.None && fault is null && batches.IsEmpty && !HasChanges(request, result))
+            return null;
         var error = fault is null ? (ReplicaError)result.Error : ReplicaError.StorageError;
-        return new(order, new(order.LeaderEpoch, order.From, error, result.HighWatermark, result.LogStartOffset,
-            batches), result.Records.Memory[..length], fault);
+        FetchAnswered answer =
+            new(request.LeaderEpoch, request.From, error, result.HighWatermark, result.LogStartOffset, batches);
+        return new(request, answer, result.Records.Memory[..length], fault);
     }
 
     private static (ImmutableArray<Batch> Batches, int Length, BatchFault? Fault) Check(ReadOnlySpan<byte> bytes)
@@ -59,6 +61,7 @@ public readonly record struct FetchedBatches(FetchOrder Order, FetchAnswered Ans
         return (batches.DrainToImmutable(), length, null);
     }
 
-    private static bool IsNews(FetchOrder order, FetchPartitionResult result) =>
-        Math.Min(result.HighWatermark, order.From) != order.HighWatermark || result.LogStartOffset > order.LogStart;
+    private static bool HasChanges(PartitionFetch request, FetchPartitionResult result) =>
+        Math.Min(result.HighWatermark, request.From) != request.HighWatermark
+            || result.LogStartOffset > request.LogStart;
 }

@@ -10,34 +10,37 @@ namespace Reference.Broker.Partitions;
 /// changed since the last request.</summary>
 public sealed class FollowerSession
 {
-    private readonly Dictionary<PartitionId, FetchOrder> _known = [];
+    private readonly Dictionary<PartitionId, PartitionFetch> _known = [];
     private int _id, _epoch;
 
     /// <summary>Creates a fetch request for all partitions that the follower currently needs from the leader.</summary>
-    public FetchRequest Next(BrokerSettings settings, BrokerEpoch self, Dictionary<PartitionId, FetchOrder> wanted,
-        int mostWaitMs = int.MaxValue)
+    public FetchRequest NextRequest(BrokerSettings settings, BrokerEpoch self,
+        Dictionary<PartitionId, PartitionFetch> wanted, int maxWaitMs = int.MaxValue)
     {
-        var isWhole = _epoch == 0;
-        IEnumerable<KeyValuePair<PartitionId, FetchOrder>> changed = isWhole ? wanted
+        var isFull = _epoch == 0;
+        IEnumerable<KeyValuePair<PartitionId, PartitionFetch>> changed = isFull
+            ? wanted
             : wanted.Where(entry => !_known.TryGetValue(entry.Key, out var known) || !IsSame(known, entry.Value));
-        PartitionId[] forgotten = isWhole ? [] : _known.Keys.Where(id => !wanted.ContainsKey(id)).ToArray();
+        PartitionId[] forgotten = isFull ? [] : _known.Keys.Where(id => !wanted.ContainsKey(id)).ToArray();
         var request = new FetchRequest
         {
             ReplicaId = settings.BrokerId,
-            MaxWaitMs = Math.Min(settings.ReplicaFetchWaitMaxMs, mostWaitMs),
+            MaxWaitMs = Math.Min(settings.ReplicaFetchWaitMaxMs, maxWaitMs),
             MinBytes = 1,
             MaxBytes = settings.ReplicaFetchResponseMaxBytes,
             SessionId = _id,
             SessionEpoch = _epoch,
             RackId = self.Value.ToString(CultureInfo.InvariantCulture),
-            Topics =
-                [.. changed.GroupBy(entry => entry.Key.Topic)
-                    .Select(topic => new FetchTopic { Name = topic.Key,
-                        Partitions = [.. topic.Select(entry => Describe(settings, entry.Value))] })],
-            ForgottenTopics =
-                [.. forgotten.GroupBy(id => id.Topic)
-                    .Select(topic =>
-                        new ForgottenTopic { Name = topic.Key, Partitions = [.. topic.Select(id => id.Partition)] })],
+            Topics = [.. changed.GroupBy(entry => entry.Key.Topic).Select(topic => new FetchTopic
+            {
+                Name = topic.Key,
+                Partitions = [.. topic.Select(entry => ToWire(settings, entry.Value))],
+            })],
+            ForgottenTopics = [.. forgotten.GroupBy(id => id.Topic).Select(topic => new ForgottenTopic
+            {
+                Name = topic.Key,
+                Partitions = [.. topic.Select(id => id.Partition)],
+            })],
         };
         _known.Clear();
         foreach (var (id, want) in wanted) _known[id] = want;
@@ -50,7 +53,7 @@ public sealed class FollowerSession
     {
         if (response.Error != ErrorCode.None)
         {
-            Forget();
+            Reset();
             return false;
         }
         if (_epoch == 0) _id = response.SessionId;
@@ -59,19 +62,19 @@ public sealed class FollowerSession
     }
 
     /// <summary>Ends the fetch session, so that the next request starts a new session.</summary>
-    public void Forget() => _epoch = 0;
+    public void Reset() => _epoch = 0;
 
-    /// <summary>Returns whether two <c>FetchOrder</c> values result in the same fetch request. Their high watermarks
-    /// may differ, because fetch requests don't contain a high watermark.</summary>
-    private static bool IsSame(FetchOrder known, FetchOrder wanted) =>
+    /// <summary>Returns whether both values result in the same fetch request. Their high watermarks may differ, because
+    /// fetch requests don't contain a high watermark.</summary>
+    private static bool IsSame(PartitionFetch known, PartitionFetch wanted) =>
         known with { HighWatermark = wanted.HighWatermark } == wanted;
 
-    private static FetchPartition Describe(BrokerSettings settings, FetchOrder order) => new()
+    private static FetchPartition ToWire(BrokerSettings settings, PartitionFetch request) => new()
     {
-        Index = order.Partition.Id.Partition,
-        CurrentLeaderEpoch = order.LeaderEpoch.Value,
-        FetchOffset = order.From,
-        LogStartOffset = order.LogStart,
+        Index = request.Partition.Id.Partition,
+        CurrentLeaderEpoch = request.LeaderEpoch.Value,
+        FetchOffset = request.From,
+        LogStartOffset = request.LogStart,
         MaxBytes = settings.ReplicaFetchMaxBytes,
     };
 }

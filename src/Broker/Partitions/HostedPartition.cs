@@ -17,12 +17,12 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     private AnswerFetch? _answer;
     private LeaderFetcher? _fetcher;
     private long _unflushed;                    // records since the last flush began
-    // the log starts that followers have reported in this term
+    // the log starts that followers have reported since this broker became the leader
     private readonly Dictionary<BrokerId, long> _followerStarts = [];
     private int _segments = 1;
     private Traffic _traffic;
     private long _leadersHighWatermark;
-    private bool _flushWanted, _flushing;
+    private bool _flushRequested, _flushing;
 
     public PartitionId Id => id;
 
@@ -49,7 +49,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
 
     /// <summary>Whether the event loop must recheck this partition's waiting requests because the partition has
     /// changed.</summary>
-    public bool IsTouched { get; set; }
+    public bool IsChanged { get; set; }
 
     /// <summary>The fetch requests, from followers or consumers, that are waiting for more records.</summary>
     public List<PendingFetch> WaitingFetches { get; } = [];
@@ -78,13 +78,13 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     public string? Produce(long token, ReadOnlyMemory<byte> batch, Acks acks)
     {
         var header = new RecordBatch(batch.Span);
-        ProducerBatch? numbered = header.ProducerId >= 0 ? header.Producer : null;
+        ProducerBatch? producer = header.ProducerId >= 0 ? header.Producer : null;
         LastAppendTimeMs = -1;
         _bytes = batch;
-        var refused = Take(new ProduceReceived(token, header.Count, acks, numbered));
+        var refused = Take(new ProduceReceived(token, header.Count, acks, producer));
         _bytes = default;
-        if (refused is not null && numbered is not null && State.Lead is not null)
-            host.Report($"{id}: a batch of {numbered} was {refused}");
+        if (refused is not null && producer is not null && State.Lead is not null)
+            host.LogInfo($"{id}: a batch of {producer} was {refused}");
         return refused;
     }
 
@@ -95,7 +95,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         _answer = null;
         Take(new FetchReceived(follower, brokerEpoch, epoch, offset, nowMs) { Registered = registered });
         if (_answer is { Error: ReplicaError.None }) _followerStarts[follower] = logStart;
-        return _answer is { } answer ? new(answer.Error, answer.UpTo, answer.HighWatermark, answer.LogStart)
+        return _answer is { } answer
+            ? new(answer.Error, answer.UpTo, answer.HighWatermark, answer.LogStart)
             : new(ReplicaError.NotLeader, offset, -1, -1);
     }
 
@@ -110,7 +111,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     }
 
     /// <summary>Carries out a command of the controller, and returns the error code for the response.</summary>
-    public ReplicaError Obey(ReplicaInput order)
+    public ReplicaError TakeOrder(ReplicaInput order)
     {
         _refusal = ReplicaError.None;
         Take(order);
@@ -126,19 +127,19 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         var step = core.Take(input);
         if (step.State.Lead is not null) host.CountIsrChange(before, step.State.Partition!);
         if (step.Effects is [ReadProducers read])
-            return Take(new ProducersRead(host.Replica.ProducersIn(log.NumberedBatches()), read.Waiting));
+            return Take(new ProducersRead(host.Replica.ProducersIn(log.IdempotentBatches()), read.Waiting));
         foreach (var effect in step.Effects) Run(effect);
-        if (log.IsIncomplete != State.IsIncomplete) EndIncomplete();
-        if (Term == LeaderEpoch.None != State.Lead is null) ChangeTerm();
-        if (WaitingDeletes.Count > 0) host.Touch(this);
+        if (log.IsIncomplete != State.IsIncomplete) MarkComplete();
+        if ((Term == LeaderEpoch.None) != (State.Lead is null)) ChangeTerm();
+        if (WaitingDeletes.Count > 0) host.MarkChanged(this);
         return step.Ignored;
     }
 
     /// <summary>Saves the log's end offset in the file <c>log-ledger</c>. The broker must call this method before it
     /// acknowledges new records.</summary>
-    public void Vouch()
+    public void UpdateLedger()
     {
-        if (!IsDeleted) log.Vouch();
+        if (!IsDeleted) log.UpdateLedger();
     }
 
     public PartitionReport Snapshot() => new(id, State, log.Size, log.SegmentCount, _traffic,
@@ -161,32 +162,32 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         }
     }
 
-    private void EndIncomplete()
+    private void MarkComplete()
     {
         log.IsIncomplete = false;
-        host.Touch(this);
+        host.MarkChanged(this);
     }
 
     /// <summary>Resumes the waiting reads whose records are now committed. If this broker no longer leads the
     /// partition, all waiting reads end.</summary>
-    public void LookAtReads()
+    public void ResumeReads()
     {
         if (WaitingReads.Count == 0) return;
         var waiting = WaitingReads.ToArray();
         WaitingReads.Clear();
-        foreach (var read in waiting) read.Look();
+        foreach (var read in waiting) read.Resume();
     }
 
     /// <summary>Responds to each waiting DeleteRecords request that all in-sync replicas have carried out.</summary>
-    public void LookAtDeletes()
+    public void TryCompleteDeletes()
     {
-        foreach (var waiting in WaitingDeletes.ToArray()) waiting.Look();
+        foreach (var waiting in WaitingDeletes.ToArray()) waiting.TryComplete();
     }
 
-    /// <summary>If this broker leads the partition, deletes the log's oldest segments when they are too old or the log
-    /// is too large.</summary>
+    /// <summary>Deletes the log's oldest segments when they are too old or the log is too large. Does nothing unless
+    /// this broker leads the partition and <c>cleanup.policy</c> contains "delete".</summary>
     [Rule("LOG-RETAIN-1")]
-    public void Retain()
+    public void ApplyRetention()
     {
         if (State.Lead is null || !log.Settings.Deletes) return;
         var (before, settings) = (State.Log.Start, log.Settings);
@@ -194,14 +195,15 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
             host.Clock.WallMs, host.Replica.DeletableUpTo(State));
         if (start == before) return;
         MoveStart(start);
-        host.Report($"{id}: retention deleted the records with offsets {before} to {start - 1}");
+        host.LogInfo($"{id}: retention deleted the records with offsets {before} to {start - 1}");
     }
 
     /// <summary>Starts a compaction of the log. Returns null if the log needs no compaction now.</summary>
     [Rule("LOG-COMPACT-1")]
     public Task<CompactionResult?>? BeginCompaction() =>
         log.Settings.Compacts && State.Phase is ReplicaPhase.Leading or ReplicaPhase.Fetching
-            ? log.BeginCompaction(State.HighWatermark, host.Clock.WallMs) : null;
+            ? log.BeginCompaction(State.HighWatermark, host.Clock.WallMs)
+            : null;
 
     /// <summary>Replaces old segments of the log with their compacted copies. If the disk had no room for the copies,
     /// the log stays unchanged, and the broker tries to compact it again later.</summary>
@@ -209,17 +211,17 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     public void EndCompaction(CompactionResult? result)
     {
         if (IsDeleted || result is null) return;
-        if (result.NeedsRoom)
+        if (result.IsDiskFull)
         {
-            host.Warn($"{id}: the log can't be compacted, because the disk has no room for the compacted copy. The log "
-                + $"stays as it was, and the broker tries again in {host.Settings.LogCleanerBackoffMs} ms. Free some "
-                + "space, because the broker ends when it can't append records");
+            host.LogWarning($"{id}: the log can't be compacted, because the disk has no room for the compacted copy. "
+                + $"The log stays as it was, and the broker tries again in {host.Settings.LogCleanerBackoffMs} ms. "
+                + "Free some space, because the broker ends when it can't append records");
             return;
         }
         var saved = log.Replace(result, host.Clock.WallMs);
-        host.Touch(this);
+        host.MarkChanged(this);
         _segments = log.SegmentCount;
-        host.Report($"{id}: compacted up to offset {result.UpTo}, which saved {saved} bytes");
+        host.LogInfo($"{id}: compacted up to offset {result.UpTo}, which saved {saved} bytes");
     }
 
     /// <summary>Deletes all records before the given offset from this leader's log.</summary>
@@ -232,8 +234,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     {
         log.RaiseStart(start);
         _segments = log.SegmentCount;
-        host.NoteRecoveryPoints();
-        host.Touch(this);
+        host.RequestLogCheckpoint();
+        host.MarkChanged(this);
     }
 
     private void ChangeTerm()
@@ -241,15 +243,15 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         _followerStarts.Clear();
         var (before, leads) = (Term, State.Lead is not null);
         Term = leads ? State.Partition!.LeaderEpoch : LeaderEpoch.None;
-        host.Touch(this);
-        host.ChangeLeadership(id, leads ? Term : before, leads);
+        host.MarkChanged(this);
+        host.NotifyLeadershipChanged(id, leads ? Term : before, leads);
     }
 
     /// <summary>Starts to flush the log to disk if a flush is due and no other flush is running.</summary>
-    public void FlushIfWanted()
+    public void FlushIfRequested()
     {
-        if (!_flushWanted || _flushing || IsDeleted) return;
-        (_flushWanted, _flushing, _unflushed) = (false, true, 0);
+        if (!_flushRequested || _flushing || IsDeleted) return;
+        (_flushRequested, _flushing, _unflushed) = (false, true, 0);
         var startUs = host.Clock.NowUs;
         var (done, point) = log.BeginFlush();
         host.WhenDone(done, () => OnFlushed(point, startUs));
@@ -263,9 +265,9 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         if (log.MarkFlushed(point))
         {
             Take(new Flushed(point.Offset));
-            host.NoteRecoveryPoints();
+            host.RequestLogCheckpoint();
         }
-        host.Touch(this);
+        host.MarkChanged(this);
     }
 
     private void Run(ReplicaEffect effect)
@@ -276,11 +278,11 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
             case AppendFetched e: RunAppendFetched(e); break;
             case AnswerProduce e: host.AnswerProduce(this, e); break;
             case AnswerFetch e: _answer = e; break;
-            case HighWatermarkAdvanced: host.Touch(this); break;
+            case HighWatermarkAdvanced: host.MarkChanged(this); break;
             case Fetch e: RunFetch(e); break;
-            case AskEpochEnd e: FetcherOf(e.Leader).Ask(this, e.LeaderEpoch, e.Epoch); break;
-            case StopFetching: DropOrders(); break;
-            case Flush: WantFlush(); break;
+            case AskEpochEnd e: FetcherOf(e.Leader).AskEpochEnd(this, e.LeaderEpoch, e.Epoch); break;
+            case StopFetching: LeaveFetcher(); break;
+            case Flush: RequestFlush(); break;
             case WriteEpoch e: log.Epochs.Assign(e.Epoch.Value, e.StartOffset); break;
             case Truncate e: RunTruncate(e); break;
             case TruncateFully e: RunTruncateFully(e); break;
@@ -299,7 +301,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     {
         // Nobody else uses the bytes of the request before the response, so this method may change them.
         var batch = MemoryMarshal.AsMemory(_bytes).Span;
-        RecordBatch.Place(batch, e.Batch.BaseOffset, e.Batch.Epoch.Value);
+        RecordBatch.SetOffsetAndEpoch(batch, e.Batch.BaseOffset, e.Batch.Epoch.Value);
         LastAppendTimeMs = log.Settings.LogAppendTime ? host.Clock.WallMs : -1;
         if (log.Settings.LogAppendTime) RecordBatch.StampAppendTime(batch, LastAppendTimeMs);
         log.Append(batch);
@@ -309,8 +311,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         OnAppended(records);
     }
 
-    /// <summary>Starts fetching from the leader. After a restart, the leader-epoch file may end with epochs that have
-    /// no records. This method removes those epochs first, so that the fetched records aren't assigned to
+    /// <summary>Requests the next records from the leader. After a restart, the leader-epoch file may end with epochs
+    /// that have no records. This method removes those epochs first, so that the fetched records aren't assigned to
     /// them.</summary>
     [Rule("REPL-EPOCH-1")]
     private void RunFetch(Fetch e)
@@ -322,16 +324,16 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     private void RunAppendFetched(AppendFetched e)
     {
         log.Append(_bytes.Span);
-        log.Vouch();        // The next fetch acknowledges these records, so the ledger must know them first.
+        log.UpdateLedger();        // The next fetch acknowledges these records, so the ledger must know them first.
         _traffic.ReplicationBytesIn += _bytes.Length;
         OnAppended(e.End - e.From);
     }
 
     private void OnAppended(long records)
     {
-        host.Touch(this);
+        host.MarkChanged(this);
         _unflushed += records;
-        if (_unflushed >= log.Settings.FlushMessages || log.SegmentCount > _segments) WantFlush();
+        if (_unflushed >= log.Settings.FlushMessages || log.SegmentCount > _segments) RequestFlush();
         _segments = log.SegmentCount;
     }
 
@@ -340,13 +342,13 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         var before = log.EndOffset;
         host.PrepareTruncation(this, e.End);
         log.TruncateTo(e.End);
-        host.Touch(this);
+        host.MarkChanged(this);
         if (log.EndOffset != e.End)
             throw new InvalidOperationException(
                 $"{id}: can't truncate the log to offset {e.End}, because this offset is inside a batch. "
                 + $"The log now ends at offset {log.EndOffset}");
         if (before > e.End)
-            host.Report($"{id}: removed the last {before - e.End} records to match the leader's log. "
+            host.LogInfo($"{id}: removed the last {before - e.End} records to match the leader's log. "
                 + $"This log now ends at offset {e.End}");
     }
 
@@ -354,35 +356,35 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     {
         host.PrepareTruncation(this, e.Start);
         log.RestartAt(e.Start);
-        host.Touch(this);
+        host.MarkChanged(this);
     }
 
     private void RunRefuse(RefuseOrder e)
     {
         _refusal = e.Error;
-        host.Report($"{id}: refused an order of the controller: {e.Why}");
+        host.LogInfo($"{id}: refused an order of the controller: {e.Why}");
     }
 
     private void RunDelete()
     {
         IsDeleted = true;
-        host.Forget(this);
+        host.Delete(this);
     }
 
-    private void WantFlush()
+    private void RequestFlush()
     {
-        _flushWanted = true;
-        host.Touch(this);
+        _flushRequested = true;
+        host.MarkChanged(this);
     }
 
     private LeaderFetcher FetcherOf(BrokerId leader)
     {
         var fetcher = host.FetcherOf(leader);
-        if (_fetcher != fetcher) DropOrders();
+        if (_fetcher != fetcher) LeaveFetcher();
         return _fetcher = fetcher;
     }
 
-    private void DropOrders()
+    private void LeaveFetcher()
     {
         _fetcher?.Drop(this);
         _fetcher = null;

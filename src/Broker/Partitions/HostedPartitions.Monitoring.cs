@@ -14,7 +14,7 @@ public sealed partial class HostedPartitions
     /// <summary>Takes a snapshot of all replicas. Any thread can call this method.</summary>
     public Task<PartitionsReport> SnapshotAsync()
     {
-        var (work, report) = Work.Asking(() =>
+        var (work, report) = Work.WithResult(() =>
         {
             ImmutableArray<PartitionReport> all = [.. _partitions.Values.Select(partition => partition.Snapshot())];
             var traffic = all.Aggregate(_trafficOfDeleted, (sum, partition) => sum + partition.Traffic);

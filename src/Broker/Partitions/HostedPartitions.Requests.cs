@@ -40,33 +40,27 @@ public sealed partial class HostedPartitions
     /// <inheritdoc/>
     public ValueTask<ListOffsetsResponse> ListOffsets(ListOffsetsRequest request, Caller caller) =>
         Ask(() => new ListOffsetsResponse
-    {
-        Topics =
-        [
-            .. request.Topics.Select(topic => new ListOffsetsTopicResult
+        {
+            Topics = [.. request.Topics.Select(topic => new ListOffsetsTopicResult
             {
                 Name = topic.Name,
-                Partitions =
-                    [.. topic.Partitions.Select(partition =>
-                        OffsetOf(new(topic.Name, partition.Index), partition, request.ReplicaId, caller.Version))],
-            }),
-        ],
-    });
+                Partitions = [.. topic.Partitions.Select(partition =>
+                    OffsetOf(new(topic.Name, partition.Index), partition, request.ReplicaId, caller.Version))],
+            })],
+        });
 
     /// <inheritdoc/>
-    public ValueTask<OffsetForLeaderEpochResponse> OffsetForLeaderEpoch(OffsetForLeaderEpochRequest request,
-        Caller caller) => Ask(() => new OffsetForLeaderEpochResponse
-    {
-        Topics =
-        [
-            .. request.Topics.Select(topic => new OffsetForLeaderTopicResult
+    public ValueTask<OffsetForLeaderEpochResponse> OffsetForLeaderEpoch(
+        OffsetForLeaderEpochRequest request, Caller caller) =>
+        Ask(() => new OffsetForLeaderEpochResponse
+        {
+            Topics = [.. request.Topics.Select(topic => new OffsetForLeaderTopicResult
             {
                 Name = topic.Name,
                 Partitions =
                     [.. topic.Partitions.Select(partition => EpochEndOf(new(topic.Name, partition.Index), partition))],
-            }),
-        ],
-    });
+            })],
+        });
 
     /// <inheritdoc/>
     public ValueTask<DeleteRecordsResponse> DeleteRecords(DeleteRecordsRequest request)
@@ -79,15 +73,19 @@ public sealed partial class HostedPartitions
     /// <inheritdoc/>
     public ValueTask<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request) =>
         Ask(() => new LeaderAndIsrResponse
-    {
-        Partitions =
-        [
-            .. from topic in request.Topics
-               from partition in topic.Partitions
-               select new PartitionError { Topic = topic.Name, Index = partition.Index,
-                   Error = Lead(new(topic.Name, partition.Index), partition) },
-        ],
-    });
+        {
+            Partitions =
+            [
+                .. from topic in request.Topics
+                   from partition in topic.Partitions
+                   select new PartitionError
+                   {
+                       Topic = topic.Name,
+                       Index = partition.Index,
+                       Error = ApplyLeaderAndIsr(new(topic.Name, partition.Index), partition),
+                   },
+            ],
+        });
 
     /// <inheritdoc/>
     public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request) => Ask(() => new StopReplicaResponse
@@ -96,8 +94,12 @@ public sealed partial class HostedPartitions
         [
             .. from topic in request.Topics
                from partition in topic.Partitions
-               select new PartitionError { Topic = topic.Name, Index = partition.Index,
-                   Error = Stop(new(topic.Name, partition.Index), partition) },
+               select new PartitionError
+               {
+                   Topic = topic.Name,
+                   Index = partition.Index,
+                   Error = Stop(new(topic.Name, partition.Index), partition),
+               },
         ],
     });
 
@@ -126,7 +128,7 @@ public sealed partial class HostedPartitions
     {
         await EndAsync(() => { }).ConfigureAwait(false);
         // Writes that have begun must finish first, because their files can't be closed under them.
-        await _folder.WrittenAsync().ConfigureAwait(false);
+        await _folder.WaitForCheckpointsAsync().ConfigureAwait(false);
         _folder.Abandon();
     }
 
@@ -134,7 +136,7 @@ public sealed partial class HostedPartitions
     {
         foreach (var partition in _partitions.Values)
         {
-            partition.Take(new StopTold(LeaderEpoch.None, Delete: false));
+            partition.Take(new StopReplicaReceived(LeaderEpoch.None, Delete: false));
             _folder.NoteHighWatermark(partition.Id, partition.State.HighWatermark);
         }
     }
@@ -150,7 +152,7 @@ public sealed partial class HostedPartitions
             _alarms.Dispose();
             foreach (var fetcher in _fetchers.Values) fetcher.Dispose();
             _partitions.Clear();
-            (_highWatermarksNoted, _recoveryPointsNoted) = (false, false);      // the caller decides about checkpoints
+            (_highWatermarksDirty, _recoveryPointsDirty) = (false, false);      // the caller decides about checkpoints
         }));
         await Completion.ConfigureAwait(false);
         await _compaction.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -158,36 +160,38 @@ public sealed partial class HostedPartitions
 
     private ValueTask<T> Ask<T>(Func<T> ask)
     {
-        var (work, result) = Work.Asking(ask);
+        var (work, result) = Work.WithResult(ask);
         Post(work);
         return new(result);
     }
 
-    private ErrorCode Lead(PartitionId id, LeaderAndIsrPartition told)
+    private ErrorCode ApplyLeaderAndIsr(PartitionId id, LeaderAndIsrPartition order)
     {
-        if (Find(id) is null && !_folder.HasRoomForLogs) return Refuse(id);
+        if (Find(id) is null && !_folder.HasRoomForLogs) return RefuseNewLog(id);
         var partition = Find(id)
-            ?? Host(id, _folder.Create(id, LogSettings.Of(_cluster.ConfigOf(id.Topic)), told.IsNew), tailKept: true);
-        var state = new PartitionState(new(told.Leader), new(told.LeaderEpoch), SetOf(told.Isr), SetOf(told.Elr),
-            told.ControllerEpoch, told.ZkVersion);
-        return (ErrorCode)partition.Obey(new StateTold(state, SetOf(told.Replicas), Clock.NowMs));
+            ?? Host(id, _folder.Create(id, LogSettings.Of(_cluster.ConfigOf(id.Topic)), order.IsNew), tailKept: true);
+        var state = new PartitionState(new(order.Leader), new(order.LeaderEpoch), SetOf(order.Isr), SetOf(order.Elr),
+            order.ControllerEpoch, order.ZkVersion);
+        return (ErrorCode)partition.TakeOrder(new LeaderAndIsrReceived(state, SetOf(order.Replicas), Clock.NowMs));
     }
 
     [Rule("LIMIT-ACCEPT-3")]
-    private ErrorCode Refuse(PartitionId id)
+    private ErrorCode RefuseNewLog(PartitionId id)
     {
         _log.LogWarning("{Partition}: refused, because too few file descriptors are left for a new log. {Remedy}", id,
             Descriptors.Remedy);
         return ErrorCode.KafkaStorageError;
     }
 
-    private ErrorCode Stop(PartitionId id, StopReplicaPartition told)
+    private ErrorCode Stop(PartitionId id, StopReplicaPartition order)
     {
         if (Find(id) is { } partition)
-            return (ErrorCode)partition.Obey(new StopTold(told.LeaderEpoch < 0 ? LeaderEpoch.None
-                : new(told.LeaderEpoch), told.Delete));
+        {
+            var epoch = order.LeaderEpoch < 0 ? LeaderEpoch.None : new(order.LeaderEpoch);
+            return (ErrorCode)partition.TakeOrder(new StopReplicaReceived(epoch, order.Delete));
+        }
         // The log may be missing, but the file log-ledger may still have an entry for it.
-        if (told.Delete) _folder.Delete(id);
+        if (order.Delete) _folder.Delete(id);
         return ErrorCode.None;
     }
 
@@ -209,12 +213,17 @@ public sealed partial class HostedPartitions
             return new() { Index = id.Partition, Error = ErrorCode.LeaderNotAvailable };
         if (latest.Error != ReplicaError.None) return new() { Index = id.Partition, Error = (ErrorCode)latest.Error };
         if (asked.Timestamp == Latest) return Found(latest.Offset, -1);
-        return partition.Log.FirstAt(asked.Timestamp, latest.Offset) is var (offset, timestamp)
-            ? Found(offset, timestamp) : new() { Index = id.Partition };
+        return partition.Log.FindByTimestamp(asked.Timestamp, latest.Offset) is var (offset, timestamp)
+            ? Found(offset, timestamp)
+            : new() { Index = id.Partition };
 
-        ListOffsetsPartitionResult Found(long offset, long timestamp) =>
-            new() { Index = id.Partition, Offset = offset, Timestamp = timestamp,
-                LeaderEpoch = state.Log.Epochs.EpochOf(offset).Value };
+        ListOffsetsPartitionResult Found(long offset, long timestamp) => new()
+        {
+            Index = id.Partition,
+            Offset = offset,
+            Timestamp = timestamp,
+            LeaderEpoch = state.Log.Epochs.EpochOf(offset).Value,
+        };
     }
 
     private EpochEndOffset EpochEndOf(PartitionId id, OffsetForLeaderPartition asked)
@@ -222,8 +231,13 @@ public sealed partial class HostedPartitions
         if (Find(id) is not { } partition)
             return new() { Index = id.Partition, Error = ErrorCode.UnknownTopicOrPartition };
         var answer = Replica.EpochEndOffset(partition.State, new(asked.CurrentLeaderEpoch), new(asked.LeaderEpoch));
-        return new() { Index = id.Partition, Error = (ErrorCode)answer.Error, LeaderEpoch = answer.End.Epoch.Value,
-            EndOffset = answer.End.EndOffset };
+        return new()
+        {
+            Index = id.Partition,
+            Error = (ErrorCode)answer.Error,
+            LeaderEpoch = answer.End.Epoch.Value,
+            EndOffset = answer.End.EndOffset,
+        };
     }
 
     private static BrokerSet SetOf(int[] brokers) => BrokerSet.Of(brokers.Select(broker => new BrokerId(broker)));

@@ -9,10 +9,9 @@ namespace Reference.Broker.Partitions;
 
 /// <summary>Stores all partitions of a broker and serves the requests for them. One event loop owns all replicas and
 /// logs.</summary>
-/// <remarks>The thread that brings a batch checks it before the event loop appends it. This thread knows the topic's
-/// settings from <see cref="PublishedSettings"/>. The event loop sends responses when it has finished its current work.
-/// The code allocates no memory for single records. If a log can't be trusted or written any more,
-/// <see cref="Completion"/> fails, and the process must stop.</remarks>
+/// <remarks>The thread that receives a record batch validates it, using <see cref="PublishedSettings"/>. The event loop
+/// then appends the batch, and responds when it has finished its current work. No memory is allocated per record. If a
+/// log is damaged or can't be written, <see cref="Completion"/> fails, and the process must stop.</remarks>
 public sealed partial class HostedPartitions : IPartitions
 {
     // replica.fetch.backoff.ms. It is short, because followers of a new leader wait this long.
@@ -26,12 +25,12 @@ public sealed partial class HostedPartitions : IPartitions
     private readonly Action? _flush;
     private readonly Dictionary<PartitionId, HostedPartition> _partitions = [];
     private readonly Dictionary<BrokerId, LeaderFetcher> _fetchers = [];
-    private readonly Dictionary<long, IProducing> _expected = [];
-    private readonly List<HostedPartition> _touched = [];
+    private readonly Dictionary<long, IPendingAppend> _pendingAppends = [];
+    private readonly List<HostedPartition> _changed = [];
     private readonly List<Action> _afterBatch = [];
     private readonly Dictionary<HostAlarm, HashSet<HostedPartition>> _alarmed =
         new() { [HostAlarm.LagCheck] = [], [HostAlarm.Retry] = [], [HostAlarm.Checkpoint] = [] };
-    private readonly Waits _waits = new();
+    private readonly RequestTimeouts _timeouts = new();
     private readonly Alarms<HostAlarm> _alarms;
     private readonly EventLoop<Work> _loop;
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -39,13 +38,13 @@ public sealed partial class HostedPartitions : IPartitions
     private ImmutableDictionary<PartitionId, LogSettings> _publishedSettings =
         ImmutableDictionary<PartitionId, LogSettings>.Empty;
     private LeadershipChanged? _leadershipChanged;
-    private long? _waitAlarmMs;
+    private long? _timeoutAlarmMs;
     private long _token;
     private Task _compaction = Task.CompletedTask;
-    private bool _highWatermarksNoted, _recoveryPointsNoted;
+    private bool _highWatermarksDirty, _recoveryPointsDirty;
 
-    /// <summary>Opens all partitions in the log directory. Each partition stays inactive until the controller makes
-    /// this broker the partition's leader or follower.</summary>
+    /// <summary>Creates a replica for each log in the log directory. Each replica stays inactive until the controller
+    /// makes it a leader or a follower.</summary>
     /// <param name="observers">Creates the observers of each replica, such as the trace and the check of
     /// invariants.</param>
     /// <param name="afterBatch">Runs each time the event loop has finished its current work, for example to write the
@@ -102,30 +101,30 @@ public sealed partial class HostedPartitions : IPartitions
     /// runs on the event loop.</summary>
     internal void WhenLeadershipChanges(LeadershipChanged changed) => Post(Work.Of(() => _leadershipChanged = changed));
 
-    internal void ChangeLeadership(PartitionId id, LeaderEpoch term, bool leads) =>
+    internal void NotifyLeadershipChanged(PartitionId id, LeaderEpoch term, bool leads) =>
         _leadershipChanged?.Invoke(id, term, leads);
 
     /// <summary>Returns the broker epoch that the controller has last reported for a broker.</summary>
-    internal BrokerEpoch RegistrationOf(BrokerId broker) => _cluster.RegistrationOf(broker);
+    internal BrokerEpoch BrokerEpochOf(BrokerId broker) => _cluster.BrokerEpochOf(broker);
 
     internal long NextToken() => _token++;
 
     /// <summary>Registers the object to notify when the log append identified by <c>token</c> has a result.</summary>
-    internal void Expect(long token, IProducing produce) => _expected[token] = produce;
+    internal void ExpectAppendResult(long token, IPendingAppend produce) => _pendingAppends[token] = produce;
 
     internal void AnswerProduce(HostedPartition partition, AnswerProduce answer)
     {
-        if (_expected.Remove(answer.Token, out var produce))
+        if (_pendingAppends.Remove(answer.Token, out var produce))
             produce.Answer(answer.Token, answer.Error, answer.BaseOffset);
-        else Report($"{partition.Id}: no request waits for the response {answer}");
+        else LogInfo($"{partition.Id}: no request waits for the response {answer}");
     }
 
     /// <summary>Marks a partition as changed, so that the event loop checks whether waiting requests for this partition
     /// can now be answered.</summary>
-    internal void Touch(HostedPartition partition)
+    internal void MarkChanged(HostedPartition partition)
     {
-        if (!partition.IsTouched) _touched.Add(partition);
-        partition.IsTouched = true;
+        if (!partition.IsChanged) _changed.Add(partition);
+        partition.IsChanged = true;
     }
 
     /// <summary>Schedules an action, such as sending a response. The event loop runs the action when it has finished
@@ -133,13 +132,13 @@ public sealed partial class HostedPartitions : IPartitions
     internal void WhenBatchDone(Action run) => _afterBatch.Add(run);
 
     /// <summary>Starts the timeout of a waiting request. If the request is still waiting after this time,
-    /// <see cref="IWaiting.Expire"/> is called.</summary>
-    internal void Wait(IWaiting who, int ms)
+    /// <see cref="IDelayedRequest.Expire"/> is called.</summary>
+    internal void StartTimeout(IDelayedRequest request, int ms)
     {
-        _waits.Add(who, ms, Clock.NowMs);
-        if (_waitAlarmMs is { } at && at <= Clock.NowMs + ms) return;
-        _waitAlarmMs = Clock.NowMs + ms;
-        _alarms.Set(HostAlarm.Waits, ms);
+        _timeouts.Add(request, ms, Clock.NowMs);
+        if (_timeoutAlarmMs is { } at && at <= Clock.NowMs + ms) return;
+        _timeoutAlarmMs = Clock.NowMs + ms;
+        _alarms.Set(HostAlarm.Timeouts, ms);
     }
 
     /// <summary>Sets an alarm for a partition's state machine. The broker has one timer for each kind of alarm, shared
@@ -178,25 +177,26 @@ public sealed partial class HostedPartitions : IPartitions
     internal void CheckpointHighWatermark(PartitionId id, long offset)
     {
         _folder.NoteHighWatermark(id, offset);
-        _highWatermarksNoted = true;
+        _highWatermarksDirty = true;
     }
 
     /// <inheritdoc cref="LogFolder.PrepareTruncation"/>
     internal void PrepareTruncation(HostedPartition partition, long end)
     {
         _folder.PrepareTruncation(partition.Id, end);
-        if (end < partition.Log.RecoveryPoint) NoteRecoveryPoints();
+        if (end < partition.Log.RecoveryPoint) RequestLogCheckpoint();
     }
 
-    /// <summary>Schedules an update of the checkpoint file that says how much of each log is on disk.</summary>
-    internal void NoteRecoveryPoints() => _recoveryPointsNoted = true;
+    /// <summary>Schedules an update of the checkpoint files that store the recovery point and the start offset of each
+    /// log.</summary>
+    internal void RequestLogCheckpoint() => _recoveryPointsDirty = true;
 
-    internal void Report(string what) => _log.LogInformation("{What}", what);
+    internal void LogInfo(string what) => _log.LogInformation("{What}", what);
 
-    internal void Warn(string what) => _log.LogWarning("{What}", what);
+    internal void LogWarning(string what) => _log.LogWarning("{What}", what);
 
     /// <summary>Removes a partition from this broker and deletes its log.</summary>
-    internal void Forget(HostedPartition partition)
+    internal void Delete(HostedPartition partition)
     {
         _partitions.Remove(partition.Id);
         _trafficOfDeleted += partition.Snapshot().Traffic;
@@ -204,7 +204,7 @@ public sealed partial class HostedPartitions : IPartitions
         foreach (var alarmed in _alarmed.Values) alarmed.Remove(partition);
         foreach (var fetch in partition.WaitingFetches.ToArray()) fetch.Expire();
         _folder.Delete(partition.Id);
-        (_highWatermarksNoted, _recoveryPointsNoted) = (true, true);
+        (_highWatermarksDirty, _recoveryPointsDirty) = (true, true);
     }
 
     internal async void WriteIsr(HostedPartition partition, WriteIsr order)
@@ -219,8 +219,8 @@ public sealed partial class HostedPartitions : IPartitions
             _log.LogWarning("{Partition}: the ISR change failed ({Order}): {Why}", partition.Id, order, e.Message);
             version = null;
         }
-        Post(Work.Of(() => partition.Take(version is { } v ? new IsrWritten(order.LeaderEpoch, v)
-            : new IsrWriteFailed(order.LeaderEpoch))));
+        Post(Work.Of(() => partition.Take(
+            version is { } v ? new IsrWritten(order.LeaderEpoch, v) : new IsrWriteFailed(order.LeaderEpoch))));
     }
 
     internal async void ReadState(HostedPartition partition, ReadState order)
@@ -270,17 +270,17 @@ public sealed partial class HostedPartitions : IPartitions
         Volatile.Write(ref _publishedSettings, _publishedSettings.SetItem(id, log.Settings));
     }
 
-    private static ReplicaSettings SettingsOf(TopicSettings topic) =>
-        new(topic.MinInsyncReplicas, topic.FlushMessages == 1 ? AcknowledgementPoint.Flushed
-            : AcknowledgementPoint.Appended);
+    private static ReplicaSettings SettingsOf(TopicSettings topic) => new(
+        topic.MinInsyncReplicas,
+        topic.FlushMessages == 1 ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
 
     private void OnAlarm(HostAlarm alarm)
     {
-        if (alarm == HostAlarm.Waits)
+        if (alarm == HostAlarm.Timeouts)
         {
-            _waits.Expire(Clock.NowMs);
-            _waitAlarmMs = _waits.FirstDueMs;
-            if (_waitAlarmMs is { } due) _alarms.Set(alarm, Math.Max(1, due - Clock.NowMs));
+            _timeouts.Expire(Clock.NowMs);
+            _timeoutAlarmMs = _timeouts.FirstDueMs;
+            if (_timeoutAlarmMs is { } due) _alarms.Set(alarm, Math.Max(1, due - Clock.NowMs));
             return;
         }
 
@@ -291,14 +291,14 @@ public sealed partial class HostedPartitions : IPartitions
         }
         if (alarm == HostAlarm.Retention)
         {
-            foreach (var partition in _partitions.Values) partition.Retain();
+            foreach (var partition in _partitions.Values) partition.ApplyRetention();
             _alarms.Set(alarm, Settings.LogRetentionCheckIntervalMs);
             return;
         }
 
         var wanted = _alarmed[alarm].ToArray();
         _alarmed[alarm].Clear();
-        foreach (var partition in wanted) partition.Take(new AlarmRang((ReplicaAlarm)alarm, Clock.NowMs));
+        foreach (var partition in wanted) partition.Take(new AlarmFired((ReplicaAlarm)alarm, Clock.NowMs));
     }
 
     /// <summary>Compacts all logs that need compaction, one after the other. After a pause, the broker checks all logs
@@ -321,29 +321,29 @@ public sealed partial class HostedPartitions : IPartitions
 
     private void AfterBatch()
     {
-        for (var at = 0; at < _touched.Count; at++) _touched[at].Vouch();
-        for (var at = 0; at < _touched.Count; at++)
+        for (var at = 0; at < _changed.Count; at++) _changed[at].UpdateLedger();
+        for (var at = 0; at < _changed.Count; at++)
         {
-            var partition = _touched[at];
-            partition.IsTouched = false;
-            partition.FlushIfWanted();
-            partition.LookAtReads();
-            partition.LookAtDeletes();
+            var partition = _changed[at];
+            partition.IsChanged = false;
+            partition.FlushIfRequested();
+            partition.ResumeReads();
+            partition.TryCompleteDeletes();
             for (var waiting = partition.WaitingFetches.Count - 1; waiting >= 0; waiting--)
             {
-                if (waiting < partition.WaitingFetches.Count) partition.WaitingFetches[waiting].Look();
+                if (waiting < partition.WaitingFetches.Count) partition.WaitingFetches[waiting].TryComplete();
             }
         }
-        _touched.Clear();
+        _changed.Clear();
         foreach (var answer in _afterBatch) answer();
         _afterBatch.Clear();
         _flush?.Invoke();
-        if (_highWatermarksNoted) Watch(_folder.CheckpointHighWatermarksAsync());
-        if (_recoveryPointsNoted) Watch(_folder.CheckpointLogsAsync());
-        (_highWatermarksNoted, _recoveryPointsNoted) = (false, false);
+        if (_highWatermarksDirty) FailOnIoError(_folder.CheckpointHighWatermarksAsync());
+        if (_recoveryPointsDirty) FailOnIoError(_folder.CheckpointLogsAsync());
+        (_highWatermarksDirty, _recoveryPointsDirty) = (false, false);
     }
 
-    private async void Watch(Task task)
+    private async void FailOnIoError(Task task)
     {
         try
         {
@@ -355,13 +355,12 @@ public sealed partial class HostedPartitions : IPartitions
         }
     }
 
-    /// <summary>Adds a piece of work to the event loop's queue.</summary>
-    internal void Order(Work work) => Post(work);
+    internal void Enqueue(Work work) => Post(work);
 
     /// <summary>Runs an action on the event loop. The returned task completes when the action is done.</summary>
     internal Task Do(Action run)
     {
-        var (work, done) = Work.Asking(() =>
+        var (work, done) = Work.WithResult(() =>
         {
             run();
             return true;
@@ -384,7 +383,7 @@ public sealed partial class HostedPartitions : IPartitions
         LagCheck = ReplicaAlarm.LagCheck,
         Retry = ReplicaAlarm.Retry,
         Checkpoint = ReplicaAlarm.Checkpoint,
-        Waits,
+        Timeouts,
         Retention,
         Compaction,
     }
@@ -392,5 +391,5 @@ public sealed partial class HostedPartitions : IPartitions
 
 /// <summary>Creates objects that observe each step of a replica's state machine, for example to check
 /// invariants.</summary>
-public delegate IReadOnlyList<IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect>> ReplicaObservers(PartitionId id,
-    ReplicaState initial);
+public delegate IReadOnlyList<IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect>> ReplicaObservers(
+    PartitionId id, ReplicaState initial);

@@ -18,7 +18,7 @@ public interface ICluster
 
     /// <summary>Returns the broker epoch that the controller has last reported for a broker, or
     /// <see cref="BrokerEpoch.Unknown"/> if there is none.</summary>
-    BrokerEpoch RegistrationOf(BrokerId broker);
+    BrokerEpoch BrokerEpochOf(BrokerId broker);
 
     /// <summary>Returns the settings of a topic. If the topic has no value of its own for a setting, the broker's value
     /// applies.</summary>

@@ -4,10 +4,9 @@ using Reference.Wire.Messages;
 namespace Reference.Broker.Partitions;
 
 /// <summary>Handles requests for the partitions that this broker stores.</summary>
-/// <remarks>The caller passes on the next request of a connection as soon as the previous call has returned its task.
-/// So an implementation must append, or queue the append, before it returns. The request and its records stay unchanged
-/// until the task completes. The records of a response are valid until the connection has sent the response and
-/// disposes it.</remarks>
+/// <remarks>A connection can start its next request before the previous task has completed. To keep appends in order,
+/// an implementation must perform or queue each append before it returns. A request and its records stay unchanged
+/// until the task completes. The records of a response are valid until the response is disposed.</remarks>
 public interface IPartitions
 {
     /// <summary>Appends the batches of a produce request to their partitions. The request's acks setting decides when

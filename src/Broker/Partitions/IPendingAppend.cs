@@ -2,8 +2,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Appends batches to partitions and waits for the results.</summary>
-public interface IProducing
+/// <summary>A request that has passed batches to replicas, and waits for the result of each append.</summary>
+public interface IPendingAppend
 {
     /// <summary>Receives the result of one append. The token identifies the append. After an error, the base offset is
     /// −1.</summary>

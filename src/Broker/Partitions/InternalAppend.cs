@@ -14,14 +14,14 @@ namespace Reference.Broker.Partitions;
 /// <param name="timeoutMs">How long to wait until the batch is committed.</param>
 /// <param name="done">Called once with the result. It must not block. After a timeout, the batch may still be
 /// committed.</param>
-public sealed class OwnAppend(HostedPartitions host, PartitionId id, LeaderEpoch term, ReadOnlyMemory<byte> batch,
-    int timeoutMs, Action<ErrorCode> done) : Work, IProducing, IWaiting
+public sealed class InternalAppend(HostedPartitions host, PartitionId id, LeaderEpoch term, ReadOnlyMemory<byte> batch,
+    int timeoutMs, Action<ErrorCode> done) : Work, IPendingAppend, IDelayedRequest
 {
     private HostedPartition? _partition;
     private long _token;
 
     /// <inheritdoc/>
-    public bool IsOver { get; private set; }
+    public bool IsCompleted { get; private set; }
 
     /// <inheritdoc/>
     public override void Run()
@@ -44,14 +44,14 @@ public sealed class OwnAppend(HostedPartitions host, PartitionId id, LeaderEpoch
     private void Append(HostedPartition partition)
     {
         _token = host.NextToken();
-        host.Expect(_token, this);
+        host.ExpectAppendResult(_token, this);
         partition.Produce(_token, batch, Acks.All);
-        if (!IsOver) host.Wait(this, timeoutMs);
+        if (!IsCompleted) host.StartTimeout(this, timeoutMs);
     }
 
     private void Finish(ErrorCode error)
     {
-        IsOver = true;
+        IsCompleted = true;
         done(error);
     }
 }

@@ -14,61 +14,62 @@ namespace Reference.Broker.Partitions;
 /// <param name="From">The offset of the first record to fetch.</param>
 /// <param name="LogStart">The start of the follower's log.</param>
 /// <param name="HighWatermark">The follower's high watermark.</param>
-public readonly record struct FetchOrder(HostedPartition Partition, LeaderEpoch LeaderEpoch, long From, long LogStart,
-    long HighWatermark);
+public readonly record struct PartitionFetch(
+    HostedPartition Partition, LeaderEpoch LeaderEpoch, long From, long LogStart, long HighWatermark);
 
 /// <summary>A follower's request for the offset at which a certain leader epoch ends in the leader's log.</summary>
-public readonly record struct EpochQuestion(HostedPartition Partition, LeaderEpoch LeaderEpoch, LeaderEpoch Asked);
+public readonly record struct EpochEndQuery(HostedPartition Partition, LeaderEpoch LeaderEpoch, LeaderEpoch Asked);
 
 /// <summary>Fetches the records of all partitions that this broker copies from one other broker. Uses one connection,
 /// and sends one request at a time.</summary>
-/// <remarks>The followers put their fetch requests into a table, on the event loop of the partitions. This class sends
-/// the requests, checks the responses, and passes them to the event loop. A request leaves the table when its follower
-/// gets a response. While responses are empty, the request stays in the table and is sent again.</remarks>
+/// <remarks>Each follower replica registers its next request with this class, on the event loop of the partitions. The
+/// fetcher sends all registered requests together, checks the response, and passes the results to the event loop. A
+/// request stays registered, and is sent again, until the response has an error or something new for its
+/// partition.</remarks>
 public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, BrokerId leader, ILogger log,
     CancellationToken closing) : IDisposable
 {
-    private const int SilenceMs = 30_000;       // replica.socket.timeout.ms
+    private const int SocketTimeoutMs = 30_000;       // replica.socket.timeout.ms
     // A new fetch request waits this long for the response to the current request. Then the fetcher closes the
     // connection and sends the new request.
-    private const int PatienceMs = 20;
+    private const int PreemptAfterMs = 20;
     // While the follower flushes, its fetch requests ask the leader to wait only a fraction of the flush's duration so
     // far. Once a flush has taken LongestFlushMs, the requests use the normal wait. The follower may then have to
     // reconnect to acknowledge the flush, but this adds only about a tenth to the delay.
     private const int ShortWaitMs = 2, FlushToWaitRatio = 16, LongestFlushMs = 250;
 
     private readonly object _gate = new();
-    private readonly Dictionary<PartitionId, FetchOrder> _fetches = [];
-    private readonly Dictionary<PartitionId, EpochQuestion> _questions = [];
-    private readonly Dictionary<PartitionId, FetchOrder> _asked = [];
+    private readonly Dictionary<PartitionId, PartitionFetch> _fetches = [];
+    private readonly Dictionary<PartitionId, EpochEndQuery> _queries = [];
+    private readonly Dictionary<PartitionId, PartitionFetch> _inFlight = [];
     private readonly Dictionary<PartitionId, long> _flushingSinceMs = [];
     private readonly FollowerSession _session = new();
-    private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile KafkaConnection? _connection;      // the event loop may close it at any time
-    private long _sinceMs = long.MaxValue;      // when the current request was sent
-    private bool _runs, _isWatched, _isLost;
+    private long _sentAtMs = long.MaxValue;      // when the current request was sent
+    private bool _isRunning, _isWatched, _isUnreachable;
 
     /// <summary>Starts to fetch a partition's records from the given offset.</summary>
     public void Fetch(HostedPartition partition, LeaderEpoch epoch, long from)
     {
         lock (_gate)
         {
-            _questions.Remove(partition.Id);
-            _fetches[partition.Id] = new(partition, epoch, from, partition.Log.StartOffset,
-                partition.State.HighWatermark);
+            _queries.Remove(partition.Id);
+            _fetches[partition.Id] =
+                new(partition, epoch, from, partition.Log.StartOffset, partition.State.HighWatermark);
         }
-        Announce();
+        Wake();
     }
 
     /// <summary>Asks the leader for the end offset of the leader epoch <c>asked</c>.</summary>
-    public void Ask(HostedPartition partition, LeaderEpoch epoch, LeaderEpoch asked)
+    public void AskEpochEnd(HostedPartition partition, LeaderEpoch epoch, LeaderEpoch asked)
     {
         lock (_gate)
         {
             _fetches.Remove(partition.Id);
-            _questions[partition.Id] = new(partition, epoch, asked);
+            _queries[partition.Id] = new(partition, epoch, asked);
         }
-        Announce();
+        Wake();
     }
 
     /// <summary>Stops fetching a partition.</summary>
@@ -77,36 +78,36 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         lock (_gate)
         {
             _fetches.Remove(partition.Id);
-            _questions.Remove(partition.Id);
+            _queries.Remove(partition.Id);
         }
     }
 
     /// <inheritdoc/>
     public void Dispose() => _connection?.Dispose();
 
-    private void Announce()
+    private void Wake()
     {
         lock (_gate)
         {
-            _news.TrySetResult();
-            if (_runs || closing.IsCancellationRequested) return;
-            _runs = true;
+            _newRequest.TrySetResult();
+            if (_isRunning || closing.IsCancellationRequested) return;
+            _isRunning = true;
         }
         _ = RunAsync();
-        if (!_isWatched) _ = WatchAsync();
+        if (!_isWatched) _ = CloseOnTimeoutAsync();
         _isWatched = true;
     }
 
     /// <summary>Closes the connection if the leader hasn't responded for more than 30 seconds. Without this timeout,
     /// the connection could stay open after the leader's machine has lost power.</summary>
-    private async Task WatchAsync()
+    private async Task CloseOnTimeoutAsync()
     {
         try
         {
             while (true)
             {
-                await host.Clock.Delay(SilenceMs, closing).ConfigureAwait(false);
-                if (host.Clock.NowMs - Volatile.Read(ref _sinceMs) > SilenceMs) _connection?.Dispose();
+                await host.Clock.Delay(SocketTimeoutMs, closing).ConfigureAwait(false);
+                if (host.Clock.NowMs - Volatile.Read(ref _sentAtMs) > SocketTimeoutMs) _connection?.Dispose();
             }
         }
         catch (OperationCanceledException)
@@ -117,20 +118,20 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
 
     private async Task RunAsync()
     {
-        await Task.Yield();     // don't block the event loop that gave the order
-        while (GoesOn())
+        await Task.Yield();     // don't block the event loop that registered the request
+        while (KeepRunning())
         {
             try
             {
                 if (_connection is { IsBroken: true }) Disconnect();
                 _connection ??= await cluster.Connect(leader, closing).ConfigureAwait(false);
-                await AskAsync(_connection).ConfigureAwait(false);
+                await AskEpochEndsAsync(_connection).ConfigureAwait(false);
                 await FetchAsync(_connection).ConfigureAwait(false);
             }
             catch (IOException e)
             {
                 Disconnect();
-                GiveUp(e);
+                ReportUnreachable(e);
             }
             catch (OperationCanceledException) when (closing.IsCancellationRequested)
             {
@@ -139,105 +140,104 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         }
     }
 
-    private bool GoesOn()
+    private bool KeepRunning()
     {
-        lock (_gate) return _runs = _fetches.Count + _questions.Count > 0 && !closing.IsCancellationRequested;
+        lock (_gate) return _isRunning = _fetches.Count + _queries.Count > 0 && !closing.IsCancellationRequested;
     }
 
     private void Disconnect()
     {
-        _session.Forget();
+        _session.Reset();
         _connection?.Dispose();
         _connection = null;
-        Volatile.Write(ref _sinceMs, long.MaxValue);
+        Volatile.Write(ref _sentAtMs, long.MaxValue);
     }
 
-    private async Task AskAsync(KafkaConnection connection)
+    private async Task AskEpochEndsAsync(KafkaConnection connection)
     {
-        EpochQuestion[] questions;
-        lock (_gate) questions = [.. _questions.Values];
-        if (questions.Length == 0) return;
+        EpochEndQuery[] queries;
+        lock (_gate) queries = [.. _queries.Values];
+        if (queries.Length == 0) return;
 
-        Volatile.Write(ref _sinceMs, host.Clock.NowMs);
+        Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
         using var response = await connection.Send(Apis.OffsetForLeaderEpoch, new OffsetForLeaderEpochRequest
         {
             ReplicaId = host.Settings.BrokerId,
-            Topics =
-                [.. questions.GroupBy(question => question.Partition.Id.Topic)
-                    .Select(topic =>
-                        new OffsetForLeaderTopic { Name = topic.Key, Partitions = [.. topic.Select(Describe)] })],
+            Topics = [.. queries.GroupBy(query => query.Partition.Id.Topic).Select(topic =>
+                new OffsetForLeaderTopic { Name = topic.Key, Partitions = [.. topic.Select(ToWire)] })],
         }).ConfigureAwait(false);
-        Volatile.Write(ref _sinceMs, long.MaxValue);
+        Volatile.Write(ref _sentAtMs, long.MaxValue);
 
         var ends = new Dictionary<PartitionId, EpochEndOffset>();
         foreach (var topic in response.Topics)
             foreach (var partition in topic.Partitions) ends[new(topic.Name, partition.Index)] = partition;
         await host.Do(() =>
         {
-            foreach (var question in questions)
+            foreach (var query in queries)
             {
-                if (!Complete(question) || !ends.TryGetValue(question.Partition.Id, out var end)) continue;
-                var offset = question.Partition.Log.BatchStartAt(end.EndOffset);
-                question.Partition.Take(new EpochEndAnswered(question.LeaderEpoch, question.Asked,
-                    (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset)));
+                if (!TryRemove(query) || !ends.TryGetValue(query.Partition.Id, out var end)) continue;
+                var offset = query.Partition.Log.BatchStartAt(end.EndOffset);
+                query.Partition.Take(new EpochEndAnswered(
+                    query.LeaderEpoch, query.Asked, (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset)));
             }
         }).ConfigureAwait(false);
     }
 
     private async Task FetchAsync(KafkaConnection connection)
     {
-        Task news;
-        _asked.Clear();
+        Task newRequest;
+        _inFlight.Clear();
         lock (_gate)
         {
-            foreach (var (id, order) in _fetches) _asked[id] = order;
-            if (_news.Task.IsCompleted) _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            if (_questions.Count > 0) _news.TrySetResult();
-            news = _news.Task;
+            foreach (var (id, fetch) in _fetches) _inFlight[id] = fetch;
+            if (_newRequest.Task.IsCompleted) _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (_queries.Count > 0) _newRequest.TrySetResult();
+            newRequest = _newRequest.Task;
         }
-        if (_asked.Count == 0) return;
+        if (_inFlight.Count == 0) return;
 
-        Volatile.Write(ref _sinceMs, host.Clock.NowMs);
-        var answer = connection.Send(Apis.Fetch, _session.Next(host.Settings, cluster.SelfEpoch, _asked, MostWaitMs()));
-        if (!await IsWorthWaitingAsync(answer, news).ConfigureAwait(false))
+        Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
+        var request = _session.NextRequest(host.Settings, cluster.SelfEpoch, _inFlight, NextWaitMs());
+        var answer = connection.Send(Apis.Fetch, request);
+        if (!await TryWaitForAnswerAsync(answer, newRequest).ConfigureAwait(false))
         {
             Disconnect();
-            await Abandoned(answer).ConfigureAwait(false);
+            await DiscardAsync(answer).ConfigureAwait(false);
             return;
         }
         using var response = await answer.ConfigureAwait(false);
-        Volatile.Write(ref _sinceMs, long.MaxValue);
+        Volatile.Write(ref _sentAtMs, long.MaxValue);
         if (!_session.Accept(response)) return;
-        if (_isLost) log.LogInformation("broker {Leader} can be reached again", leader);
-        _isLost = false;
-        if (FetchedBatches.In(response, _asked) is { Count: > 0 } answers)
+        if (_isUnreachable) log.LogInformation("broker {Leader} can be reached again", leader);
+        _isUnreachable = false;
+        if (FetchedBatches.In(response, _inFlight) is { Count: > 0 } answers)
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
     /// <summary>Returns how long the leader may delay its next fetch response. The limit is short while this follower
     /// is flushing records. The follower acknowledges records by fetching again, so a late response would delay the
     /// acknowledgement.</summary>
-    private int MostWaitMs()
+    private int NextWaitMs()
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)
-            if (_asked.ContainsKey(id) || host.Clock.NowMs - sinceMs > LongestFlushMs) _flushingSinceMs.Remove(id);
+            if (_inFlight.ContainsKey(id) || host.Clock.NowMs - sinceMs > LongestFlushMs) _flushingSinceMs.Remove(id);
         if (_flushingSinceMs.Count == 0) return int.MaxValue;
         var flushingMs = (int)(host.Clock.NowMs - _flushingSinceMs.Values.Max());
         return Math.Max(ShortWaitMs, flushingMs / FlushToWaitRatio);
     }
 
     /// <summary>Waits for the leader's response, and returns whether it arrived. Once the follower has a new request to
-    /// send, the remaining wait is limited to <c>PatienceMs</c>.</summary>
-    private async Task<bool> IsWorthWaitingAsync(Task answer, Task news)
+    /// send, the remaining wait is limited to <c>PreemptAfterMs</c>.</summary>
+    private async Task<bool> TryWaitForAnswerAsync(Task answer, Task newRequest)
     {
-        if (await Task.WhenAny([answer, news]).ConfigureAwait(false) == answer) return true;
-        await Task.WhenAny([answer, host.Clock.Delay(PatienceMs, closing)]).ConfigureAwait(false);
+        if (await Task.WhenAny([answer, newRequest]).ConfigureAwait(false) == answer) return true;
+        await Task.WhenAny([answer, host.Clock.Delay(PreemptAfterMs, closing)]).ConfigureAwait(false);
         return answer.IsCompleted;
     }
 
     /// <summary>Waits for the end of a fetch request whose result is no longer needed. If a response still arrives,
     /// releases its memory.</summary>
-    private static async Task Abandoned(Task<FetchResponse> answer)
+    private static async Task DiscardAsync(Task<FetchResponse> answer)
     {
         try
         {
@@ -254,55 +254,58 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         foreach (var fetched in answers)
         {
             if (fetched.Fault is { } fault)
-                log.LogError("broker {Leader} sent a batch for {Partition} that can't be appended: {Fault}", leader,
-                    fetched.Order.Partition.Id, fault);
-            if (Complete(fetched.Order)) fetched.Order.Partition.Receive(fetched.Answer, fetched.Bytes);
-            if (!fetched.Bytes.IsEmpty) _flushingSinceMs[fetched.Order.Partition.Id] = host.Clock.NowMs;
+                log.LogError("broker {Leader} sent a batch for {Partition} that can't be appended: {Fault}",
+                    leader, fetched.Request.Partition.Id, fault);
+            if (TryRemove(fetched.Request)) fetched.Request.Partition.Receive(fetched.Answer, fetched.Bytes);
+            if (!fetched.Bytes.IsEmpty) _flushingSinceMs[fetched.Request.Partition.Id] = host.Clock.NowMs;
         }
     }
 
     /// <summary>Tells the follower replicas that use this fetcher that their leader is unreachable. Each replica
     /// decides when to contact the leader again.</summary>
-    private void GiveUp(IOException why)
+    private void ReportUnreachable(IOException why)
     {
-        List<(HostedPartition Partition, LeaderEpoch Epoch)> orders;
+        List<(HostedPartition Partition, LeaderEpoch Epoch)> waiting;
         lock (_gate)
         {
-            orders = [.. _fetches.Values.Select(order => (order.Partition, order.LeaderEpoch)),
-                .. _questions.Values.Select(question => (question.Partition, question.LeaderEpoch))];
+            waiting =
+            [
+                .. _fetches.Values.Select(fetch => (fetch.Partition, fetch.LeaderEpoch)),
+                .. _queries.Values.Select(query => (query.Partition, query.LeaderEpoch)),
+            ];
             _fetches.Clear();
-            _questions.Clear();
+            _queries.Clear();
         }
-        if (!_isLost && !closing.IsCancellationRequested)
-            log.LogWarning("broker {Leader} can't be reached, so {Count} partitions fall behind: {Why}", leader,
-                orders.Count, why.Message);
-        _isLost = true;
+        if (!_isUnreachable && !closing.IsCancellationRequested)
+            log.LogWarning("broker {Leader} can't be reached, so {Count} partitions fall behind: {Why}",
+                leader, waiting.Count, why.Message);
+        _isUnreachable = true;
         _ = host.Do(() =>
         {
-            foreach (var (partition, epoch) in orders) partition.Take(new LeaderUnreachable(epoch));
+            foreach (var (partition, epoch) in waiting) partition.Take(new LeaderUnreachable(epoch));
         });
     }
 
-    /// <summary>Removes a completed fetch request from the table of open requests. Returns false if the table no longer
-    /// contains the request.</summary>
-    private bool Complete(FetchOrder order)
+    /// <summary>Unregisters a fetch request that the leader has answered. Returns false if the follower has withdrawn
+    /// or replaced the request in the meantime.</summary>
+    private bool TryRemove(PartitionFetch fetch)
     {
         lock (_gate)
-            return _fetches.TryGetValue(order.Partition.Id, out var present) && present == order
-                && _fetches.Remove(order.Partition.Id);
+            return _fetches.TryGetValue(fetch.Partition.Id, out var present) && present == fetch
+                && _fetches.Remove(fetch.Partition.Id);
     }
 
-    private bool Complete(EpochQuestion question)
+    private bool TryRemove(EpochEndQuery query)
     {
         lock (_gate)
-            return _questions.TryGetValue(question.Partition.Id, out var present) && present == question
-                && _questions.Remove(question.Partition.Id);
+            return _queries.TryGetValue(query.Partition.Id, out var present) && present == query
+                && _queries.Remove(query.Partition.Id);
     }
 
-    private static OffsetForLeaderPartition Describe(EpochQuestion question) => new()
+    private static OffsetForLeaderPartition ToWire(EpochEndQuery query) => new()
     {
-        Index = question.Partition.Id.Partition,
-        CurrentLeaderEpoch = question.LeaderEpoch.Value,
-        LeaderEpoch = question.Asked.Value,
+        Index = query.Partition.Id.Partition,
+        CurrentLeaderEpoch = query.LeaderEpoch.Value,
+        LeaderEpoch = query.Asked.Value,
     };
 }

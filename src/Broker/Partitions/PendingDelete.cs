@@ -8,36 +8,39 @@ namespace Reference.Broker.Partitions;
 
 /// <summary>A DeleteRecords request that waits until all in-sync replicas have deleted the records, or until the
 /// request times out.</summary>
-public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest request) : Work, IWaiting
+public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest request) : Work, IDelayedRequest
 {
     private const long UpToHighWatermark = -1;
 
     private readonly TaskCompletionSource<DeleteRecordsResponse> _done =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly List<(HostedPartition Partition, LeaderEpoch Term, long Offset,
-        DeleteRecordsPartitionResult Result)> _waiting = [];
+    private readonly
+        List<(HostedPartition Partition, LeaderEpoch Term, long Offset, DeleteRecordsPartitionResult Result)>
+        _waiting = [];
     private readonly DeleteRecordsResponse _response = new();
 
     /// <summary>This task completes when the response to the DeleteRecords request is ready.</summary>
     public Task<DeleteRecordsResponse> Done => _done.Task;
 
     /// <inheritdoc/>
-    public bool IsOver { get; private set; }
+    public bool IsCompleted { get; private set; }
 
     /// <inheritdoc/>
     public override void Run()
     {
-        _response.Topics =
-            [.. request.Topics.Select(topic => new DeleteRecordsTopicResult { Name = topic.Name,
-                Partitions = [.. topic.Partitions.Select(p => Delete(new(topic.Name, p.Index), p.Offset))] })];
-        Look();
-        if (!IsOver) host.Wait(this, Math.Max(request.TimeoutMs, 0));
+        _response.Topics = [.. request.Topics.Select(topic => new DeleteRecordsTopicResult
+        {
+            Name = topic.Name,
+            Partitions = [.. topic.Partitions.Select(p => Delete(new(topic.Name, p.Index), p.Offset))],
+        })];
+        TryComplete();
+        if (!IsCompleted) host.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
     }
 
     /// <summary>Checks whether all in-sync replicas have deleted the records that the client asked to delete. Responds
     /// to the client when the deletion has succeeded or failed for every partition.</summary>
     [Rule("REPL-READ-4")]
-    public void Look()
+    public void TryComplete()
     {
         for (var at = _waiting.Count - 1; at >= 0; at--)
         {
@@ -73,9 +76,9 @@ public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest re
         if (host.Find(id) is not { } partition) return Refuse(ErrorCode.UnknownTopicOrPartition);
         if (partition.State.Lead is null) return Refuse(ErrorCode.NotLeaderOrFollower);
         if (!partition.Log.Settings.Deletes) return Refuse(ErrorCode.PolicyViolation);
-        var most = host.Replica.DeletableUpTo(partition.State);
-        var wanted = offset == UpToHighWatermark ? most : offset;
-        if (wanted < 0 || wanted > most) return Refuse(ErrorCode.OffsetOutOfRange);
+        var max = host.Replica.DeletableUpTo(partition.State);
+        var wanted = offset == UpToHighWatermark ? max : offset;
+        if (wanted < 0 || wanted > max) return Refuse(ErrorCode.OffsetOutOfRange);
 
         partition.MoveStart(wanted);
         _waiting.Add((partition, partition.Term, wanted, result));
@@ -91,8 +94,8 @@ public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest re
 
     private void Finish()
     {
-        if (IsOver) return;
-        IsOver = true;
+        if (IsCompleted) return;
+        IsCompleted = true;
         host.WhenBatchDone(() => _done.SetResult(_response));
     }
 }

@@ -10,7 +10,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Broker.Partitions;
 
 /// <summary>A fetch request that waits until enough records are available, or until the request times out.</summary>
-public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Caller caller) : Work, IWaiting
+public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Caller caller) : Work, IDelayedRequest
 {
     private const short FirstVersionWithZstd = 10;
 
@@ -18,57 +18,59 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
         new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<HostedPartition> _watched = [];
     private FetchSession _session = null!;
-    private bool _isWhole, _hasError;
+    private bool _isFullFetch, _hasError;
     private FetchResponse? _response;
 
     /// <summary>This task completes when the response to the fetch request is ready.</summary>
     public Task<FetchResponse> Done => _done.Task;
 
     /// <inheritdoc/>
-    public bool IsOver => _response is not null;
+    public bool IsCompleted => _response is not null;
 
-    private bool IsFollowers => request.ReplicaId >= 0;
+    private bool IsFollower => request.ReplicaId >= 0;
 
     /// <inheritdoc/>
     public override void Run()
     {
-        var (session, error, isWhole) = host.Sessions.For(request, host.Clock.NowMs);
+        var (session, error, isFullFetch) = host.Sessions.FindOrCreate(request, host.Clock.NowMs);
         if (session is null)
         {
             Finish(new() { Error = error });
             return;
         }
 
-        (_session, _isWhole) = (session, isWhole);
-        if (IsFollowers) TellWhatItHas();
-        if (!TryAnswer(isLast: request.MaxWaitMs <= 0 || _hasError)) WaitForMore();
+        (_session, _isFullFetch) = (session, isFullFetch);
+        if (IsFollower) UpdateFollowerOffsets();
+        if (!TryAnswer(mustAnswer: request.MaxWaitMs <= 0 || _hasError)) WaitForMore();
     }
 
-    /// <summary>Responds to the client if enough records are available now.</summary>
-    public void Look()
+    /// <summary>Responds to the client if enough records are available now, or if a partition has an error.</summary>
+    public void TryComplete()
     {
-        if (!IsOver) TryAnswer(isLast: false);
+        if (!IsCompleted) TryAnswer(mustAnswer: false);
     }
 
     /// <inheritdoc/>
-    public void Expire() => TryAnswer(isLast: true);
+    public void Expire() => TryAnswer(mustAnswer: true);
 
     /// <inheritdoc/>
     public override void Cancel() => _done.SetCanceled();
 
     /// <summary>Passes a follower's fetch offsets to the partitions on this broker. A fetch offset tells the leader
     /// that the follower already has all earlier records.</summary>
-    private void TellWhatItHas()
+    private void UpdateFollowerOffsets()
     {
         var brokerEpoch = long.TryParse(request.RackId, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
-            ? new BrokerEpoch(epoch) : BrokerEpoch.Unknown;
+            ? new BrokerEpoch(epoch)
+            : BrokerEpoch.Unknown;
         var follower = new BrokerId(request.ReplicaId);
-        var registered = host.RegistrationOf(follower);
+        var registered = host.BrokerEpochOf(follower);
         foreach (var wanted in _session.Partitions)
         {
             if (host.Find(wanted.Id) is not { } partition) continue;
-            wanted.Refusal = partition.FetchBy(follower, brokerEpoch, registered, wanted.LeaderEpoch, wanted.Offset,
-                wanted.LogStart, host.Clock.NowMs).Error;
+            var fetchable = partition.FetchBy(follower, brokerEpoch, registered,
+                wanted.LeaderEpoch, wanted.Offset, wanted.LogStart, host.Clock.NowMs);
+            wanted.Refusal = fetchable.Error;
             _hasError |= wanted.Refusal != ReplicaError.None;
         }
     }
@@ -81,34 +83,34 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
             partition.WaitingFetches.Add(this);
             _watched.Add(partition);
         }
-        host.Wait(this, request.MaxWaitMs);
+        host.StartTimeout(this, request.MaxWaitMs);
     }
 
     /// <summary>Responds to the client if enough records are available, if a partition has an error, or if the request
     /// can't wait any longer.</summary>
     [Rule("FETCH-WAIT-1")]
-    private bool TryAnswer(bool isLast)
+    private bool TryAnswer(bool mustAnswer)
     {
-        if (!isLast && !MayHaveEnough()) return false;
+        if (!mustAnswer && !MayHaveEnough()) return false;
         var response = new FetchResponse { SessionId = _session.Id };
         var slices = new Slices(caller.Memory);
-        var wanted = IsFollowers ? request.MaxBytes : Math.Min(request.MaxBytes, host.Settings.FetchMaxBytes);
-        var limit = caller.Memory.Grant(Math.Max(wanted, 1), IsFollowers);
-        var bytes = Read(response, slices, limit, out var wrong);
-        if (bytes < Math.Min(request.MinBytes, Math.Max(limit / 2, 1)) && !isLast && !wrong)
+        var wanted = IsFollower ? request.MaxBytes : Math.Min(request.MaxBytes, host.Settings.FetchMaxBytes);
+        var limit = caller.Memory.Grant(Math.Max(wanted, 1), IsFollower);
+        var bytes = Read(response, slices, limit, out var hasError);
+        if (bytes < Math.Min(request.MinBytes, Math.Max(limit / 2, 1)) && !mustAnswer && !hasError)
         {
             slices.Dispose();
             return false;
         }
         _session.NoteSent(response);
         response.Hold(slices);
-        slices.CountAsSent(IsFollowers);
+        slices.CountAsSent(IsFollower);
         Finish(response);
         return true;
     }
 
-    /// <summary>Returns whether at least one partition has new records or an error. This check is cheaper than reading
-    /// the records.</summary>
+    /// <summary>Returns whether a partition has new records or an error, or the client accepts an empty response. This
+    /// check is cheaper than reading the records.</summary>
     private bool MayHaveEnough()
     {
         foreach (var wanted in _session.Partitions)
@@ -123,30 +125,30 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     /// exceed the limit only if it consists of a single large batch.</summary>
     /// <remarks>If <paramref name="limit"/> is 0, this method reads no records.</remarks>
     [Rule("FETCH-READ-1"), Rule("LIMIT-RESPONSE-2")]
-    private int Read(FetchResponse response, Slices slices, int limit, out bool wrong)
+    private int Read(FetchResponse response, Slices slices, int limit, out bool hasError)
     {
         var topics = new List<(string Name, List<FetchPartitionResult> Partitions)>();
         var bytes = 0;
-        var (count, first) = (_session.Partitions.Count, _session.First);
-        wrong = false;
+        var (count, first) = (_session.Partitions.Count, _session.FirstIndex);
+        hasError = false;
         for (var n = 0; n < count; n++)
         {
             var wanted = _session.Partitions[(first + n) % count];
             var (partition, fetchable) = FetchableOf(wanted);
             var result = new FetchPartitionResult { Index = wanted.Id.Partition, Error = (ErrorCode)fetchable.Error };
-            wrong |= fetchable.Error != ReplicaError.None;
+            hasError |= fetchable.Error != ReplicaError.None;
             if (fetchable.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange)
                 (result.HighWatermark, result.LastStableOffset, result.LogStartOffset) =
                     (fetchable.HighWatermark, fetchable.HighWatermark, fetchable.LogStart);
-            if (fetchable.Error == ReplicaError.None && IsTooOld(partition!))
+            if (fetchable.Error == ReplicaError.None && LacksZstdSupport(partition!))
             {
                 result.Error = ErrorCode.UnsupportedCompressionType;
-                wrong = true;
+                hasError = true;
             }
             else if (fetchable.Error == ReplicaError.None && limit > 0 && (bytes == 0 || bytes < limit))
             {
                 var slice = partition!.Log.Read(wanted.Offset, Math.Min(wanted.MaxBytes, limit - bytes),
-                    firstWhatever: bytes == 0, fetchable.UpTo);
+                    minOneBatch: bytes == 0, fetchable.UpTo);
                 if (slice.Length > 0)
                 {
                     slices.Add(partition, slice);
@@ -154,7 +156,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
                     result.Records = new(slice.Memory);
                 }
             }
-            if (!_isWhole && !IsNews(wanted, result)) continue;
+            if (!_isFullFetch && !HasChanges(wanted, result)) continue;
             if (topics.Count == 0 || topics[^1].Name != wanted.Id.Topic) topics.Add((wanted.Id.Topic, []));
             topics[^1].Partitions.Add(result);
         }
@@ -166,16 +168,16 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     /// <summary>Returns whether the result for a partition contains anything that the client doesn't know
     /// yet.</summary>
     [Rule("FETCH-SESSION-2")]
-    private static bool IsNews(FetchedPartition wanted, FetchPartitionResult result) =>
-        result.Records.Length > 0 || result.Error != ErrorCode.None || result.HighWatermark != wanted.ToldHighWatermark
-            || result.LogStartOffset != wanted.ToldLogStart;
+    private static bool HasChanges(FetchedPartition wanted, FetchPartitionResult result) =>
+        result.Records.Length > 0 || result.Error != ErrorCode.None || result.HighWatermark != wanted.SentHighWatermark
+            || result.LogStartOffset != wanted.SentLogStart;
 
     private (HostedPartition? Partition, Fetchable Fetchable) FetchableOf(FetchedPartition wanted)
     {
         if (host.Find(wanted.Id) is not { } partition)
             return (null, new(ReplicaError.UnknownTopicOrPartition, -1, -1, -1));
         var (replica, state) = (host.Replica, partition.State);
-        if (IsFollowers)
+        if (IsFollower)
         {
             var fetchable = replica.FetchableBy(state, wanted.LeaderEpoch, wanted.Offset);
             if (fetchable.Error == ReplicaError.None) fetchable = fetchable with { Error = wanted.Refusal };
@@ -189,7 +191,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     /// <summary>Returns true if the topic uses zstd compression, but the version of the client's request doesn't
     /// support zstd.</summary>
     [Rule("FETCH-READ-2")]
-    private bool IsTooOld(HostedPartition partition) =>
+    private bool LacksZstdSupport(HostedPartition partition) =>
         caller.Version < FirstVersionWithZstd && partition.Log.Settings.Codec == Compression.Zstd;
 
     private void Finish(FetchResponse response)
@@ -210,7 +212,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
 
         public void Add(HostedPartition partition, RecordSlice slice)
         {
-            memory.Take(slice.Held);
+            memory.Take(slice.Capacity);
             _slices.Add((partition, slice));
         }
 
@@ -223,7 +225,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
         {
             foreach (var (_, slice) in _slices)
             {
-                memory.Give(slice.Held);
+                memory.Release(slice.Capacity);
                 slice.Release();
             }
             _slices.Clear();

@@ -12,7 +12,7 @@ namespace Reference.Broker.Partitions;
 /// <summary>A produce request that waits until all its partitions have a result, or until the request times
 /// out.</summary>
 public sealed class PendingProduce(HostedPartitions host, ProduceRequest request, Caller caller)
-    : Work, IProducing, IWaiting
+    : Work, IPendingAppend, IDelayedRequest
 {
     private const short FirstVersionWithZstd = 7;
 
@@ -28,7 +28,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     public Task<ProduceResponse> Done => _done.Task;
 
     /// <inheritdoc/>
-    public bool IsOver { get; private set; }
+    public bool IsCompleted { get; private set; }
 
     /// <summary>Checks all batches on the caller's thread, so that the event loop never handles a bad batch.</summary>
     /// <returns>Whether at least one batch is good. Otherwise <see cref="Response"/> is ready.</returns>
@@ -67,7 +67,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             }
         }
         if (_waiting.Count == 0) Finish();
-        else host.Wait(this, Math.Max(request.TimeoutMs, 0));
+        else host.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
     }
 
     /// <summary>Stores the result for one partition. When all partitions have a result, the broker responds to the
@@ -76,8 +76,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     {
         for (var at = 0; at < _waiting.Count; at++)
         {
-            var (partition, waits, result) = _waiting[at];
-            if (waits != token) continue;
+            var (partition, itsToken, result) = _waiting[at];
+            if (itsToken != token) continue;
             result.Error = (ErrorCode)error;
             if (error == ReplicaError.None)
                 (result.BaseOffset, result.LogStartOffset) = (baseOffset, partition.Log.StartOffset);
@@ -108,7 +108,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         if (acks != Acks.None)
         {
             _waiting.Add((partition, token, result));
-            host.Expect(token, this);
+            host.ExpectAppendResult(token, this);
         }
         _appending = true;
         var ignored = partition.Produce(token, records.Memory, acks);
@@ -125,7 +125,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             return Result(ErrorCode.UnknownTopicOrPartition);
         if (asked.Records.IsNull) return Result(ErrorCode.CorruptMessage, "the request has no records");
 
-        var verdict = BatchCheck.OfProducer(asked.Records.Memory, settings, host.Clock.WallMs);
+        var verdict = BatchCheck.Validate(asked.Records.Memory, settings, host.Clock.WallMs);
         if (verdict.Fault == BatchFault.None) verdict = Prepare(asked, settings, verdict);
         var result = Result((ErrorCode)verdict.Fault, verdict.Why);
         if (verdict.Record >= 0) result.RecordErrors = [new() { BatchIndex = verdict.Record, Message = verdict.Why }];
@@ -138,8 +138,9 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     private bool MayWriteTo(string topic) =>
         !InternalTopics.Contains(topic) || caller.ClientId == InternalTopics.AdminClientId;
 
-    /// <summary>Changes the compression or the timestamp of a valid batch if the topic's settings require
-    /// this.</summary>
+    /// <summary>Recompresses a valid batch if the topic requires another codec, and corrects the batch's largest
+    /// timestamp. Refuses the batch if it becomes too large, or if it uses zstd in a request version without
+    /// zstd.</summary>
     private BatchVerdict Prepare(ProducePartition asked, LogSettings topic, BatchVerdict good)
     {
         var batch = new RecordBatch(asked.Records.Memory.Span);
@@ -148,18 +149,18 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
                 $"version {caller.Version} of Produce doesn't support zstd");
         if (topic.Codec is { } codec && codec != batch.Compression)
         {
-            asked.Records = new(BatchCompression.Change(batch, codec, BatchCheck.ExpansionLimit(topic)));
+            asked.Records = new(BatchCompression.Recompress(batch, codec, BatchCheck.DecompressionLimit(topic)));
             if (asked.Records.Length > topic.MaxMessageBytes) return BatchCheck.TooLarge(asked.Records.Length, topic);
         }
         var bytes = MemoryMarshal.AsMemory(asked.Records.Memory).Span;
-        if (!topic.LogAppendTime) RecordBatch.StampGreatest(bytes, good.GreatestTimestamp);
+        if (!topic.LogAppendTime) RecordBatch.SetMaxTimestamp(bytes, good.MaxTimestamp);
         return good;
     }
 
     private void Finish()
     {
-        if (IsOver) return;
-        IsOver = true;
+        if (IsCompleted) return;
+        IsCompleted = true;
         host.WhenBatchDone(Complete);
     }
 }

@@ -14,17 +14,17 @@ public abstract class Work
     }
 
     /// <summary>Wraps an action as a work item for an event loop.</summary>
-    public static Work Of(Action run) => new Once(run);
+    public static Work Of(Action run) => new ActionWork(run);
 
     /// <summary>Wraps a function as a work item for an event loop, and returns a task for the function's result. Code
     /// that awaits this task continues outside the loop.</summary>
-    public static (Work Work, Task<T> Result) Asking<T>(Func<T> ask)
+    public static (Work Work, Task<T> Result) WithResult<T>(Func<T> ask)
     {
         var answered = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        return (new Once(() => answered.SetResult(ask()), () => answered.SetCanceled()), answered.Task);
+        return (new ActionWork(() => answered.SetResult(ask()), () => answered.SetCanceled()), answered.Task);
     }
 
-    private sealed class Once(Action run, Action? cancel = null) : Work
+    private sealed class ActionWork(Action run, Action? cancel = null) : Work
     {
         public override void Run() => run();
 
@@ -33,10 +33,10 @@ public abstract class Work
 }
 
 /// <summary>A request that times out if it waits too long for its response.</summary>
-public interface IWaiting
+public interface IDelayedRequest
 {
     /// <summary>Whether the request is complete and no longer waits.</summary>
-    bool IsOver { get; }
+    bool IsCompleted { get; }
 
     /// <summary>Called when the request has timed out, so that it stops waiting.</summary>
     void Expire();
@@ -44,9 +44,9 @@ public interface IWaiting
 
 /// <summary>Manages the timeouts of waiting requests. Requests with the same timeout share a queue, in which the oldest
 /// request is always first.</summary>
-public sealed class Waits
+public sealed class RequestTimeouts
 {
-    private readonly Dictionary<int, Queue<(IWaiting Who, long DueMs)>> _queues = [];
+    private readonly Dictionary<int, Queue<(IDelayedRequest Request, long DueMs)>> _queues = [];
 
     /// <summary>The time at which the next request times out, or null if no request waits.</summary>
     public long? FirstDueMs
@@ -56,18 +56,18 @@ public sealed class Waits
             long? first = null;
             foreach (var queue in _queues.Values)
             {
-                while (queue.TryPeek(out var front) && front.Who.IsOver) queue.Dequeue();
+                while (queue.TryPeek(out var front) && front.Request.IsCompleted) queue.Dequeue();
                 if (queue.TryPeek(out var next) && (first is null || next.DueMs < first)) first = next.DueMs;
             }
             return first;
         }
     }
 
-    public void Add(IWaiting who, int ms, long nowMs)
+    public void Add(IDelayedRequest request, int ms, long nowMs)
     {
         if (!_queues.TryGetValue(ms, out var queue)) _queues[ms] = queue = [];
-        while (queue.TryPeek(out var front) && front.Who.IsOver) queue.Dequeue();
-        queue.Enqueue((who, nowMs + ms));
+        while (queue.TryPeek(out var front) && front.Request.IsCompleted) queue.Dequeue();
+        queue.Enqueue((request, nowMs + ms));
     }
 
     /// <summary>Calls <c>Expire</c> on each waiting request whose timeout has passed.</summary>
@@ -75,10 +75,10 @@ public sealed class Waits
     {
         foreach (var (ms, queue) in _queues.ToArray())
         {
-            while (queue.TryPeek(out var front) && (front.Who.IsOver || front.DueMs <= nowMs))
+            while (queue.TryPeek(out var front) && (front.Request.IsCompleted || front.DueMs <= nowMs))
             {
                 queue.Dequeue();
-                if (!front.Who.IsOver) front.Who.Expire();
+                if (!front.Request.IsCompleted) front.Request.Expire();
             }
             if (queue.Count == 0) _queues.Remove(ms);
         }

@@ -14,8 +14,8 @@ public sealed record BrokerSettings
     /// supported.</summary>
     public required (string Host, int Port) Listener { get; init; }
 
-    /// <summary>The address to which clients and other brokers connect (<c>advertised.listeners</c>). By default, it is
-    /// the address on which the broker listens.</summary>
+    /// <summary>The address to which clients and other brokers connect (<c>advertised.listeners</c>). The default is
+    /// the address in <c>listeners</c>, with 127.0.0.1 in place of a wildcard host.</summary>
     public required (string Host, int Port) Advertised { get; init; }
 
     /// <summary>The directory in which the broker stores its partition logs (<c>log.dirs</c> or
@@ -70,7 +70,7 @@ public sealed record BrokerSettings
 
     public int HighWatermarkCheckpointIntervalMs { get; init; } = 5000;
 
-    /// <summary>The maximal size of a fetch response in bytes, even if a consumer asks for more
+    /// <summary>The size limit of a fetch response to a consumer in bytes, even if the consumer asks for more
     /// (<c>fetch.max.bytes</c>).</summary>
     public int FetchMaxBytes { get; init; } = 55 * 1024 * 1024;
 
@@ -183,7 +183,7 @@ public sealed record BrokerSettings
 
     /// <summary>Kafka settings in the broker's file that this implementation ignores. The broker lists them when it
     /// starts.</summary>
-    public IReadOnlyList<string> WithoutEffect { get; init; } = [];
+    public IReadOnlyList<string> IgnoredKeys { get; init; } = [];
 
     /// <summary>Reads the settings from <c>server.properties</c>.</summary>
     /// <exception cref="UserError">A setting is unknown, missing or wrong.</exception>
@@ -192,16 +192,17 @@ public sealed record BrokerSettings
         if (p.Int("broker.id", -1, 0) is var id && id < 0)
             p.Required("broker.id", "a number that no other broker of the cluster has");
         var listener = ReadListener(p, "listeners", p.Text("listeners", "PLAINTEXT://127.0.0.1:9092"));
-        var advertised = ReadListener(p, "advertised.listeners", p.Text("advertised.listeners",
-            $"PLAINTEXT://{(listener.Host is "0.0.0.0" or "" ? "127.0.0.1" : listener.Host)}:{listener.Port}"));
+        var host = listener.Host is "0.0.0.0" or "" ? "127.0.0.1" : listener.Host;
+        var advertised = ReadListener(
+            p, "advertised.listeners", p.Text("advertised.listeners", $"PLAINTEXT://{host}:{listener.Port}"));
         var folders = p.List("log.dirs", p.Text("log.dir", "/tmp/kafka-logs"));
-        if (folders.Count != 1) throw p.Wrong("log.dirs", string.Join(',', folders), "one folder");
+        if (folders.Count != 1) throw p.Invalid("log.dirs", string.Join(',', folders), "one folder");
         // Longer times would overflow when they are converted to milliseconds.
-        const long mostMinutes = long.MaxValue / 60_000, mostHours = mostMinutes / 60;
-        var rollHours = p.Long("log.roll.hours", 168, 1, mostHours);
-        var retentionHours = p.Long("log.retention.hours", 168, -1, mostHours);
+        const long maxMinutes = long.MaxValue / 60_000, maxHours = maxMinutes / 60;
+        var rollHours = p.Long("log.roll.hours", 168, 1, maxHours);
+        var retentionHours = p.Long("log.retention.hours", 168, -1, maxHours);
         var retentionMinutes =
-            p.Long("log.retention.minutes", retentionHours < 0 ? -1 : retentionHours * 60, -1, mostMinutes);
+            p.Long("log.retention.minutes", retentionHours < 0 ? -1 : retentionHours * 60, -1, maxMinutes);
         var settings = new BrokerSettings
         {
             BrokerId = id,
@@ -257,7 +258,7 @@ public sealed record BrokerSettings
             OffsetsTopicNumPartitions = p.Int("offsets.topic.num.partitions", 50, 1),
             OffsetsTopicReplicationFactor = p.Int("offsets.topic.replication.factor", 3, 1, short.MaxValue),
             OffsetsTopicSegmentBytes = p.Int("offsets.topic.segment.bytes", 100 * 1024 * 1024, 14),
-            OffsetsRetentionMs = p.Long("offsets.retention.minutes", 7 * 24 * 60, 1, mostMinutes) * 60_000,
+            OffsetsRetentionMs = p.Long("offsets.retention.minutes", 7 * 24 * 60, 1, maxMinutes) * 60_000,
             OffsetsRetentionCheckIntervalMs = p.Long("offsets.retention.check.interval.ms", 600_000, 1),
             OffsetsCommitTimeoutMs = p.Int("offsets.commit.timeout.ms", 5000, 1),
             OffsetMetadataMaxBytes = p.Int("offset.metadata.max.bytes", 4096),
@@ -266,14 +267,16 @@ public sealed record BrokerSettings
             LogMessageTimestampDifferenceMaxMs = p.Long("log.message.timestamp.difference.max.ms", long.MaxValue),
             AdminAddress = AdminSettings.Read(p),
         };
-        return settings with { WithoutEffect = p.RefuseTheRest(Ignored) };
+        return settings with { IgnoredKeys = p.RefuseUnknownKeys(Ignored) };
     }
 
     private static double ReadRatio(Properties p, string key, string otherwise)
     {
         var text = p.Text(key, otherwise);
         return double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var ratio)
-            && ratio is >= 0 and <= 1 ? ratio : throw p.Wrong(key, text, "a number from 0 to 1");
+            && ratio is >= 0 and <= 1
+            ? ratio
+            : throw p.Invalid(key, text, "a number from 0 to 1");
     }
 
     private static (string Host, int Port) ReadListener(Properties p, string key, string value)
@@ -281,17 +284,17 @@ public sealed record BrokerSettings
         const string scheme = "PLAINTEXT://";
         var rest = value.StartsWith(scheme, StringComparison.OrdinalIgnoreCase) ? value[scheme.Length..] : null;
         var colon = rest?.LastIndexOf(':') ?? -1;
-        return colon >= 0 && int.TryParse(rest![(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture,
-            out var port) && port is >= 0 and <= 65535
+        return colon >= 0
+            && int.TryParse(rest![(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+            && port is >= 0 and <= 65535
             ? (rest[..colon], port)
-            : throw p.Wrong(key, value, "one listener of the form PLAINTEXT://host:port");
+            : throw p.Invalid(key, value, "one listener of the form PLAINTEXT://host:port");
     }
 
     /// <summary>Common Kafka settings that this implementation accepts but ignores.</summary>
     private static readonly ImmutableSortedSet<string> Ignored =
     [
-        "background.threads", "inter.broker.protocol.version", "log.flush.interval.ms",
-        "log.message.format.version",
+        "background.threads", "inter.broker.protocol.version", "log.flush.interval.ms", "log.message.format.version",
         "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
         "replica.socket.timeout.ms", "socket.receive.buffer.bytes", "socket.send.buffer.bytes",
         "transaction.state.log.min.isr", "transaction.state.log.replication.factor",

@@ -90,15 +90,13 @@ public sealed record TopicSettings
             TimestampDifferenceMaxMs =
                 Number("message.timestamp.difference.max.ms", broker.LogMessageTimestampDifferenceMaxMs),
             CompressionType = Text("compression.type", broker.CompressionType),
-            UncleanLeaderElection =
-                bool.Parse(Text("unclean.leader.election.enable", broker.UncleanLeaderElectionEnable ? "true"
-                    : "false")),
+            UncleanLeaderElection = bool.Parse(
+                Text("unclean.leader.election.enable", broker.UncleanLeaderElectionEnable ? "true" : "false")),
             CleanupPolicy = Text("cleanup.policy", broker.LogCleanupPolicy),
-            MinCleanableDirtyRatio =
-                double.Parse(
-                    Text("min.cleanable.dirty.ratio",
-                        broker.LogCleanerMinCleanableRatio.ToString(CultureInfo.InvariantCulture)),
-                    CultureInfo.InvariantCulture),
+            MinCleanableDirtyRatio = double.Parse(
+                Text("min.cleanable.dirty.ratio",
+                    broker.LogCleanerMinCleanableRatio.ToString(CultureInfo.InvariantCulture)),
+                CultureInfo.InvariantCulture),
             MinCompactionLagMs = Number("min.compaction.lag.ms", broker.LogCleanerMinCompactionLagMs),
             DeleteRetentionMs = Number("delete.retention.ms", broker.LogCleanerDeleteRetentionMs),
             RetentionMs = Number("retention.ms", broker.LogRetentionMs),
@@ -106,8 +104,11 @@ public sealed record TopicSettings
             Overrides = overrides,
         };
 
-        string Text(string name, string otherwise) => overrides.TryGetValue(name, out var text)
-            && KnownTopicSetting.All.First(s => s.Name == name).IsAllowed(text) ? text : otherwise;
+        string Text(string name, string otherwise) =>
+            overrides.TryGetValue(name, out var text)
+            && KnownTopicSetting.All.First(s => s.Name == name).IsAllowed(text)
+                ? text
+                : otherwise;
 
         long Number(string name, long otherwise) =>
             long.Parse(Text(name, otherwise.ToString(CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
@@ -137,8 +138,9 @@ public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed
             s => s.TimestampDifferenceMaxMs),
         OneOf("message.timestamp.type", ["CreateTime", "LogAppendTime"], "log.message.timestamp.type",
             s => s.LogAppendTime ? "LogAppendTime" : "CreateTime"),
-        new("min.cleanable.dirty.ratio", text => double.TryParse(text, NumberStyles.AllowDecimalPoint,
-            CultureInfo.InvariantCulture, out var r) && r is >= 0 and <= 1,
+        new("min.cleanable.dirty.ratio",
+            text => double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var r)
+                && r is >= 0 and <= 1,
             "log.cleaner.min.cleanable.ratio", s => s.MinCleanableDirtyRatio.ToString(CultureInfo.InvariantCulture)),
         Number("min.compaction.lag.ms", 0, long.MaxValue, "log.cleaner.min.compaction.lag.ms",
             s => s.MinCompactionLagMs),
@@ -151,10 +153,11 @@ public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed
             s => s.UncleanLeaderElection ? "true" : "false"),
     ];
 
-    private static KnownTopicSetting Number(string name, long least, long most, string brokerName,
+    private static KnownTopicSetting Number(string name, long min, long max, string brokerName,
         Func<TopicSettings, long> of) =>
-        new(name, text => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var n)
-            && n >= least && n <= most,
+        new(name,
+            text => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var n)
+                && n >= min && n <= max,
             brokerName, s => of(s).ToString(CultureInfo.InvariantCulture));
 
     private static KnownTopicSetting OneOf(string name, string[] values, string brokerName,

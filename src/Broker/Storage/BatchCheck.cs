@@ -5,12 +5,12 @@ namespace Reference.Broker.Storage;
 /// <summary>Checks record batches from producers. An invalid batch is refused, and never reaches the log.</summary>
 public static class BatchCheck
 {
-    private const int LeastExpansionLimit = 64 * 1024 * 1024;
+    private const int MinDecompressionLimit = 64 * 1024 * 1024;
 
     /// <summary>Returns the largest allowed size of a batch's records after decompression, in bytes.</summary>
     [Rule("LOG-BATCH-3")]
-    public static int ExpansionLimit(LogSettings topic) =>
-        (int)Math.Clamp(8L * topic.MaxMessageBytes, LeastExpansionLimit, Array.MaxLength);
+    public static int DecompressionLimit(LogSettings topic) =>
+        (int)Math.Clamp(8L * topic.MaxMessageBytes, MinDecompressionLimit, Array.MaxLength);
 
     /// <summary>Checks the records that a produce request contains for one partition. The records must form exactly one
     /// valid batch.</summary>
@@ -18,7 +18,7 @@ public static class BatchCheck
     /// <param name="topic">The topic's settings.</param>
     /// <param name="nowMs">The current time.</param>
     [Rule("LOG-BATCH-1")]
-    public static BatchVerdict OfProducer(ReadOnlyMemory<byte> bytes, LogSettings topic, long nowMs)
+    public static BatchVerdict Validate(ReadOnlyMemory<byte> bytes, LogSettings topic, long nowMs)
     {
         if (BatchFraming.CheckLength(bytes.Span) is { } wrong) return wrong;
         var b = new RecordBatch(bytes.Span);
@@ -33,7 +33,7 @@ public static class BatchCheck
         if (b.IsLogAppendTime) return BatchVerdict.Bad(BatchFault.InvalidTimestamp, "only brokers set LogAppendTime");
         if (b.ProducerId >= 0 && b.ProducerEpoch < 0) return Invalid($"producer epoch {b.ProducerEpoch} is negative");
         if (b.ProducerId >= 0 && b.BaseSequence < 0) return Invalid($"sequence {b.BaseSequence} is negative");
-        return OfRecords(bytes, topic, nowMs);
+        return ValidateRecords(bytes, topic, nowMs);
     }
 
     /// <summary>Creates the error for a batch that is larger than the topic allows.</summary>
@@ -42,13 +42,13 @@ public static class BatchCheck
             $"the batch has {bytes} bytes, but max.message.bytes is {topic.MaxMessageBytes}");
 
     [Rule("LOG-BATCH-2"), Rule("LOG-COMPACT-6")]
-    private static BatchVerdict OfRecords(ReadOnlyMemory<byte> batch, LogSettings topic, long nowMs)
+    private static BatchVerdict ValidateRecords(ReadOnlyMemory<byte> batch, LogSettings topic, long nowMs)
     {
         var (earliest, latest) = TimestampsAllowed(topic, nowMs);
         var greatest = -1L;
         try
         {
-            using var record = new RecordScanner(batch, ExpansionLimit(topic));
+            using var record = new RecordScanner(batch, DecompressionLimit(topic));
             while (record.MoveNext())
             {
                 if (topic.Compacts && !record.HasKey)
@@ -67,14 +67,15 @@ public static class BatchCheck
 
         BatchVerdict TooFar(long timestamp, int record) => BatchVerdict.Bad(BatchFault.InvalidTimestamp,
             $"the timestamp {timestamp} is {Math.Abs((decimal)timestamp - nowMs)} ms away from the leader's clock, but "
-            + $"message.timestamp.difference.max.ms is {topic.TimestampDifferenceMaxMs}", record);
+            + $"message.timestamp.difference.max.ms is {topic.TimestampDifferenceMaxMs}",
+            record);
     }
 
     private static (long Earliest, long Latest) TimestampsAllowed(LogSettings topic, long nowMs)
     {
-        var most = topic.TimestampDifferenceMaxMs;
+        var max = topic.TimestampDifferenceMaxMs;
         if (topic.LogAppendTime) return (long.MinValue, long.MaxValue);
-        return (nowMs - most, most > long.MaxValue - nowMs ? long.MaxValue : nowMs + most);
+        return (nowMs - max, max > long.MaxValue - nowMs ? long.MaxValue : nowMs + max);
     }
 
     private static BatchVerdict Corrupt(string why) => BatchVerdict.Bad(BatchFault.CorruptMessage, why);

@@ -47,17 +47,17 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
         return Fault is null;
     }
 
-    /// <summary>Returns whether the rest of the file contains a complete batch whose base offset is at least
+    /// <summary>Returns whether the rest of the file contains an undamaged batch whose base offset is at least
     /// <c>offset</c>. The search starts one byte after the current position.</summary>
-    public bool AnyAfter(long offset)
+    public bool HasLaterBatch(long offset)
     {
         for (var at = Position + 1; at + RecordBatch.HeaderSize <= _end; at++)
         {
-            var header = At(at, RecordBatch.HeaderSize);
+            var header = BytesAt(at, RecordBatch.HeaderSize);
             if (header[RecordBatch.MagicAt] != RecordBatch.CurrentMagic) continue;
             var baseOffset = BinaryPrimitives.ReadInt64BigEndian(header);
-            if (baseOffset >= offset && baseOffset - segment.BaseOffset <= int.MaxValue
-                && ReadAt(at, verify: true) is null) return true;
+            var isInRange = baseOffset >= offset && baseOffset - segment.BaseOffset <= int.MaxValue;
+            if (isInRange && ReadAt(at, verify: true) is null) return true;
         }
         return false;
     }
@@ -68,7 +68,7 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     {
         IsCutShort = _end - position < RecordBatch.HeaderSize;
         if (IsCutShort) return "the file ends inside a batch header";
-        var batch = new RecordBatch(At(position, RecordBatch.HeaderSize));
+        var batch = new RecordBatch(BytesAt(position, RecordBatch.HeaderSize));
         if (batch.Magic != RecordBatch.CurrentMagic) return $"the batch has format {batch.Magic}, not 2";
         long size = (long)RecordBatch.LengthEnd
             + BinaryPrimitives.ReadInt32BigEndian(batch.Bytes[RecordBatch.LengthAt..]);
@@ -81,16 +81,17 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
             ((int)size, batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch, batch.MaxTimestamp);
         Producer = batch.Producer;
         var crc = batch.Crc;
-        return verify && crc != Sum(position + RecordBatch.AttributesAt, position + (int)size)
-            ? "the batch has a wrong checksum" : null;
+        return verify && crc != CrcOf(position + RecordBatch.AttributesAt, position + (int)size)
+            ? "the batch has a wrong checksum"
+            : null;
     }
 
-    private uint Sum(int from, int to)
+    private uint CrcOf(int from, int to)
     {
         uint sum = 0;
         while (from < to)
         {
-            var part = At(from, 1);
+            var part = BytesAt(from, 1);
             part = part[..Math.Min(part.Length, to - from)];
             sum = Crc32C.Of(sum, part);
             from += part.Length;
@@ -100,13 +101,13 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
 
     /// <summary>Returns the bytes from the given position in the file. The result contains at least the requested
     /// number of bytes.</summary>
-    private ReadOnlySpan<byte> At(int position, int least)
+    private ReadOnlySpan<byte> BytesAt(int position, int minBytes)
     {
-        if (position < _windowStart || position + least > _windowStart + _windowLength)
+        if (position < _windowStart || position + minBytes > _windowStart + _windowLength)
         {
             _windowStart = position;
             _windowLength = segment.Log.Read(position, _window.AsSpan(0, WindowSize));
-            if (_windowLength < least)
+            if (_windowLength < minBytes)
                 throw new EndOfStreamException($"{segment.FullPath} became shorter while it was read");
         }
         return _window.AsSpan(position - _windowStart, _windowStart + _windowLength - position);

@@ -44,9 +44,11 @@ public sealed class LeaderEpochFile
 
     /// <summary>Adds a leader epoch with its start offset. First removes every entry whose epoch is at least
     /// <c>epoch</c> or whose start offset is at least <c>startOffset</c>.</summary>
-    public void Assign(int epoch, long startOffset) =>
-        Replace(_entries.RemoveAll(entry => entry.StartOffset >= startOffset || entry.Epoch >= epoch)
-            .Add((epoch, startOffset)));
+    public void Assign(int epoch, long startOffset)
+    {
+        var earlier = _entries.RemoveAll(entry => entry.StartOffset >= startOffset || entry.Epoch >= epoch);
+        Replace(earlier.Add((epoch, startOffset)));
+    }
 
     /// <summary>Removes all leader epochs that start at or after the log's new end offset.</summary>
     public void TruncateFromEnd(long endOffset) => Replace(_entries.RemoveAll(entry => entry.StartOffset >= endOffset));
@@ -69,8 +71,8 @@ public sealed class LeaderEpochFile
     {
         if (_entries.SequenceEqual(entries)) return;
         _entries = entries;
-        TextFile.Replace(_disk, _path,
-            CheckpointText.Format(entries.Select(entry =>
-                string.Create(CultureInfo.InvariantCulture, $"{entry.Epoch} {entry.StartOffset}"))));
+        var lines = entries
+            .Select(entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Epoch} {entry.StartOffset}"));
+        TextFile.Replace(_disk, _path, CheckpointText.Format(lines));
     }
 }

@@ -37,19 +37,20 @@ public sealed class LogCompaction(
 
     /// <summary>Compacts segments and writes the remaining records to new files.</summary>
     /// <param name="segments">The segments to compact, starting with the first segment of the log.</param>
-    /// <param name="dirtyFrom">The offset where the dirty part of the log starts.</param>
+    /// <param name="dirtyFrom">The first offset that hasn't been compacted yet.</param>
     /// <param name="tombstonesBelow">Compaction removes all tombstones below this offset.</param>
-    /// <returns>The new files. A segment that loses no records has no new file.</returns>
+    /// <returns>The new files. A segment gets no new file if it is unchanged and isn't merged with another
+    /// segment.</returns>
     /// <exception cref="IOException">A file can't be read or written, perhaps because the log was deleted in the
     /// meantime. There are no new files then.</exception>
     /// <exception cref="ObjectDisposedException">A segment was deleted in the meantime.</exception>
     public ImmutableArray<CompactedSegment> Run(ImmutableArray<Segment> segments, long dirtyFrom, long tombstonesBelow)
     {
-        foreach (var segment in segments) Learn(segment, dirtyFrom);
+        foreach (var segment in segments) BuildOffsetMap(segment, dirtyFrom);
         var done = ImmutableArray.CreateBuilder<CompactedSegment>();
         try
         {
-            for (var at = 0; at < segments.Length;) RewriteSome(segments, ref at, tombstonesBelow, done);
+            for (var at = 0; at < segments.Length;) RewriteGroup(segments, ref at, tombstonesBelow, done);
         }
         catch
         {
@@ -61,7 +62,7 @@ public sealed class LogCompaction(
 
     /// <summary>Compacts consecutive segments into one new file. Takes as many segments as fit into the file, but at
     /// least one.</summary>
-    private void RewriteSome(ImmutableArray<Segment> segments, ref int at, long tombstonesBelow,
+    private void RewriteGroup(ImmutableArray<Segment> segments, ref int at, long tombstonesBelow,
         ImmutableArray<CompactedSegment>.Builder done)
     {
         using var output =
@@ -75,7 +76,7 @@ public sealed class LogCompaction(
 
     /// <summary>Reads a segment to find the latest offset of each key. Also finds the last batches of each
     /// producer.</summary>
-    private void Learn(Segment segment, long dirtyFrom)
+    private void BuildOffsetMap(Segment segment, long dirtyFrom)
     {
         using var scanner = new BatchScanner(segment, 0);
         while (scanner.MoveNext(verify: false))
@@ -91,20 +92,21 @@ public sealed class LogCompaction(
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
             if (batch.IsControl) continue;
-            if (Open(bytes.Memory, out var why) is not { } records)
+            if (TryDecompress(bytes.Memory, out var why) is not { } records)
             {
                 report(segment, scanner.Position, scanner.BaseOffset, why!);
                 continue;
             }
             var record = new RecordReader(batch, records);
-            while (record.MoveNext()) if (record.HasKey) _latest[NameOf(record.Key)] = record.Offset;
+            while (record.MoveNext()) if (record.HasKey) _latest[HashOf(record.Key)] = record.Offset;
         }
         if (scanner.Fault is { } fault) throw SegmentRecovery.Corrupt(segment, scanner.Position, fault);
     }
 
     /// <summary>Compacts one segment by copying the records that must be kept to <c>output</c>. Returns whether any
-    /// record was dropped.</summary>
-    /// <remarks>The last batch always stays, even without records, because it shows where the segment ends.</remarks>
+    /// record or empty batch was dropped.</summary>
+    /// <remarks>The segment's last batch stays even without records, because it shows where the segment ends. Each
+    /// idempotent producer's last batches stay too, so that the leader still recognizes retries.</remarks>
     [Rule("LOG-COMPACT-4")]
     private bool Rewrite(Segment segment, Output output, long tombstonesBelow)
     {
@@ -114,7 +116,7 @@ public sealed class LogCompaction(
         {
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
-            var kept = Kept(bytes.Memory, tombstonesBelow, out var count);
+            var kept = KeptRecords(bytes.Memory, tombstonesBelow, out var count);
             var mustStay = scanner.LastOffset == segment.NextOffset - 1
                 || (batch.ProducerId >= 0 && _lastOfProducers[batch.ProducerId].Contains(batch.BaseOffset));
             if (kept is null && (count > 0 || mustStay)) output.Add(batch, bytes.Span);
@@ -125,19 +127,19 @@ public sealed class LogCompaction(
     }
 
     /// <summary>Returns the records that remain in a batch after compaction, or null if no record is removed.</summary>
-    private ArrayBufferWriter<byte>? Kept(ReadOnlyMemory<byte> bytes, long tombstonesBelow, out int count)
+    private ArrayBufferWriter<byte>? KeptRecords(ReadOnlyMemory<byte> bytes, long tombstonesBelow, out int count)
     {
         var batch = new RecordBatch(bytes.Span);
         count = batch.Count;
-        if (batch.IsControl || Open(bytes, out _) is not { } records) return null;
+        if (batch.IsControl || TryDecompress(bytes, out _) is not { } records) return null;
         count = 0;
         var kept = new ArrayBufferWriter<byte>(Math.Max(records.Length, 1));
         var record = new RecordReader(batch, records);
         while (record.MoveNext())
         {
-            var latest = record.HasKey ? _latest.GetValueOrDefault(NameOf(record.Key), -1) : -1;
+            var latest = record.HasKey ? _latest.GetValueOrDefault(HashOf(record.Key), -1) : -1;
             if (!Compaction.Keeps(record.Offset, latest, record.HasKey && !record.HasValue, tombstonesBelow)) continue;
-            kept.Write(record.Whole);
+            kept.Write(record.Bytes);
             count++;
         }
         return count == batch.Count ? null : kept;
@@ -155,14 +157,14 @@ public sealed class LogCompaction(
     /// <summary>Decompresses the records of a batch, or returns null if they are unreadable. Compaction keeps an
     /// unreadable batch unchanged.</summary>
     [Rule("LOG-READ-3")]
-    private byte[]? Open(ReadOnlyMemory<byte> bytes, out string? why)
+    private byte[]? TryDecompress(ReadOnlyMemory<byte> bytes, out string? why)
     {
         why = null;
         var batch = new RecordBatch(bytes.Span);
         if (batch.Count == 0) return [];
         try
         {
-            var limit = BatchCheck.ExpansionLimit(settings);
+            var limit = BatchCheck.DecompressionLimit(settings);
             using var record = new RecordScanner(bytes, limit);
             while (record.MoveNext()) { }
             return Decompression.All(batch, limit);
@@ -176,7 +178,7 @@ public sealed class LogCompaction(
 
     /// <summary>Returns the first 16 bytes of a key's SHA-256 hash. Compaction stores this hash instead of the key to
     /// save memory.</summary>
-    private UInt128 NameOf(ReadOnlySpan<byte> key)
+    private UInt128 HashOf(ReadOnlySpan<byte> key)
     {
         Span<byte> hash = stackalloc byte[_sha.GetDigestSize()];
         _sha.BlockUpdate(key);

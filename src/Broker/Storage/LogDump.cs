@@ -19,11 +19,11 @@ public sealed record LogDumpOptions(bool Records, bool Contents, bool Offsets);
 /// damaged data.</summary>
 public sealed class LogDump(TextWriter to, LogDumpOptions options)
 {
-    private const int LargestBatch = 100 * 1024 * 1024;
+    private const int MaxBatchBytes = 100 * 1024 * 1024;
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
 
     /// <summary>True as long as no damage has been found in the files passed to <c>Dump</c>.</summary>
-    public bool IsSound { get; private set; } = true;
+    public bool IsIntact { get; private set; } = true;
 
     /// <summary>Prints the contents of a file whose name ends with <c>.log</c>, <c>.index</c> or
     /// <c>.timeindex</c>.</summary>
@@ -32,8 +32,8 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
     {
         var kind = Path.GetExtension(path);
         if (kind is not (Segment.LogSuffix or Segment.IndexSuffix or Segment.TimeIndexSuffix)
-            || !long.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture,
-                out var baseOffset))
+            || !long.TryParse(Path.GetFileNameWithoutExtension(path),
+                NumberStyles.None, CultureInfo.InvariantCulture, out var baseOffset))
         {
             to.WriteLine($"Ignoring unknown file {path}");
             return;
@@ -52,24 +52,24 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
         for (var rest = log; rest.Length >= RecordBatch.HeaderSize; rest = log[position..])
         {
             var batch = new RecordBatch(rest);
-            if (batch.Size < RecordBatch.HeaderSize || batch.Size > rest.Length
-                || batch.Magic != RecordBatch.CurrentMagic) break;
+            if (batch.Size < RecordBatch.HeaderSize || batch.Size > rest.Length) break;
+            if (batch.Magic != RecordBatch.CurrentMagic) break;
             DumpBatch(batch, position);
             if (options.Records || options.Contents) DumpRecords(batch);
             position += batch.Size;
         }
         if (position == log.Length) return;
-        IsSound = false;
+        IsIntact = false;
         to.WriteLine($"Found {log.Length - position} invalid bytes at the end of {name}");
     }
 
     private void DumpBatch(RecordBatch b, int position)
     {
         var isValid = b.Crc == b.ComputeCrc();
-        IsSound &= isValid;
-        to.WriteLine(string.Create(CultureInfo.InvariantCulture, $"baseOffset: {b.BaseOffset} lastOffset: "
-            + $"{b.LastOffset} count: {b.Count} baseSequence: {b.BaseSequence} lastSequence: "
-            + $"{Sequence(b, b.LastOffsetDelta)} "
+        IsIntact &= isValid;
+        to.WriteLine(string.Create(CultureInfo.InvariantCulture,
+            $"baseOffset: {b.BaseOffset} lastOffset: {b.LastOffset} count: {b.Count} "
+            + $"baseSequence: {b.BaseSequence} lastSequence: {Sequence(b, b.LastOffsetDelta)} "
             + $"producerId: {b.ProducerId} producerEpoch: {b.ProducerEpoch} partitionLeaderEpoch: {b.LeaderEpoch} "
             + $"isTransactional: {Text(b.IsTransactional)} isControl: {Text(b.IsControl)} "
             + $"position: {position} {TimestampType(b)}: {b.MaxTimestamp} size: {b.Size} magic: {b.Magic} "
@@ -80,21 +80,22 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
     {
         try
         {
-            var record = new RecordReader(batch, Decompression.All(batch, LargestBatch));
+            var record = new RecordReader(batch, Decompression.All(batch, MaxBatchBytes));
             while (record.MoveNext())
             {
                 var (key, value) = (record.HasKey ? record.Key.Length : -1, record.HasValue ? record.Value.Length : -1);
-                to.Write(string.Create(CultureInfo.InvariantCulture, $"| offset: {record.Offset} "
-                    + $"{TimestampType(batch)}: {record.Timestamp} keysize: {key} valuesize: {value} "
-                    + $"sequence: {Sequence(batch, record.Offset - batch.BaseOffset)} headerKeys: "
-                        + $"[{string.Join(',', record.HeaderKeys())}]"));
+                to.Write(string.Create(CultureInfo.InvariantCulture,
+                    $"| offset: {record.Offset} {TimestampType(batch)}: {record.Timestamp} "
+                    + $"keysize: {key} valuesize: {value} "
+                    + $"sequence: {Sequence(batch, record.Offset - batch.BaseOffset)} "
+                    + $"headerKeys: [{string.Join(',', record.HeaderKeys())}]"));
                 if (options.Contents && !batch.IsControl) WriteContents(record);
                 to.WriteLine();
             }
         }
         catch (UnreadableRecordsException e)
         {
-            IsSound = false;
+            IsIntact = false;
             to.WriteLine($"| the records of this batch can't be read: {e.Message}");
         }
     }
@@ -103,7 +104,8 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
     {
         if (options.Offsets && record.HasKey)
         {
-            var (key, value) = OfOffsets(record.Key.ToArray(), record.HasValue ? record.Value.ToArray() : null);
+            var (key, value) =
+                DescribeOffsetsRecord(record.Key.ToArray(), record.HasValue ? record.Value.ToArray() : null);
             to.Write($" key: {key} payload: {value}");
             return;
         }
@@ -111,37 +113,43 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
         if (record.HasValue) to.Write($" payload: {Utf8.GetString(record.Value)}");
     }
 
-    private (string Key, string Value) OfOffsets(byte[] key, byte[]? value)
+    private (string Key, string Value) DescribeOffsetsRecord(byte[] key, byte[]? value)
     {
-        var unknown = OffsetsRecords.UnknownType(key, value);
+        var unknown = OffsetsRecords.WhyUnknown(key, value);
         if (unknown is not null) return ($"0x{Convert.ToHexString(key)}", $"unknown: {unknown}");
         try
         {
             return OffsetsRecords.Of(key, value) switch
             {
-                OffsetRecord r =>
-                    ($"offset_commit::group={r.Group},partition={r.Partition}", r.Value is not { } o ? "<DELETE>"
-                    : string.Create(CultureInfo.InvariantCulture,
-                        $"offset={o.Offset}{(o.Metadata.Length == 0 ? "" : $",metadata={o.Metadata}")}")),
+                OffsetRecord r => (
+                    $"offset_commit::group={r.Group},partition={r.Partition}",
+                    r.Value is not { } o
+                        ? "<DELETE>"
+                        : string.Create(CultureInfo.InvariantCulture,
+                            $"offset={o.Offset}{(o.Metadata.Length == 0 ? "" : $",metadata={o.Metadata}")}")),
                 GenerationRecord r => ($"group_metadata::group={r.Group}", r.Value is { } g ? Describe(g) : "<DELETE>"),
                 var other => (other.ToString(), ""),
             };
         }
         catch (MalformedRequestException e)
         {
-            IsSound = false;
+            IsIntact = false;
             return ($"0x{Convert.ToHexString(key)}", $"not a record of the offsets topic: {e.Message}");
         }
     }
 
-    private static string Describe(StoredGeneration g) => new JsonObject
+    private static string Describe(StoredGeneration g)
     {
-        ["protocolType"] = g.ProtocolType ?? "",
-        ["protocol"] = g.Protocol,
-        ["generationId"] = g.Generation,
-        ["assignment"] = "{" + string.Join(',', g.Members.Select(m =>
-            $"{m.Id}={Convert.ToHexString(m.Assignment.Bytes.AsSpan()).ToLowerInvariant()}")) + "}",
-    }.ToJsonString();
+        var assignments = g.Members
+            .Select(m => $"{m.Id}={Convert.ToHexString(m.Assignment.Bytes.AsSpan()).ToLowerInvariant()}");
+        return new JsonObject
+        {
+            ["protocolType"] = g.ProtocolType ?? "",
+            ["protocol"] = g.Protocol,
+            ["generationId"] = g.Generation,
+            ["assignment"] = "{" + string.Join(',', assignments) + "}",
+        }.ToJsonString();
+    }
 
     private void DumpIndex(string path, ReadOnlySpan<byte> index, long baseOffset)
     {
@@ -149,19 +157,20 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
         var mismatches = new List<(long Index, long Log)>();
         for (var i = 0; i + 8 <= index.Length; i += 8)
         {
-            var (offset, position) = (baseOffset + BinaryPrimitives.ReadInt32BigEndian(index[i..]),
-                BinaryPrimitives.ReadInt32BigEndian(index[(i + 4)..]));
+            var offset = baseOffset + BinaryPrimitives.ReadInt32BigEndian(index[i..]);
+            var position = BinaryPrimitives.ReadInt32BigEndian(index[(i + 4)..]);
             if (offset == baseOffset && i > 0) break;      // The rest of the file was only preallocated.
             to.WriteLine(string.Create(CultureInfo.InvariantCulture, $"offset: {offset} position: {position}"));
-            var there = position >= 0 && position + RecordBatch.HeaderSize <= log.Length
-                ? new RecordBatch(log.AsSpan(position)).LastOffset : -1;
-            if (there != offset) mismatches.Add((offset, there));
+            var inLog = position >= 0 && position + RecordBatch.HeaderSize <= log.Length
+                ? new RecordBatch(log.AsSpan(position)).LastOffset
+                : -1;
+            if (inLog != offset) mismatches.Add((offset, inLog));
         }
         if (mismatches.Count == 0) return;
-        IsSound = false;
+        IsIntact = false;
         to.WriteLine($"Mismatches in :{path}");
-        foreach (var (offset, there) in mismatches)
-            to.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  Index offset: {offset}, log offset: {there}"));
+        foreach (var (offset, inLog) in mismatches)
+            to.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  Index offset: {offset}, log offset: {inLog}"));
     }
 
     private void DumpTimeIndex(string path, ReadOnlySpan<byte> index, long baseOffset)
@@ -171,13 +180,13 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
         var last = -1L;
         for (var i = 0; i + 12 <= index.Length; i += 12)
         {
-            var (timestamp, offset) = (BinaryPrimitives.ReadInt64BigEndian(index[i..]), baseOffset
-                + BinaryPrimitives.ReadInt32BigEndian(index[(i + 8)..]));
+            var timestamp = BinaryPrimitives.ReadInt64BigEndian(index[i..]);
+            var offset = baseOffset + BinaryPrimitives.ReadInt32BigEndian(index[(i + 8)..]);
             if (offset == baseOffset && i > 0) break;
             to.WriteLine(string.Create(CultureInfo.InvariantCulture, $"timestamp: {timestamp} offset: {offset}"));
             if (timestamp < last) disorder.Add((timestamp, last));
             last = Math.Max(last, timestamp);
-            if (TimestampAt(log, offset) is var there && there != timestamp) mismatches.Add((timestamp, there));
+            if (TimestampAt(log, offset) is var inLog && inLog != timestamp) mismatches.Add((timestamp, inLog));
         }
         Report($"Found timestamp mismatch in :{path}", mismatches, "log timestamp");
         Report($"Found out of order timestamp in :{path}", disorder, "Previously indexed timestamp");
@@ -186,7 +195,7 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
     private void Report(string what, List<(long Timestamp, long Other)> found, string other)
     {
         if (found.Count == 0) return;
-        IsSound = false;
+        IsIntact = false;
         to.WriteLine(what);
         foreach (var (timestamp, its) in found)
             to.WriteLine(

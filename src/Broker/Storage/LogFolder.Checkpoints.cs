@@ -38,7 +38,7 @@ public sealed partial class LogFolder
     }
 
     /// <summary>Waits until all writes of checkpoint files that are in progress have finished.</summary>
-    public Task WrittenAsync() => _writing;
+    public Task WaitForCheckpointsAsync() => _writing;
 
     /// <summary>Prepares the checkpoint files for a truncation of a partition's log. If committed records will be
     /// removed, this method lowers the checkpointed offsets, such as the high watermark. After a clean leader election,

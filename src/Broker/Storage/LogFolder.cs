@@ -9,10 +9,10 @@ namespace Reference.Broker.Storage;
 /// <summary>Manages the directory in which a broker stores its partition logs and checkpoints.</summary>
 public sealed partial class LogFolder
 {
-    private const string CleanShutdown = ".kafka_cleanshutdown", BootMark = ".boot-id", DeleteSuffix = "-delete";
-    private const string CopiesAnew =
+    private const string CleanShutdown = ".kafka_cleanshutdown", BootIdFile = ".boot-id", DeleteSuffix = "-delete";
+    private const string RecopyText =
         "The broker copies these logs from other replicas before it joins the ISR or leads";
-    private const int LongestName = 255, MostNamed = 5;
+    private const int MaxNameLength = 255, MaxListed = 5;
 
     private readonly IDisk _disk;
     private readonly IClock _clock;
@@ -21,23 +21,23 @@ public sealed partial class LogFolder
     private readonly string? _bootId;
     private readonly LogLedger _ledger;
     private readonly SortedSet<PartitionId> _lost = [];
-    private volatile bool _isMarked;
+    private volatile bool _isTailKeptMarked;
 
-    private LogFolder(IDisk disk, IClock clock, ILogger log, string? bootId, bool stoppedInOrder, bool tailKept)
+    private LogFolder(IDisk disk, IClock clock, ILogger log, string? bootId, bool stoppedCleanly, bool tailKept)
     {
-        (_disk, _clock, _log, _bootId, StoppedInOrder, TailKept) = (disk, clock, log, bootId, stoppedInOrder, tailKept);
+        (_disk, _clock, _log, _bootId, StoppedCleanly, TailKept) = (disk, clock, log, bootId, stoppedCleanly, tailKept);
         _highWatermarkFile = new(disk, OffsetCheckpoint.HighWatermark);
         _recoveryPointFile = new(disk, OffsetCheckpoint.RecoveryPoint);
         _logStartFile = new(disk, OffsetCheckpoint.LogStart);
         _ledger = LogLedger.Open(disk);
     }
 
-    /// <summary>Whether the broker's last shutdown was clean. After a crash, the last write to each log can be
-    /// incomplete.</summary>
-    public bool StoppedInOrder { get; }
+    /// <summary>Whether the broker's last shutdown was clean, or the directory had no logs. After a crash, the last
+    /// write to each log can be incomplete.</summary>
+    public bool StoppedCleanly { get; }
 
-    /// <summary>Whether the logs still contain every record that the broker acknowledged before its restart. After a
-    /// crash of the broker process, the value is true only if the machine kept running.</summary>
+    /// <summary>Whether unflushed records are certain to have survived the broker's restart. The value is true after a
+    /// clean shutdown, or if only the process crashed and the machine kept running.</summary>
     public bool TailKept { get; }
 
     /// <summary>The partitions whose logs have lost records since the broker last ran.</summary>
@@ -51,7 +51,7 @@ public sealed partial class LogFolder
     /// <param name="settingsOf">Returns the settings of a topic.</param>
     /// <param name="bootId">An id that the machine gets with each restart, or null if there is none.</param>
     /// <param name="assigned">The partitions that are assigned to this broker in ZooKeeper. They are only needed if
-    /// <see cref="KnowsItsLogs"/> is false.</param>
+    /// <see cref="HasLedger"/> is false.</param>
     /// <exception cref="CorruptFileException">A file has a fault that no interrupted write explains.</exception>
     [Rule("LOG-RECOVER-4")]
     public static LogFolder Open(IDisk disk, IClock clock, Func<string, LogSettings> settingsOf, string? bootId,
@@ -59,12 +59,12 @@ public sealed partial class LogFolder
     {
         var names = disk.List("");
         var isNew = !names.Any(name => TryParse(name) is not null);
-        var stoppedInOrder = isNew || disk.Exists(CleanShutdown);
-        var tailKept = stoppedInOrder
-            || (bootId is not null && disk.Exists(BootMark) && TextFile.Read(disk, BootMark).Trim() == bootId);
-        var knowsItsLogs = KnowsItsLogs(disk);
-        var folder = new LogFolder(disk, clock, log, bootId, stoppedInOrder, tailKept);
-        if (!folder.StoppedInOrder)
+        var stoppedCleanly = isNew || disk.Exists(CleanShutdown);
+        var tailKept = stoppedCleanly
+            || (bootId is not null && disk.Exists(BootIdFile) && TextFile.Read(disk, BootIdFile).Trim() == bootId);
+        var hasLedger = HasLedger(disk);
+        var folder = new LogFolder(disk, clock, log, bootId, stoppedCleanly, tailKept);
+        if (!folder.StoppedCleanly)
             log.LogWarning("{Folder}: the last shutdown wasn't clean, so the broker now verifies the end of each log",
                 disk.Root);
 
@@ -72,12 +72,12 @@ public sealed partial class LogFolder
         {
             if (name.EndsWith(DeleteSuffix, StringComparison.Ordinal)) disk.DeleteFolder(name);
             if (TryParse(name) is not { } partition) continue;
-            folder._logs[partition] =
-                PartitionLog.Open(disk, clock, name, settingsOf(partition.Topic), folder.StoppedInOrder,
+            folder._logs[partition] = PartitionLog.Open(
+                disk, clock, name, settingsOf(partition.Topic), folder.StoppedCleanly,
                 folder._recoveryPointFile.HighestOf(partition), folder._logStartFile.HighestOf(partition), log,
                 lostPower: !tailKept);
         }
-        folder.FindLost(knowsItsLogs ? [] : assigned ?? []);
+        folder.FindLost(hasLedger ? [] : assigned ?? []);
         folder.RecoverCheckpoints();
         if (tailKept) folder.MarkTailKept();
         disk.Delete(CleanShutdown);
@@ -85,31 +85,31 @@ public sealed partial class LogFolder
         return folder;
     }
 
-    /// <summary>Returns whether the directory contains the file <c>log-ledger</c>, which lists all partition logs. A
-    /// new directory doesn't have this file.</summary>
-    public static bool KnowsItsLogs(IDisk disk) => LogLedger.IsThere(disk);
+    /// <summary>Returns whether the directory contains an undamaged file <c>log-ledger</c>, which lists all partition
+    /// logs. A new directory doesn't have this file.</summary>
+    public static bool HasLedger(IDisk disk) => LogLedger.IsIntact(disk);
 
     /// <summary>Compares the partition logs with the file <c>log-ledger</c>, to find logs that are missing or too
     /// short.</summary>
-    /// <param name="assigned">Partitions that the broker may have stored before it had the file
-    /// <c>log-ledger</c>.</param>
+    /// <param name="assigned">The partitions that ZooKeeper assigns to this broker, if <c>log-ledger</c> was missing or
+    /// damaged. Otherwise empty.</param>
     [Rule("LOG-LEDGER-2")]
     private void FindLost(IReadOnlyCollection<PartitionId> assigned)
     {
-        foreach (var partition in assigned.Where(partition => !_logs.ContainsKey(partition)
-            && !_ledger.Entries.ContainsKey(partition))) _ledger.Add(partition).Set(LogLedger.Unknown, 0, 0);
+        foreach (var partition in assigned.Where(p => !_logs.ContainsKey(p) && !_ledger.Entries.ContainsKey(p)))
+            _ledger.Add(partition).Set(LogLedger.Unknown, 0, 0);
         foreach (var (partition, log) in _logs)
         {
-            var isNoted = _ledger.Entries.TryGetValue(partition, out var entry);
+            var isInLedger = _ledger.Entries.TryGetValue(partition, out var entry);
             log.Entry = entry ??= _ledger.Add(partition);
-            log.IsIncomplete = log.IsCut || (isNoted && HasLost(log, entry));
+            log.IsIncomplete = log.HasLostData || (isInLedger && HasLost(log, entry));
             if (log.IsIncomplete) _lost.Add(partition);
-            if (log.IsCut) entry.Set(LogLedger.Unknown, 0, 0);
-            log.Vouch();
+            if (log.HasLostData) entry.Set(LogLedger.Unknown, 0, 0);
+            log.UpdateLedger();
         }
         _lost.UnionWith(_ledger.Entries.Keys.Where(partition => !_logs.ContainsKey(partition)));
         _ledger.Flush();
-        foreach (var log in _logs.Values) if (log.IsCut) log.CutTails();
+        foreach (var log in _logs.Values) if (log.HasLostData) log.CutTails();
         ReportLost();
     }
 
@@ -117,16 +117,19 @@ public sealed partial class LogFolder
     {
         var missing = _lost.Where(partition => !_logs.ContainsKey(partition)).ToArray();
         if (missing.Length > 0)
+        {
+            var listed = string.Join(", ", missing.Take(MaxListed)) + (missing.Length > MaxListed ? ", …" : "");
             _log.LogError("{Folder}: the folders of {Count} partitions that this broker stored are missing: "
-                + "{Partitions}. {Consequence}", _disk.Root, missing.Length, string.Join(", ", missing.Take(MostNamed))
-                + (missing.Length > MostNamed ? ", …" : ""), CopiesAnew);
+                + "{Partitions}. {Consequence}",
+                _disk.Root, missing.Length, listed, RecopyText);
+        }
         foreach (var partition in _lost.Except(missing))
         {
             var (now, before) = (_logs[partition], _ledger.Entries[partition]);
+            var had = before.End == LogLedger.Unknown ? "more" : $"{before.Segments} up to offset {before.End}";
             _log.LogError("{Folder}: records are missing. The log has {Segments} segments up to offset {End}, but it "
                 + "had {Before}. {Consequence}",
-                Path.Combine(_disk.Root, now.Folder), now.SegmentCount, now.EndOffset, before.End == LogLedger.Unknown
-                    ? "more" : $"{before.Segments} up to offset {before.End}", CopiesAnew);
+                Path.Combine(_disk.Root, now.Folder), now.SegmentCount, now.EndOffset, had, RecopyText);
         }
     }
 
@@ -137,11 +140,12 @@ public sealed partial class LogFolder
 
     /// <summary>Saves the machine's boot id in the log directory. If the boot id is the same after a broker crash, the
     /// machine hasn't rebooted, so even unflushed records have survived.</summary>
-    /// <remarks>The controller must first know which records were lost earlier.</remarks>
+    /// <remarks>After a power failure, call this method only when the controller knows that this broker may have lost
+    /// records.</remarks>
     public void MarkTailKept()
     {
-        if (_bootId is not null) TextFile.Replace(_disk, BootMark, _bootId + "\n");
-        _isMarked = true;
+        if (_bootId is not null) TextFile.Replace(_disk, BootIdFile, _bootId + "\n");
+        _isTailKeptMarked = true;
     }
 
     /// <summary>Whether enough file descriptors are left to create another log.</summary>
@@ -153,12 +157,12 @@ public sealed partial class LogFolder
     {
         // The checkpoint files can still describe a deleted log with the same name.
         LowerCheckpoints(partition, end: 0);
-        var log = PartitionLog.Open(_disk, _clock, partition.ToString(), settings, stoppedInOrder: true,
+        var log = PartitionLog.Open(_disk, _clock, partition.ToString(), settings, stoppedCleanly: true,
             recoveryPoint: 0, startOffset: 0, _log);
         _disk.FlushFolder("");
         log.Entry = _ledger.Entries.GetValueOrDefault(partition) ?? _ledger.Add(partition);
         log.IsIncomplete = !isNew && _lost.Contains(partition);
-        log.Vouch();
+        log.UpdateLedger();
         return _logs[partition] = log;
     }
 
@@ -171,7 +175,7 @@ public sealed partial class LogFolder
         if (!_logs.Remove(partition, out var log)) return;
         var suffix = $".{Guid.NewGuid():N}{DeleteSuffix}";
         var name = partition.ToString();
-        var aside = log.SetAside(name[..Math.Min(name.Length, LongestName - suffix.Length)] + suffix);
+        var aside = log.CloseAndRename(name[..Math.Min(name.Length, MaxNameLength - suffix.Length)] + suffix);
         _disk.FlushFolder("");
         _disk.DeleteFolder(aside);
     }
@@ -188,12 +192,12 @@ public sealed partial class LogFolder
         {
             log.Seal();
             log.Flush();
-            log.Vouch();
+            log.UpdateLedger();
         }
         _ledger.Flush();
         await CheckpointLogsAsync().ConfigureAwait(false);
         Abandon();
-        if (!_isMarked) return;
+        if (!_isTailKeptMarked) return;
         using (_disk.Open(CleanShutdown, create: true)) { }
         _disk.FlushFolder("");
     }
@@ -210,7 +214,9 @@ public sealed partial class LogFolder
     internal static PartitionId? TryParse(string name)
     {
         var dash = name.LastIndexOf('-');
-        return dash > 0 && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture,
-            out var partition) ? new(name[..dash], partition) : null;
+        if (dash <= 0) return null;
+        return int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+            ? new(name[..dash], partition)
+            : null;
     }
 }

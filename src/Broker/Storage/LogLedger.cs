@@ -8,10 +8,10 @@ namespace Reference.Broker.Storage;
 
 /// <summary>Manages the file <c>log-ledger</c>, which contains the end offset of each partition log. With this file, a
 /// starting broker notices missing records.</summary>
-/// <remarks>Each partition has a line of 512 bytes. The line contains the end offset of the log, the offset up to which
-/// the log is on disk, the number of segments, and the name of the partition. The broker overwrites a line in place,
-/// without a flush. If the process is killed, the operating system still has the line, just as it has the logs. After a
-/// restart of the machine, only the second number counts.</remarks>
+/// <remarks>Each partition has a line of 512 bytes. The line contains the log's end offset, its flushed offset, the
+/// number of segments, and the name of the partition. The broker overwrites a line in place, and flushes the change
+/// only if it lowers the flushed offset. If the process is killed, the page cache still has both the line and the log.
+/// After a power failure, the broker compares the log only with the flushed offset.</remarks>
 public sealed class LogLedger : IDisposable
 {
     public const string Name = "log-ledger";
@@ -35,7 +35,7 @@ public sealed class LogLedger : IDisposable
 
     /// <summary>Returns whether the file <c>log-ledger</c> exists and is undamaged. Without this file, the broker must
     /// read its list of partitions from ZooKeeper.</summary>
-    public static bool IsThere(IDisk disk)
+    public static bool IsIntact(IDisk disk)
     {
         using var ledger = Read(disk);
         return ledger is not null;
@@ -44,7 +44,7 @@ public sealed class LogLedger : IDisposable
     /// <summary>Opens the file <c>log-ledger</c>. If the file is missing or damaged, creates an empty file.</summary>
     public static LogLedger Open(IDisk disk)
     {
-        if (Read(disk) is { } there) return there;
+        if (Read(disk) is { } existing) return existing;
         TextFile.Replace(disk, Name, "");
         return new(disk.Open(Name, create: false), [], [], 0);
     }
@@ -104,8 +104,8 @@ public sealed class LogLedger : IDisposable
             if (line[0] is 0 || line[..^1].TrimEnd((byte)' ').IsEmpty) free.Push(at / LineSize);
             else if (line[^1] != '\n') return null;
             else if (LedgerEntry.Parse(file, at, line) is { } entry
-                && LogFolder.TryParse(Encoding.UTF8.GetString(line[NameAt..^1]
-                    .TrimEnd((byte)' '))) is { } partition) entries[partition] = entry;
+                && LogFolder.TryParse(Encoding.UTF8.GetString(line[NameAt..^1].TrimEnd((byte)' '))) is { } partition)
+                entries[partition] = entry;
             else return null;
         }
         return new(file, entries, free, text.Length / LineSize);
@@ -137,10 +137,11 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
     /// <summary>Parses one line of the file <c>log-ledger</c>. Returns null if the line is damaged.</summary>
     public static LedgerEntry? Parse(IFile file, long position, ReadOnlySpan<byte> line) =>
         long.TryParse(line[..(DurableAt - 1)], NumberStyles.None, CultureInfo.InvariantCulture, out var end)
-        && long.TryParse(line[DurableAt..(SegmentsAt - 1)], NumberStyles.None, CultureInfo.InvariantCulture,
-            out var durable)
+        && long.TryParse(
+            line[DurableAt..(SegmentsAt - 1)], NumberStyles.None, CultureInfo.InvariantCulture, out var durable)
         && int.TryParse(line[SegmentsAt..Size], NumberStyles.None, CultureInfo.InvariantCulture, out var segments)
-            ? new(file, position, end, durable, segments) : null;
+            ? new(file, position, end, durable, segments)
+            : null;
 
     /// <summary>Formats the first three fields of a line in the file <c>log-ledger</c>: a log's end offset, flushed
     /// offset and segment count.</summary>
@@ -161,11 +162,11 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
         Span<byte> numbers = stackalloc byte[Size];
         Format(numbers, end, durable, segments);
         file.Write(position, numbers);
-        // Without this flush, a power failure could restore the old number although the log is shorter.
+        // Without this flush, a power failure could restore a flushed offset beyond the end of the shortened log.
         if (isShorter) file.Flush();
     }
 
-    /// <summary>Lowers the log's end offset in the file <c>log-ledger</c>. Call this method before deleting records.
-    /// Otherwise, the broker would report the deleted records as lost after a restart.</summary>
+    /// <summary>Lowers the log's offsets in the file <c>log-ledger</c> to at most <c>end</c>, and its segment count to
+    /// 1. Call this method before deleting records or segments, or a restart will report them as lost.</summary>
     public void Lower(long end) => Set(Math.Min(End, end), Math.Min(Durable, end), 1);
 }

@@ -21,11 +21,12 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
         var entries = TextFile.Read(disk, Name)
             .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Where(line => line[0] is not ('#' or '!'))
-                .Select(line => line.Split('=', 2, StringSplitOptions.TrimEntries))
-            .Where(pair => pair.Length == 2).ToDictionary(pair => pair[0], pair => pair[1]);
+            .Select(line => line.Split('=', 2, StringSplitOptions.TrimEntries))
+            .Where(pair => pair.Length == 2)
+            .ToDictionary(pair => pair[0], pair => pair[1]);
         return entries.GetValueOrDefault("version") == "0"
-            && int.TryParse(entries.GetValueOrDefault("broker.id"), NumberStyles.None, CultureInfo.InvariantCulture,
-                out var id)
+            && int.TryParse(
+                entries.GetValueOrDefault("broker.id"), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             ? new(id, entries.GetValueOrDefault("cluster.id"), entries.GetValueOrDefault("directory.id"))
             : throw new UserError($"{Path.Combine(disk.Root, Name)} isn't a meta.properties file of version 0. "
                 + $"Choose another log.dirs, or restore the file");
@@ -34,16 +35,16 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
     /// <summary>Marks a log directory as belonging to this broker and cluster. Throws an exception if the directory
     /// belongs to another broker or cluster.</summary>
     /// <exception cref="UserError">The log directory belongs to another broker or cluster.</exception>
-    public void Claim(IDisk disk)
+    public void CheckAndWrite(IDisk disk)
     {
-        var there = Read(disk);
-        if (there is not null && there.BrokerId != BrokerId)
-            throw new UserError($"{disk.Root} belongs to broker {there.BrokerId}, but broker.id is {BrokerId}. Choose "
-                + $"another log.dirs, or set broker.id={there.BrokerId}");
-        if (there?.ClusterId is not null && there.ClusterId != ClusterId)
-            throw new UserError($"{disk.Root} belongs to cluster {there.ClusterId}, but the ensemble serves cluster "
+        var stored = Read(disk);
+        if (stored is not null && stored.BrokerId != BrokerId)
+            throw new UserError($"{disk.Root} belongs to broker {stored.BrokerId}, but broker.id is {BrokerId}. Choose "
+                + $"another log.dirs, or set broker.id={stored.BrokerId}");
+        if (stored?.ClusterId is not null && stored.ClusterId != ClusterId)
+            throw new UserError($"{disk.Root} belongs to cluster {stored.ClusterId}, but the ensemble serves cluster "
                 + $"{ClusterId}. Choose another log.dirs or zookeeper.connect");
-        if (there != this)
+        if (stored != this)
             TextFile.Replace(disk, Name, string.Create(CultureInfo.InvariantCulture,
                 $"#\ncluster.id={ClusterId}\nversion=0\nbroker.id={BrokerId}\n"
                 + $"{(Directory is null ? "" : $"directory.id={Directory}\n")}"));

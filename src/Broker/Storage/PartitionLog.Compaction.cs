@@ -20,16 +20,17 @@ public sealed partial class PartitionLog
         var settings = Settings.Compaction;
         var count = Compaction.Cleanable(Shapes, DirtyFrom, settings, nowMs, Math.Min(upTo, RecoveryPoint));
         if (count == 0) return null;
-        var (segments, dirtyFrom, below, truncations) =
-            (_segments[..count].ToImmutableArray(), DirtyFrom,
-                Compaction.TombstonesBelow(_passes, settings.TombstonesKeptMs, nowMs), _truncations);
+        var segments = _segments[..count].ToImmutableArray();
+        var dirtyFrom = DirtyFrom;
+        var below = Compaction.TombstonesBelow(_passes, settings.TombstonesKeptMs, nowMs);
+        var truncations = _truncations;
         var compaction = new LogCompaction(_disk, Folder, Settings, ReportUnreadable);
         return Task.Run(() =>
         {
             try
             {
-                return (CompactionResult?)new CompactionResult(compaction.Run(segments, dirtyFrom, below),
-                    segments[^1].NextOffset, truncations);
+                var compacted = compaction.Run(segments, dirtyFrom, below);
+                return (CompactionResult?)new CompactionResult(compacted, segments[^1].NextOffset, truncations);
             }
             catch (Exception e) when (
                 e is ObjectDisposedException or DirectoryNotFoundException or FileNotFoundException)
@@ -43,15 +44,15 @@ public sealed partial class PartitionLog
         });
     }
 
-    /// <summary>Replaces old segments with the compacted ones. Skips segments that were truncated or deleted during the
-    /// compaction. The change is on disk when this method returns.</summary>
+    /// <summary>Replaces old segments with the compacted ones. Skips segments that were deleted during the compaction,
+    /// and replaces nothing if the log was truncated. The new files are on disk when this method returns.</summary>
     /// <returns>The number of bytes by which the log became smaller.</returns>
     /// <exception cref="IOException">The compaction failed, and no truncation explains this.</exception>
     internal long Replace(CompactionResult result, long nowMs)
     {
         if (result.Fault is { } fault && result.Truncations == _truncations) throw fault;
         var before = Size;
-        ExpectLess(EndOffset);
+        LowerLedger(EndOffset);
         foreach (var compacted in result.Segments)
         {
             var at = _segments.IndexOf(compacted.Sources[0]);
@@ -66,8 +67,9 @@ public sealed partial class PartitionLog
 
     /// <summary>Replaces the files of old segments with a compacted file. After a crash at any moment, the broker can
     /// still open the log.</summary>
-    /// <remarks>First the old indexes are deleted. Then the new file replaces the first old log file. In the end the
-    /// other old log files are deleted. A start in between finds a complete log and rebuilds the indexes.</remarks>
+    /// <remarks>First the old indexes are deleted. Then the new file replaces the first old log file. Finally, the
+    /// other old log files are deleted. After a crash between these steps, the broker finds a complete log and rebuilds
+    /// the indexes.</remarks>
     [Rule("LOG-COMPACT-5")]
     private void Replace(int at, CompactedSegment compacted)
     {
@@ -84,9 +86,9 @@ public sealed partial class PartitionLog
         foreach (var source in compacted.Sources[1..])
             _disk.Delete(Segment.PathOf(Folder, source.BaseOffset, Segment.LogSuffix));
 
-        var segment = Segment.Create(_disk, Folder, first.BaseOffset, keep: true);
+        var segment = Segment.Create(_disk, Folder, first.BaseOffset, exists: true);
         foreach (var (lastOffset, maxTimestamp, position, size) in compacted.Batches)
-            segment.Count(lastOffset, maxTimestamp, position, size, Settings.IndexIntervalBytes);
+            segment.IndexBatch(lastOffset, maxTimestamp, position, size, Settings.IndexIntervalBytes);
         segment.Seal();
         _segments.RemoveRange(at, compacted.Sources.Length);
         _segments.Insert(at, segment);
@@ -103,5 +105,5 @@ public sealed record CompactionResult(ImmutableArray<CompactedSegment> Segments,
     IOException? Fault = null)
 {
     /// <summary>Whether the compaction failed only because the disk had no room for the new files.</summary>
-    public bool NeedsRoom => Fault is DiskException { IsFull: true };
+    public bool IsDiskFull => Fault is DiskException { IsFull: true };
 }

@@ -7,14 +7,14 @@ namespace Reference.Broker.Storage;
 public sealed partial class PartitionLog
 {
     /// <summary>Opens the partition log in a folder. If the folder contains no log, creates a new log.</summary>
-    /// <param name="stoppedInOrder">Whether the broker shut down cleanly the last time. If not, this method verifies
+    /// <param name="stoppedCleanly">Whether the broker shut down cleanly the last time. If not, this method verifies
     /// all records at or after <paramref name="recoveryPoint"/>, and cuts off a torn tail.</param>
     /// <param name="recoveryPoint">The offset up to which the log is known to be on disk.</param>
     /// <param name="startOffset">The first offset that can be read, if it lies after the log's first record.</param>
     /// <param name="lostPower">Whether the machine may have lost unflushed writes since the log was last open.</param>
     /// <exception cref="CorruptFileException">A file has a fault that no interrupted write explains.</exception>
     [Rule("LOG-RECOVER-3")]
-    public static PartitionLog Open(IDisk disk, IClock clock, string folder, LogSettings settings, bool stoppedInOrder,
+    public static PartitionLog Open(IDisk disk, IClock clock, string folder, LogSettings settings, bool stoppedCleanly,
         long recoveryPoint, long startOffset, ILogger log, bool lostPower = false)
     {
         disk.CreateFolder(folder);
@@ -22,19 +22,19 @@ public sealed partial class PartitionLog
         var epochs = LeaderEpochFile.Open(disk, folder);
         var segments = bases.Select(baseOffset => Segment.Open(disk, folder, baseOffset)).ToList();
         var found = new List<(int Epoch, long StartOffset)>();
-        var isCut = false;
+        var hasLostData = false;
         for (var i = 0; i < segments.Count; i++)
         {
-            var isDurable = stoppedInOrder || (i + 1 < segments.Count && segments[i + 1].BaseOffset <= recoveryPoint);
-            isCut |= isDurable && !(epochs.Entries.IsEmpty && segments[i].Log.Length > 0)
-                ? SegmentRecovery.Trust(segments[i], settings, log)
-                : SegmentRecovery.Rebuild(segments[i], settings, isDurable ? long.MaxValue
-                    : recoveryPoint, segments.Skip(i + 1).All(later => later.Log.Length == 0), Find, log);
+            var isDurable = stoppedCleanly || (i + 1 < segments.Count && segments[i + 1].BaseOffset <= recoveryPoint);
+            hasLostData |= isDurable && !(epochs.Entries.IsEmpty && segments[i].Log.Length > 0)
+                ? SegmentRecovery.CheckDurable(segments[i], settings, log)
+                : SegmentRecovery.Rebuild(segments[i], settings, isDurable ? long.MaxValue : recoveryPoint,
+                    segments.Skip(i + 1).All(later => later.Log.Length == 0), CollectEpoch, log);
         }
         for (var i = 1; i < segments.Count;)
         {
-            if (segments[i].BaseOffset >= segments[i - 1].NextOffset
-                || segments[i].NextOffset > segments[i - 1].NextOffset) i++;
+            var previousEnd = segments[i - 1].NextOffset;
+            if (segments[i].BaseOffset >= previousEnd || segments[i].NextOffset > previousEnd) i++;
             else
             {
                 segments[i].Delete();       // A compaction has already copied this segment into the previous one.
@@ -48,15 +48,18 @@ public sealed partial class PartitionLog
             segments.RemoveAt(segments.Count - 1);
         }
         if (segments.Count == 0) segments.Add(Segment.Create(disk, folder, startOffset));
-        isCut |= lostPower && HasHole(segments, recoveryPoint);
+        hasLostData |= lostPower && HasHole(segments, recoveryPoint);
 
-        var opened = new PartitionLog(disk, clock, folder, settings, segments, epochs, startOffset,
-            stoppedInOrder ? long.MaxValue : recoveryPoint, log) { IsCut = isCut };
+        var flushedUpTo = stoppedCleanly ? long.MaxValue : recoveryPoint;
+        var opened = new PartitionLog(disk, clock, folder, settings, segments, epochs, startOffset, flushedUpTo, log)
+        {
+            HasLostData = hasLostData,
+        };
         foreach (var (epoch, offset) in found)
             if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Assign(epoch, offset);
         return opened;
 
-        void Find(int epoch, long baseOffset)
+        void CollectEpoch(int epoch, long baseOffset)
         {
             if (epoch > (found.Count == 0 ? -1 : found[^1].Epoch)) found.Add((epoch, baseOffset));
         }
@@ -74,16 +77,18 @@ public sealed partial class PartitionLog
         var names = disk.List(folder);
         foreach (var name in names.Where(name => name.EndsWith(Segment.LogSuffix, StringComparison.Ordinal)))
         {
-            if (long.TryParse(name.AsSpan(0, name.Length - Segment.LogSuffix.Length), NumberStyles.None,
-                CultureInfo.InvariantCulture, out var baseOffset)) bases.Add(baseOffset);
+            var digits = name.AsSpan(0, name.Length - Segment.LogSuffix.Length);
+            if (long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var baseOffset))
+                bases.Add(baseOffset);
         }
         foreach (var name in names.Where(IsLeftOver)) disk.Delete($"{folder}/{name}");
         bases.Sort();
         return bases;
 
         bool IsLeftOver(string name) =>
-            name.EndsWith(".deleted", StringComparison.Ordinal) || name.EndsWith(".tmp", StringComparison.Ordinal)
-                || name.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal)
+            name.EndsWith(".deleted", StringComparison.Ordinal)
+            || name.EndsWith(".tmp", StringComparison.Ordinal)
+            || name.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal)
             || (name.EndsWith("index", StringComparison.Ordinal)
                 && !names.Contains(name[..name.IndexOf('.', StringComparison.Ordinal)] + Segment.LogSuffix));
     }

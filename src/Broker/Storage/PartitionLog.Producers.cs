@@ -8,7 +8,7 @@ public sealed partial class PartitionLog
     /// log.</summary>
     /// <exception cref="CorruptFileException">A batch in the log can't be read.</exception>
     [Rule("REPL-IDEM-6")]
-    public IEnumerable<ProducerBatch> NumberedBatches()
+    public IEnumerable<ProducerBatch> IdempotentBatches()
     {
         foreach (var segment in _segments)
         {

@@ -7,7 +7,7 @@ public sealed partial class PartitionLog
 {
     /// <summary>Finds the first record at or after the given time. Returns null if there is no such record, or if its
     /// offset isn't below the given limit.</summary>
-    public (long Offset, long Timestamp)? FirstAt(long timestamp, long below)
+    public (long Offset, long Timestamp)? FindByTimestamp(long timestamp, long below)
     {
         foreach (var segment in _segments)
         {
@@ -17,14 +17,14 @@ public sealed partial class PartitionLog
             while (scanner.MoveNext(verify: false))
             {
                 if (scanner.LastOffset < from || scanner.MaxTimestamp < timestamp) continue;
-                if (FirstIn(segment, scanner.Position, scanner.Size, timestamp) is { } found)
+                if (FindInBatch(segment, scanner.Position, scanner.Size, timestamp) is { } found)
                     return found.Offset < below ? found : null;
             }
         }
         return null;
     }
 
-    private (long Offset, long Timestamp)? FirstIn(Segment segment, int position, int size, long timestamp)
+    private (long Offset, long Timestamp)? FindInBatch(Segment segment, int position, int size, long timestamp)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(size);
         var baseOffset = -1L;
@@ -34,7 +34,7 @@ public sealed partial class PartitionLog
             if (BatchFraming.Check(bytes.Span) != BatchFault.None)
                 throw SegmentRecovery.Corrupt(segment, position, "the batch has a wrong checksum");
             baseOffset = new RecordBatch(bytes.Span).BaseOffset;
-            using var record = new RecordScanner(bytes, BatchCheck.ExpansionLimit(Settings));
+            using var record = new RecordScanner(bytes, BatchCheck.DecompressionLimit(Settings));
             while (record.MoveNext())
             {
                 var offset = baseOffset + record.OffsetDelta;

@@ -59,8 +59,9 @@ public sealed partial class PartitionLog : IDisposable
 
     public int SegmentCount => _segments.Count;
 
-    /// <summary>Whether a log file has lost its last bytes for some reason other than an interrupted write.</summary>
-    public bool IsCut { get; private init; }
+    /// <summary>Whether recovery found that a log file has lost its end, and no interrupted write explains the loss.
+    /// This includes a gap between two segments after a power failure.</summary>
+    public bool HasLostData { get; private init; }
 
     /// <summary>Removes incomplete batches from the ends of log files.</summary>
     /// <remarks>Until this method is called, each start of the broker finds the same damage.</remarks>
@@ -79,17 +80,17 @@ public sealed partial class PartitionLog : IDisposable
 
     private Segment Active => _segments[^1];
 
-    /// <summary>Writes the log's end offset to the file <c>log-ledger</c>. This must happen before the broker
-    /// acknowledges new records.</summary>
+    /// <summary>Writes the log's end offset, recovery point and segment count to the file <c>log-ledger</c>, unless the
+    /// log has lost records. The broker must call this method before it acknowledges new records.</summary>
     [Rule("LOG-LEDGER-1")]
-    public void Vouch()
+    public void UpdateLedger()
     {
         if (!IsIncomplete) Entry?.Set(EndOffset, RecoveryPoint, _segments.Count);
     }
 
-    /// <summary>Lowers the end offset that the file <c>log-ledger</c> stores for this log. Call this method before
-    /// deleting records, or the broker will report them as lost after a restart.</summary>
-    private void ExpectLess(long end)
+    /// <summary>Lowers the end offset and the segment count that the file <c>log-ledger</c> stores for this log. Call
+    /// this method before deleting records or segments, or a restart will report them as lost.</summary>
+    private void LowerLedger(long end)
     {
         if (!IsIncomplete) Entry?.Lower(end);
     }
@@ -103,28 +104,29 @@ public sealed partial class PartitionLog : IDisposable
         if (first.BaseOffset < EndOffset)
             throw new ArgumentException(
                 $"{Folder}: {first.ToString()} overlaps the log, which ends at offset {EndOffset}", nameof(batches));
-        if (MustRoll(first, batches.Length) && !GoesOn(first, batches.Length)) Roll(first.BaseOffset);
+        if (MustRoll(first, batches.Length) && !MustDeferRoll(first, batches.Length)) Roll(first.BaseOffset);
         Active.Append(batches, Settings.IndexIntervalBytes);
     }
 
-    /// <summary>Reads complete batches, starting with the batch that contains the given offset.</summary>
+    /// <summary>Reads complete batches from one segment, starting with the first batch that ends at or after the given
+    /// offset.</summary>
     /// <param name="offset">An offset from <see cref="StartOffset"/> to <see cref="EndOffset"/>.</param>
     /// <param name="maxBytes">The maximal number of bytes to read.</param>
-    /// <param name="firstWhatever">Whether to read the first batch even if it is larger than
+    /// <param name="minOneBatch">Whether to read the first batch even if it is larger than
     /// <paramref name="maxBytes"/>.</param>
     /// <param name="below">Only records below this offset are returned. It is the high watermark for a consumer, or the
     /// end of the log for a follower.</param>
     /// <exception cref="CorruptFileException">A batch from before the broker's last start has a wrong
     /// checksum.</exception>
     [Rule("LOG-READ-1"), Rule("LOG-READ-2")]
-    public RecordSlice Read(long offset, int maxBytes, bool firstWhatever, long below)
+    public RecordSlice Read(long offset, int maxBytes, bool minOneBatch, long below)
     {
         if (offset >= Math.Min(below, EndOffset)) return RecordSlice.Empty;
         for (var at = IndexOf(offset); at < _segments.Count; at++)
         {
             var segment = _segments[at];
             if (!_cursors.TryFind(segment, offset, out var position)) position = PositionOf(segment, offset);
-            if (position < segment.Size) return Read(segment, position, maxBytes, firstWhatever, below);
+            if (position < segment.Size) return Read(segment, position, maxBytes, minOneBatch, below);
         }
         return RecordSlice.Empty;
     }
@@ -147,7 +149,7 @@ public sealed partial class PartitionLog : IDisposable
     {
         Epochs.TruncateFromEnd(offset);
         if (offset >= EndOffset) return;
-        ExpectLess(offset);
+        LowerLedger(offset);
         _truncations++;
         _passes = [];
         _cursors.Clear();
@@ -163,7 +165,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <remarks>The change is on disk when this method returns.</remarks>
     public void RestartAt(long offset)
     {
-        ExpectLess(0);      // A crash in this method can leave any number of the old segments, or none.
+        LowerLedger(0);      // A crash in this method can leave any number of the old segments, or none.
         _truncations++;
         _passes = [];
         _cursors.Clear();
@@ -178,7 +180,7 @@ public sealed partial class PartitionLog : IDisposable
     {
         if (offset <= StartOffset) return;
         StartOffset = Math.Min(offset, EndOffset);
-        ExpectLess(EndOffset);
+        LowerLedger(EndOffset);
         if (StartOffset == EndOffset && Active.Size > 0) Roll(EndOffset);
         while (_segments.Count > 1 && _segments[1].BaseOffset <= StartOffset)
         {
@@ -198,7 +200,7 @@ public sealed partial class PartitionLog : IDisposable
 
     /// <summary>Updates <see cref="RecoveryPoint"/> after a flush. Ignores the flush if the log was truncated after the
     /// flush began.</summary>
-    /// <returns>Whether the flush counts.</returns>
+    /// <returns>False if the flush was ignored.</returns>
     public bool MarkFlushed(FlushPoint point)
     {
         if (point.Truncations != _truncations) return false;
@@ -218,7 +220,7 @@ public sealed partial class PartitionLog : IDisposable
 
     /// <summary>Closes the log's files and renames the log's folder. Returns the folder's new name.</summary>
     /// <remarks><see cref="LogFolder"/> then deletes the folder.</remarks>
-    internal string SetAside(string to)
+    internal string CloseAndRename(string to)
     {
         Dispose();
         _disk.RenameFolder(Folder, to);
@@ -246,30 +248,30 @@ public sealed partial class PartitionLog : IDisposable
         }
     }
 
-    private RecordSlice Read(Segment segment, int position, int maxBytes, bool firstWhatever, long below)
+    private RecordSlice Read(Segment segment, int position, int maxBytes, bool minOneBatch, long below)
     {
         var length = Math.Min(Math.Max(maxBytes, 0), segment.Size - position);
-        if (firstWhatever) length = Math.Max(length, SizeAt(segment, position));
+        if (minOneBatch) length = Math.Max(length, SizeAt(segment, position));
         if (length < RecordBatch.HeaderSize) return RecordSlice.Empty;
         var buffer = ArrayPool<byte>.Shared.Rent(length);
-        var there = buffer.AsSpan(0, segment.Log.Read(position, buffer.AsSpan(0, length)));
+        var bytes = buffer.AsSpan(0, segment.Log.Read(position, buffer.AsSpan(0, length)));
         var whole = 0;
         long next = 0;
-        while (there.Length - whole >= RecordBatch.HeaderSize)
+        while (bytes.Length - whole >= RecordBatch.HeaderSize)
         {
-            var batch = new RecordBatch(there[whole..]);
+            var batch = new RecordBatch(bytes[whole..]);
             if (batch.NextOffset > below) break;
-            if (position + whole < segment.Inherited)
+            if (position + whole < segment.SizeAtOpen)
             {
                 var size = (long)RecordBatch.LengthEnd + Math.Max(batch.Size - RecordBatch.LengthEnd, 0);
-                if (size > there.Length - whole && position + whole + size <= segment.Size) break;
-                if (BatchFraming.Check(there[whole..]) != BatchFault.None)
+                if (size > bytes.Length - whole && position + whole + size <= segment.Size) break;
+                if (BatchFraming.Check(bytes[whole..]) != BatchFault.None)
                 {
                     ArrayPool<byte>.Shared.Return(buffer);
                     throw SegmentRecovery.Corrupt(segment, position + whole, "the batch has a wrong checksum");
                 }
             }
-            if (batch.Size > there.Length - whole) break;
+            if (batch.Size > bytes.Length - whole) break;
             whole += batch.Size;
             next = batch.NextOffset;
         }
@@ -288,8 +290,8 @@ public sealed partial class PartitionLog : IDisposable
     {
         using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(offset));
         while (scanner.MoveNext(verify: false)) if (scanner.LastOffset >= offset) return scanner.Position;
-        return scanner.Fault is { } fault ? throw SegmentRecovery.Corrupt(segment, scanner.Position, fault)
-            : segment.Size;
+        if (scanner.Fault is { } fault) throw SegmentRecovery.Corrupt(segment, scanner.Position, fault);
+        return segment.Size;
     }
 
     private static int SizeAt(Segment segment, int position)
@@ -297,7 +299,8 @@ public sealed partial class PartitionLog : IDisposable
         Span<byte> header = stackalloc byte[RecordBatch.LengthEnd];
         segment.Log.Read(position, header);
         var size = new RecordBatch(header).Size;
-        return size >= RecordBatch.HeaderSize && size <= segment.Size - position ? size
+        return size >= RecordBatch.HeaderSize && size <= segment.Size - position
+            ? size
             : throw SegmentRecovery.Corrupt(segment, position, $"the batch can't have a size of {size} bytes");
     }
 
@@ -314,15 +317,16 @@ public sealed partial class PartitionLog : IDisposable
         if (Active.Size == 0) return false;
         if (bytes > Settings.SegmentBytes - Active.Size) return true;
         if (first.LastOffset + int.MaxValue / 2 - Active.BaseOffset > int.MaxValue) return true;
-        var waited = Active.FirstTimestamp >= 0 && first.MaxTimestamp >= 0 ? first.MaxTimestamp - Active.FirstTimestamp
+        var waited = Active.FirstTimestamp >= 0 && first.MaxTimestamp >= 0
+            ? first.MaxTimestamp - Active.FirstTimestamp
             : _clock.WallMs - _activeSinceMs;
         return waited > Settings.SegmentMs;
     }
 
-    /// <summary>Returns whether the last segment must continue to grow although it is full. This is necessary if too
-    /// few file descriptors are left for a new segment.</summary>
+    /// <summary>Returns whether the last segment must keep growing, because too few file descriptors are left for a new
+    /// segment. Returns false if the segment's 32-bit positions or offsets could overflow.</summary>
     [Rule("LIMIT-ACCEPT-3")]
-    private bool GoesOn(RecordBatch first, int bytes)
+    private bool MustDeferRoll(RecordBatch first, int bytes)
     {
         var fits = Active.Size <= int.MaxValue - bytes && first.LastOffset - Active.BaseOffset <= int.MaxValue / 2;
         return fits && !_disk.HasRoomForFiles;

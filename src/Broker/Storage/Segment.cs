@@ -36,7 +36,7 @@ public sealed class Segment : IDisposable
 
     /// <summary>The number of bytes that were already in the log file when the broker started. The broker verifies the
     /// checksums of these bytes when it reads them.</summary>
-    public int Inherited { get; private set; }
+    public int SizeAtOpen { get; private set; }
 
     /// <summary>The largest timestamp of the segment's records, or −1 if no record has a timestamp.</summary>
     public long MaxTimestamp { get; private set; } = -1;
@@ -58,15 +58,15 @@ public sealed class Segment : IDisposable
     /// <summary>The full path of the log file, for log lines and error messages.</summary>
     public string FullPath => Path.Combine(_disk.Root, Log.Path);
 
-    /// <summary>Creates an empty log segment, or opens the segment's existing file if <c>keep</c> is true.</summary>
-    /// <remarks>If <paramref name="keep"/> is true, the log file must exist, and the caller must then call
-    /// <see cref="Count"/> for each batch in it.</remarks>
-    public static Segment Create(IDisk disk, string folder, long baseOffset, bool keep = false)
+    /// <summary>Creates an empty log segment, or opens the segment's existing file if <c>exists</c> is true.</summary>
+    /// <remarks>If <paramref name="exists"/> is true, the log file must exist, and the caller must then call
+    /// <see cref="IndexBatch"/> for each batch in it.</remarks>
+    public static Segment Create(IDisk disk, string folder, long baseOffset, bool exists = false)
     {
-        var segment = new Segment(disk, folder, baseOffset, create: !keep);
-        if (!keep) segment.Log.SetLength(0);
-        segment.OffsetIndex.Keep(0);
-        segment.TimeIndex.Keep(0);
+        var segment = new Segment(disk, folder, baseOffset, create: !exists);
+        if (!exists) segment.Log.SetLength(0);
+        segment.OffsetIndex.KeepFirst(0);
+        segment.TimeIndex.KeepFirst(0);
         return segment;
     }
 
@@ -75,7 +75,7 @@ public sealed class Segment : IDisposable
     public static Segment Open(IDisk disk, string folder, long baseOffset)
     {
         var segment = new Segment(disk, folder, baseOffset, create: false);
-        segment.Inherited = checked((int)segment.Log.Length);
+        segment.SizeAtOpen = checked((int)segment.Log.Length);
         return segment;
     }
 
@@ -90,14 +90,14 @@ public sealed class Segment : IDisposable
         {
             var batch = new RecordBatch(batches);
             var size = batch.Size;
-            Count(batch.LastOffset, batch.MaxTimestamp, Size, size, indexInterval);
+            IndexBatch(batch.LastOffset, batch.MaxTimestamp, Size, size, indexInterval);
             batches = batches[size..];
         }
     }
 
     /// <summary>Updates the segment's end offset, timestamps and indexes after a batch has been written to the
     /// segment's file.</summary>
-    public void Count(long lastOffset, long maxTimestamp, int position, int size, int indexInterval)
+    public void IndexBatch(long lastOffset, long maxTimestamp, int position, int size, int indexInterval)
     {
         if (position == 0) FirstTimestamp = maxTimestamp;
         if (maxTimestamp > MaxTimestamp) (MaxTimestamp, _maxTimestampOffset) = (maxTimestamp, lastOffset);
@@ -114,33 +114,33 @@ public sealed class Segment : IDisposable
 
     /// <summary>Restores the segment's size and end offset after a restart. Recovery calls this method instead of
     /// scanning the whole segment if the indexes are undamaged.</summary>
-    public void Resume(int size, long nextOffset, long firstTimestamp)
+    public void Restore(int size, long nextOffset, long firstTimestamp)
     {
         (Size, NextOffset, FirstTimestamp) = (size, nextOffset, firstTimestamp);
         (MaxTimestamp, _maxTimestampOffset) = TimeIndex.Last;
     }
 
     /// <summary>Updates the segment's largest timestamp if the given timestamp is larger.</summary>
-    public void Note(long maxTimestamp, long lastOffset)
+    public void RaiseMaxTimestamp(long maxTimestamp, long lastOffset)
     {
         if (maxTimestamp > MaxTimestamp) (MaxTimestamp, _maxTimestampOffset) = (maxTimestamp, lastOffset);
     }
 
     /// <summary>Clears the indexes and all counters of the segment, so that recovery can read the whole log file
     /// again.</summary>
-    public void Forget()
+    public void Reset()
     {
         (Size, NextOffset, MaxTimestamp, FirstTimestamp, _maxTimestampOffset, _sinceIndexed) =
             (0, BaseOffset, -1, -1, BaseOffset, 0);
-        OffsetIndex.Keep(0);
-        TimeIndex.Keep(0);
+        OffsetIndex.KeepFirst(0);
+        TimeIndex.KeepFirst(0);
     }
 
     /// <summary>Removes incomplete data after the last complete batch of the log file.</summary>
     public void CutTail()
     {
         Log.SetLength(Size);
-        Inherited = Math.Min(Inherited, Size);
+        SizeAtOpen = Math.Min(SizeAtOpen, Size);
     }
 
     /// <summary>Removes all batches that contain the given offset or later offsets.</summary>
@@ -161,7 +161,7 @@ public sealed class Segment : IDisposable
                 break;
             }
             next = scanner.LastOffset + 1;
-            Note(scanner.MaxTimestamp, scanner.LastOffset);
+            RaiseMaxTimestamp(scanner.MaxTimestamp, scanner.LastOffset);
         }
         (Size, NextOffset) = (scanner.Position, next);
         if (Size == 0) FirstTimestamp = -1;

@@ -29,9 +29,10 @@ public sealed class OffsetIndex(IFile file, long baseOffset) : SegmentIndex(file
     }
 
     /// <summary>Removes all index entries at or after the given offset.</summary>
-    public void Truncate(long offset) => Keep(LastNotAbove(offset - 1 - baseOffset) + 1);
+    public void Truncate(long offset) => KeepFirst(LastNotAbove(offset - 1 - baseOffset) + 1);
 
-    /// <summary>Returns whether the index matches a log file of the given size. If not, the index is damaged.</summary>
+    /// <summary>Returns whether the last index entry is plausible for a log file of the given size. If not, the index
+    /// is damaged.</summary>
     public bool Fits(long logSize)
     {
         if (Count == 0) return true;
@@ -76,15 +77,15 @@ public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, 
     {
         var keep = Count;
         while (keep > 0 && At(keep - 1).Offset >= offset) keep--;
-        Keep(keep);
+        KeepFirst(keep);
     }
 
     private (long Timestamp, long Offset) At(int index)
     {
         Span<byte> entry = stackalloc byte[12];
         Read(index, entry);
-        return (BinaryPrimitives.ReadInt64BigEndian(entry), baseOffset
-            + BinaryPrimitives.ReadInt32BigEndian(entry[8..]));
+        var timestamp = BinaryPrimitives.ReadInt64BigEndian(entry);
+        return (timestamp, baseOffset + BinaryPrimitives.ReadInt32BigEndian(entry[8..]));
     }
 
     private protected override long KeyOf(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadInt64BigEndian(entry);
@@ -97,12 +98,12 @@ public abstract class SegmentIndex(IFile file, int entrySize) : IDisposable
     public int Count { get; private set; } = (int)(file.Length / entrySize);
 
     /// <summary>Whether the index file contains only complete entries.</summary>
-    public bool IsWhole => file.Length == (long)Count * entrySize;
+    public bool HasWholeEntries => file.Length == (long)Count * entrySize;
 
     /// <summary>Keeps the given number of entries, and removes all later entries.</summary>
-    public void Keep(int count)
+    public void KeepFirst(int count)
     {
-        if (count == Count && IsWhole) return;
+        if (count == Count && HasWholeEntries) return;
         file.SetLength((long)count * entrySize);
         Count = count;
     }

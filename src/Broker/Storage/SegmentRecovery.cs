@@ -14,23 +14,25 @@ public static class SegmentRecovery
     /// verifies only the last batches.</summary>
     /// <returns>Whether the segment has lost records, because its file ends inside a batch.</returns>
     /// <exception cref="CorruptFileException">The segment has damage other than a missing end.</exception>
-    public static bool Trust(Segment segment, LogSettings settings, ILogger log)
+    public static bool CheckDurable(Segment segment, LogSettings settings, ILogger log)
     {
         var length = segment.Log.Length;
-        if (!segment.OffsetIndex.IsWhole || !segment.TimeIndex.IsWhole || !segment.OffsetIndex.Fits(length)
+        if (!segment.OffsetIndex.HasWholeEntries
+            || !segment.TimeIndex.HasWholeEntries
+            || !segment.OffsetIndex.Fits(length)
             || (length > settings.IndexIntervalBytes && segment.TimeIndex.Count == 0))
         {
-            using var whole = Scanned(segment, settings, (_, _) => { });
-            return whole.Fault is not null && Cut(segment, whole, log);
+            using var whole = Reindex(segment, settings, (_, _) => { });
+            return whole.Fault is not null && ReportMissingEnd(segment, whole, log);
         }
 
         using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(long.MaxValue));
-        long next = segment.BaseOffset, youngest = -1;
+        long next = segment.BaseOffset, latest = -1;
         while (scanner.MoveNext(verify: true))
-            (next, youngest) = (scanner.LastOffset + 1, Math.Max(youngest, scanner.MaxTimestamp));
-        segment.Resume(scanner.Position, next, FirstTimestamp(segment));
-        segment.Note(youngest, next - 1);
-        return scanner.Fault is not null && Cut(segment, scanner, log);
+            (next, latest) = (scanner.LastOffset + 1, Math.Max(latest, scanner.MaxTimestamp));
+        segment.Restore(scanner.Position, next, FirstTimestamp(segment));
+        segment.RaiseMaxTimestamp(latest, next - 1);
+        return scanner.Fault is not null && ReportMissingEnd(segment, scanner, log);
     }
 
     /// <summary>Checks all batches of a segment that is possibly incomplete. Rebuilds the indexes, and removes an
@@ -39,16 +41,16 @@ public static class SegmentRecovery
     /// <param name="isLast">Whether all later segments are empty.</param>
     /// <returns>Whether the segment has lost records, because its file ends inside a batch and no interrupted write
     /// explains this.</returns>
-    /// <exception cref="CorruptFileException">The segment has damage below the recovery point, or before a whole batch.
-    /// An interrupted write can't explain this.</exception>
+    /// <exception cref="CorruptFileException">The segment has damage that is neither a torn tail nor a missing end of
+    /// the file.</exception>
     [Rule("LOG-RECOVER-1"), Rule("LOG-RECOVER-2")]
     public static bool Rebuild(Segment segment, LogSettings settings, long recoveryPoint, bool isLast,
         Action<int, long> onBatch, ILogger log)
     {
-        using var scanner = Scanned(segment, settings, onBatch);
+        using var scanner = Reindex(segment, settings, onBatch);
         if (scanner.Fault is not { } fault) return false;
-        if (segment.NextOffset < recoveryPoint || !isLast) return Cut(segment, scanner, log);
-        if (scanner.AnyAfter(segment.NextOffset)) throw Corrupt(segment, scanner.Position, fault);
+        if (segment.NextOffset < recoveryPoint || !isLast) return ReportMissingEnd(segment, scanner, log);
+        if (scanner.HasLaterBatch(segment.NextOffset)) throw Corrupt(segment, scanner.Position, fault);
 
         log.LogWarning("{File}: torn tail at {Offset} ({Fault}). Cut off {Bytes} bytes, which an interrupted write "
             + "had left. The log now ends at offset {EndOffset}",
@@ -61,10 +63,10 @@ public static class SegmentRecovery
     /// other damage, it throws an exception, which stops the broker.</summary>
     /// <remarks>The file stays unchanged until the file <c>log-ledger</c> records the loss.</remarks>
     [Rule("LOG-LEDGER-2")]
-    private static bool Cut(Segment segment, BatchScanner scanner, ILogger log)
+    private static bool ReportMissingEnd(Segment segment, BatchScanner scanner, ILogger log)
     {
         var (fault, position) = (scanner.Fault!, scanner.Position);
-        if (!scanner.IsCutShort || scanner.AnyAfter(segment.NextOffset)) throw Corrupt(segment, position, fault);
+        if (!scanner.IsCutShort || scanner.HasLaterBatch(segment.NextOffset)) throw Corrupt(segment, position, fault);
         log.LogError("{File}: the end of the file is missing ({Fault} at byte {Position}). No interrupted write "
             + "explains this. The segment now ends at offset {EndOffset}",
             segment.FullPath, fault, position, segment.NextOffset);
@@ -75,9 +77,9 @@ public static class SegmentRecovery
     public static CorruptFileException Corrupt(Segment segment, long position, string what) =>
         new(segment.FullPath, position, what, Remedy);
 
-    private static BatchScanner Scanned(Segment segment, LogSettings settings, Action<int, long> onBatch)
+    private static BatchScanner Reindex(Segment segment, LogSettings settings, Action<int, long> onBatch)
     {
-        segment.Forget();
+        segment.Reset();
         var scanner = new BatchScanner(segment, 0);
         while (scanner.MoveNext(verify: true))
         {
@@ -85,7 +87,7 @@ public static class SegmentRecovery
                 throw Corrupt(segment, scanner.Position,
                     $"offset {scanner.BaseOffset} again, after offset {segment.NextOffset - 1}");
             onBatch(scanner.LeaderEpoch, scanner.BaseOffset);
-            segment.Count(scanner.LastOffset, scanner.MaxTimestamp, scanner.Position, scanner.Size,
+            segment.IndexBatch(scanner.LastOffset, scanner.MaxTimestamp, scanner.Position, scanner.Size,
                 settings.IndexIntervalBytes);
         }
         return scanner;

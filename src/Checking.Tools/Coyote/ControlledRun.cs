@@ -32,8 +32,8 @@ internal sealed class ControlledRun<TWorld>(TWorld start, ICoyoteRuntime runtime
         return true;
     }
 
-    private Move Pick() => SimulatedRuns.Total(_possible, _weights) is > 0 and var total
-        ? SimulatedRuns.At(_possible, _weights, runtime.RandomInteger(total))
+    private Move Pick() => SimulatedRuns.TotalWeight(_possible, _weights) is > 0 and var total
+        ? SimulatedRuns.MoveAt(_possible, _weights, runtime.RandomInteger(total))
         : _possible[runtime.RandomInteger(_possible.Count)];
 
     private void Take(Move move)

@@ -33,8 +33,9 @@ public static class CoyoteRuns
 
     /// <summary>Lets Microsoft Coyote look for bugs in a simulation. All simulated servers share one thread, which is
     /// ten times as fast as a thread for each server.</summary>
-    public static TestReport ExploreDraws<TWorld>(Func<TWorld> make, Configuration configuration, int stepsPerRun = 250,
-        Action<TWorld>? atEnd = null, bool canary = false) where TWorld : class, IWorld<TWorld> =>
+    public static TestReport ExploreInOneTask<TWorld>(Func<TWorld> make, Configuration configuration,
+        int stepsPerRun = 250, Action<TWorld>? atEnd = null, bool canary = false)
+        where TWorld : class, IWorld<TWorld> =>
         Test(configuration, runtime =>
         {
             var run = new ControlledRun<TWorld>(make(), runtime, canary);
@@ -43,7 +44,8 @@ public static class CoyoteRuns
             atEnd?.Invoke(run.World);
         });
 
-    /// <summary>Repeats a saved run with Microsoft Coyote. The run must break the same invariant again.</summary>
+    /// <summary>Repeats a saved run under Microsoft Coyote. If the run breaks an invariant, Coyote reports a
+    /// bug.</summary>
     public static TestReport Replay<TWorld>(Func<TWorld> make, Finding finding, int nodes)
         where TWorld : class, IWorld<TWorld> =>
         Test(Configuration.Create().WithTestingIterations(1), _ =>
@@ -79,8 +81,8 @@ public static class CoyoteRuns
 
     /// <summary>Runs one task for each server, and waits until all tasks have ended. Microsoft Coyote decides which
     /// task runs next.</summary>
-    /// <remarks>Coyote normally rewrites an assembly to replace <c>Task.Run</c> by its own tasks. This method uses
-    /// these tasks directly, so this assembly needn't be rewritten.</remarks>
+    /// <remarks>This method calls Coyote's replacement for <c>Task.Run</c> directly, so Coyote doesn't have to rewrite
+    /// this assembly.</remarks>
     private static void RunOperations(int nodes, Action<int> body)
     {
         var operations = new Task[nodes];

@@ -2,7 +2,7 @@ using Microsoft.Coyote.SystematicTesting;
 
 namespace Reference.Checking.Tools.Coyote;
 
-/// <summary>Runs named worlds under Coyote.</summary>
+/// <summary>Runs a <see cref="Stage"/> under Microsoft Coyote.</summary>
 public static class CoyoteStage
 {
     private const int StepsPerRun = 120;
@@ -24,6 +24,6 @@ public static class CoyoteStage
     private sealed class Exploring(uint schedules, uint seed) : IStageVisitor<TestReport>
     {
         public TestReport Visit<TWorld>(Func<TWorld> make, int nodes) where TWorld : class, IWorld<TWorld> =>
-            CoyoteRuns.ExploreDraws(make, CoyoteStrategies.Of("random", schedules, seed), StepsPerRun);
+            CoyoteRuns.ExploreInOneTask(make, CoyoteStrategies.Of("random", schedules, seed), StepsPerRun);
     }
 }

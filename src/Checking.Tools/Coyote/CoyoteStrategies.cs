@@ -6,14 +6,14 @@ namespace Reference.Checking.Tools.Coyote;
 /// names.</summary>
 public static class CoyoteStrategies
 {
-    private const int PriorityChanges = 10, Delays = 10, SwitchIn = 3;
+    private const int PriorityChanges = 10, Delays = 10, CoinFlips = 3;
 
     public static ImmutableArray<string> Names { get; } =
         ["random", "probabilistic", "pct", "fair-pct", "delay", "fair-delay", "qlearning"];
 
     /// <summary>Returns whether the given scheduling strategy of Microsoft Coyote needs a separate task for each
     /// simulated server. All strategies except <c>random</c> do.</summary>
-    public static bool OrdersOperations(string name) => name != "random";
+    public static bool NeedsTasks(string name) => name != "random";
 
     public static Configuration Of(string name, uint iterations, uint seed)
     {
@@ -21,7 +21,7 @@ public static class CoyoteStrategies
         return name switch
         {
             "random" => configuration.WithRandomStrategy(),
-            "probabilistic" => configuration.WithProbabilisticStrategy(SwitchIn),
+            "probabilistic" => configuration.WithProbabilisticStrategy(CoinFlips),
             "pct" => configuration.WithPrioritizationStrategy(isFair: false, PriorityChanges),
             "fair-pct" => configuration.WithPrioritizationStrategy(isFair: true, PriorityChanges),
             "delay" => configuration.WithDelayBoundingStrategy(isFair: false, Delays),

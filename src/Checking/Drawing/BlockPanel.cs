@@ -5,14 +5,14 @@ namespace Reference.Checking.Drawing;
 internal sealed record MarkedBlock(Block Block, ImmutableArray<int> Facts, bool IsMissing = false);
 
 /// <summary>Draws the contents of a node's memory or disk as rows of small boxes.</summary>
-internal sealed class Shelf
+internal sealed class BlockPanel
 {
     private const int Padding = 10;
     private const int CaptionHeight = 20;
 
     private readonly List<Chip> _chips = [];
 
-    public Shelf(IEnumerable<MarkedBlock> blocks, int width)
+    public BlockPanel(IEnumerable<MarkedBlock> blocks, int width)
     {
         var (x, y) = (Padding, Padding + 3);
         foreach (var block in blocks)
@@ -24,7 +24,7 @@ internal sealed class Shelf
         }
     }
 
-    /// <summary>The total height of this part of the drawing in pixels, including its caption.</summary>
+    /// <summary>The height of all rows and the caption, in pixels.</summary>
     public int Height => Bottom + 5 + CaptionHeight;
 
     private int Bottom => _chips.Select(chip => chip.Y + chip.Height).DefaultIfEmpty().Max();
@@ -36,8 +36,10 @@ internal sealed class Shelf
         foreach (var chip in placed) chip.DrawFacts(canvas);
     }
 
-    private static string TextOf(MarkedBlock marked) => marked.IsMissing ? $"no {marked.Block.Text}"
-        : marked.Block.Kind == BlockKind.HighWatermark ? "" : marked.Block.Text;
+    private static string TextOf(MarkedBlock marked) =>
+        marked.IsMissing ? $"no {marked.Block.Text}"
+        : marked.Block.Kind == BlockKind.HighWatermark ? ""
+        : marked.Block.Text;
 
     private sealed record Chip(MarkedBlock Marked, Paragraph Label, int X = 0, int Y = 0)
     {

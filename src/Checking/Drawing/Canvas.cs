@@ -4,7 +4,7 @@ using System.Text;
 namespace Reference.Checking.Drawing;
 
 /// <summary>Collects the shapes of an SVG drawing. Later shapes cover earlier shapes.</summary>
-/// <remarks>Each parameter <c>look</c> lists CSS classes, which are defined in <see cref="Styles"/>.</remarks>
+/// <remarks>Each parameter <c>style</c> lists CSS classes, which are defined in <see cref="Styles"/>.</remarks>
 internal sealed class Canvas
 {
     private const string Styles = """
@@ -20,18 +20,18 @@ internal sealed class Canvas
 
     private readonly StringBuilder _shapes = new();
 
-    public void Box(int x, int y, int width, int height, string look = "", int corner = 5) =>
-        Shape("rect", look, $"rx='{corner}' width='{width}' height='{height}' x='{x}' y='{y}'");
+    public void Box(int x, int y, int width, int height, string style = "", int corner = 5) =>
+        Shape("rect", style, $"rx='{corner}' width='{width}' height='{height}' x='{x}' y='{y}'");
 
-    public void Circle(int x, int y, int radius, string look = "") =>
-        Shape("circle", look, $"r='{radius}' cx='{x}' cy='{y}'");
+    public void Circle(int x, int y, int radius, string style = "") =>
+        Shape("circle", style, $"r='{radius}' cx='{x}' cy='{y}'");
 
     /// <summary>Draws a path that begins at the given point and follows the given SVG path commands.</summary>
-    public void Path(int x, int y, FormattableString steps, string look = "") =>
-        Shape("path", look, $"d='M{x} {y}{FormattableString.Invariant(steps)}'");
+    public void Path(int x, int y, FormattableString steps, string style = "") =>
+        Shape("path", style, $"d='M{x} {y}{FormattableString.Invariant(steps)}'");
 
-    public void Cross(int x, int y, int radius, string look = "") => Path(x - radius, y - radius,
-        $"l{2 * radius} {2 * radius}m0 {-2 * radius}l{-2 * radius} {2 * radius}", $"pen {look}");
+    public void Cross(int x, int y, int radius, string style = "") => Path(x - radius, y - radius,
+        $"l{2 * radius} {2 * radius}m0 {-2 * radius}l{-2 * radius} {2 * radius}", $"pen {style}");
 
     /// <summary>Draws a number in a circle. Diagrams use these numbers to label the facts that explain an invariant
     /// violation.</summary>
@@ -42,14 +42,14 @@ internal sealed class Canvas
     }
 
     /// <summary>Writes one line of text, whose middle is at the height <paramref name="y"/>.</summary>
-    public void Text(int x, int y, string text, Font font, string look = "") => _shapes.Append(
-        $"<text{Class($"{font.Class} {look}")} x='{x}' y='{y + (font.Size + 1) / 3}'>{Escaped(text)}</text>\n");
+    public void Text(int x, int y, string text, Font font, string style = "") => _shapes.Append(
+        $"<text{Class($"{font.Class} {style}")} x='{x}' y='{y + (font.Size + 1) / 3}'>{Escaped(text)}</text>\n");
 
     /// <summary>Writes a paragraph, and returns the position of its lower edge.</summary>
-    public int Write(int x, int top, Paragraph text, string look = "")
+    public int Write(int x, int top, Paragraph text, string style = "")
     {
         foreach (var (i, line) in text.Lines.Index())
-            Text(x, top + i * text.Font.LineHeight + text.Font.LineHeight / 2, line, text.Font, look);
+            Text(x, top + i * text.Font.LineHeight + text.Font.LineHeight / 2, line, text.Font, style);
         return top + text.Height;
     }
 
@@ -66,10 +66,10 @@ internal sealed class Canvas
 
         """;
 
-    private void Shape(string name, string look, string attributes) =>
-        _shapes.Append($"<{name}{Class(look)} {attributes}/>\n");
+    private void Shape(string name, string style, string attributes) =>
+        _shapes.Append($"<{name}{Class(style)} {attributes}/>\n");
 
-    private static string Class(string look) => look is "" ? "" : $" class='{look.Trim()}'";
+    private static string Class(string style) => style is "" ? "" : $" class='{style.Trim()}'";
 
     private static string Escaped(string text) => WebUtility.HtmlEncode(text);
 }

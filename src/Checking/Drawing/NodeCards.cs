@@ -117,5 +117,5 @@ internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
     private bool HasDisk(int node) => moment.Path().All(step => step.Picture.Nodes[node - 1].Role != NodeRole.Client);
 
     private sealed record Card(NodePicture Node, int Number, Paragraph Name, Paragraph Status,
-        ImmutableArray<int> Facts, Shelf Memory, Shelf Disk, bool HasDisk);
+        ImmutableArray<int> Facts, BlockPanel Memory, BlockPanel Disk, bool HasDisk);
 }

@@ -20,7 +20,8 @@ public static class RunSvg
         y = new StepRows(canvas, columns).Draw(groups, y);
 
         var run = $"A run of {Words.Count(last.Number, "step")}.";
-        var description = last.Verdict is { } verdict ? $"{run} {verdict.First} {verdict.Second}"
+        var description = last.Verdict is { } verdict
+            ? $"{run} {verdict.First} {verdict.Second}"
             : $"The run ends with this step: {last.Sentence}";
         return canvas.ToSvg(columns.TotalWidth, y + Columns.Margin, last.Verdict?.Headline ?? run, description);
     }

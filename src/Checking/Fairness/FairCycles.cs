@@ -22,12 +22,17 @@ public static class FairCycles
         if (trap is null) return explored;
 
         var entry = trap.MinBy(s => s.Number)!;
-        var (initial, way) = entry.WayFromStart();
+        var (initial, prefix) = entry.PathFromStart();
         var cycle = CycleThrough(entry, trap);
-        var facts = cycle.Count == 0 ? "the run is at a dead end: only a fault could still happen"
+        var facts = cycle.Count == 0
+            ? "the run is at a dead end: only a fault could still happen"
             : $"the run can repeat its last {Words.Count(cycle.Count, "step")} forever";
-        var run = new Violation(initial, [.. way, .. cycle.Select(edge => edge.Move)],
-            new(property.Rule, property.Claim, facts)) { Kinds = model.Kinds, CycleLength = cycle.Count };
+        var broken = new Broken(property.Rule, property.Claim, facts);
+        var run = new Violation(initial, [.. prefix, .. cycle.Select(edge => edge.Move)], broken)
+        {
+            Kinds = model.Kinds,
+            CycleLength = cycle.Count,
+        };
         return explored with { Fixpoint = false, Stopped = null, Violation = run };
     }
 

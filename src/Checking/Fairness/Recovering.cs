@@ -31,12 +31,12 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
         Recovery is null ? world.Trail : ["THE RANDOM FAULTS STOP. Below, repeated events appear only once."];
 
     /// <inheritdoc/>
-    public ImmutableArray<string> Facts => (Recovery?.World ?? world) is INarrator<TWorld> teller ? teller.Facts : [];
+    public ImmutableArray<string> Facts =>
+        (Recovery?.World ?? world) is INarrator<TWorld> narrator ? narrator.Facts : [];
 
     private TWorld World => world;
 
-    /// <summary>The result of the recovery test, which stops all faults and waits for the system to recover. The value
-    /// is null unless the simulation's latest event ran this test.</summary>
+    /// <summary>The result of the recovery check, or null if the latest event wasn't "faults stop".</summary>
     private RecoveryRun<TWorld>? Recovery { get; init; }
 
     private bool HasRecovered { get; init; }
@@ -65,6 +65,7 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(Recovering<TWorld> before, Move move, int number) =>
-        Recovery is null ? RunEvent.OfStep(before.World, move, world, number)
-            : RunEvent.OfTrail(Trail, 1, number).Concat(Recovery.Tell(number));
+        Recovery is null
+            ? RunEvent.OfStep(before.World, move, world, number)
+            : RunEvent.OfTrail(Trail, 1, number).Concat(Recovery.Describe(number));
 }

@@ -8,10 +8,10 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
 {
     private const int ShortestTimerRounds = 3, TimerSpeeds = 3;
 
-    private readonly List<Func<int, IEnumerable<RunEvent>>> _story = [];
+    private readonly List<Func<int, IEnumerable<RunEvent>>> _events = [];
     private Draws _draws = new((ulong)variant);
-    private Broken? _late;
-    private int _round, _reached;
+    private Broken? _timedOut;
+    private int _round, _summarized;
 
     public TWorld World { get; private set; } = start;
 
@@ -19,7 +19,7 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
     public int Variant => variant;
 
     /// <summary>The invariant or the progress property that has failed, or null.</summary>
-    public Broken? Broken => World.Broken ?? _late;
+    public Broken? Broken => World.Broken ?? _timedOut;
 
     /// <summary>Returns whether a node's timers expire in the current time step. Depending on the node, timers expire
     /// every 3, 4 or 5 time steps.</summary>
@@ -37,16 +37,17 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
     /// that the remark is about.</summary>
     public void Note(int node, string text)
     {
-        if (Broken is null) _story.Add(number => RunEvent.OfTrail([text], node + 1, number));
+        if (Broken is null) _events.Add(number => RunEvent.OfTrail([text], node + 1, number));
     }
 
-    /// <summary>Carries out an event. Returns false if the event isn't possible.</summary>
+    /// <summary>Carries out an event. Returns false if the event isn't possible, or if the run has already
+    /// failed.</summary>
     public bool Do(Move move)
     {
         var before = World;
         if (Broken is not null || before.After(move) is not { } after) return false;
         World = after;
-        _story.Add(number => RunEvent.OfStep(before, move, after, number));
+        _events.Add(number => RunEvent.OfStep(before, move, after, number));
         return true;
     }
 
@@ -80,17 +81,21 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
     {
         for (var last = _round + rounds; Broken is null && !property.Holds(World); _round++)
         {
-            if (_round < last) round();
-            else _late = new(property.Rule, property.Claim, $"after {rounds} rounds without faults, {describe(World)}");
+            if (_round < last)
+            {
+                round();
+                continue;
+            }
+            _timedOut = new(property.Rule, property.Claim, $"after {rounds} rounds without faults, {describe(World)}");
         }
-        if (Broken is not null || _story.Count == _reached) return;
-        _story.RemoveRange(_reached, _story.Count - _reached);
+        if (Broken is not null || _events.Count == _summarized) return;
+        _events.RemoveRange(_summarized, _events.Count - _summarized);
         Note(0, $"… some steps later, {property.Rule} holds");
-        _reached = _story.Count;
+        _summarized = _events.Count;
     }
 
     /// <summary>Returns the events to show in a diagram of this run, without duplicates. Each completed stage of the
     /// recovery (a call to <c>Await</c>) is summarized in one line.</summary>
-    internal IEnumerable<RunEvent> Tell(int number) =>
-        _story.SelectMany(tell => tell(number)).DistinctBy(e => $"{e.From} {e.Node} {e.Text}");
+    internal IEnumerable<RunEvent> Describe(int number) =>
+        _events.SelectMany(describe => describe(number)).DistinctBy(e => $"{e.From} {e.Node} {e.Text}");
 }

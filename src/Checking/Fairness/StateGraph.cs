@@ -24,7 +24,7 @@ internal sealed class Vertex(int number)
     public bool Allows(Move move) => Edges.Exists(edge => edge.Move == move);
 
     /// <summary>Returns a shortest run that leads to this state.</summary>
-    public (int Initial, IEnumerable<Move> Moves) WayFromStart()
+    public (int Initial, IEnumerable<Move> Moves) PathFromStart()
     {
         var (moves, at) = (new Stack<Move>(), this);
         for (; at.Origin is var (from, move); at = from) moves.Push(move);
@@ -44,8 +44,8 @@ internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<
 
     internal sealed record Visit(TState State, ulong Fingerprint);
 
-    /// <summary>The states in which the liveness goal hasn't been reached. States with unexplored transitions are left
-    /// out, because those transitions might lead to the goal.</summary>
+    /// <summary>The states in which the progress property is false. States with unexplored transitions are left out,
+    /// because those transitions might make the property true.</summary>
     public List<Vertex> Waiting { get; } = [];
 
     public IReadOnlyList<string> Kinds => model.Kinds;

@@ -84,7 +84,8 @@ internal sealed class Network<TState, TMessage>
     }
 
     private Broken? Judge() => _protocol.Invariants.FirstOrDefault(invariant => !invariant.Holds(_nodes)) is { } broken
-        ? new(broken.Rule, broken.Claim, string.Join("; ", Facts)) : null;
+        ? new(broken.Rule, broken.Claim, string.Join("; ", Facts))
+        : null;
 
     private int NumberOf(object value) =>
         _numbers.TryGetValue(value, out var number) ? number : _numbers[value] = _numbers.Count;

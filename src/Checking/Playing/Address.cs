@@ -8,9 +8,9 @@ namespace Reference.Checking.Playing;
 /// <param name="Off">The ids of the bugs that are injected into the simulation, separated by commas.</param>
 /// <param name="Moves">The events of the run, in the notation of <see cref="MoveText"/>.</param>
 /// <param name="Step">The step that the user has selected, or null for the last step.</param>
-/// <param name="Check">A checksum of two characters for each step, or an empty string. The checksums reveal whether a
-/// later version of the code behaves differently.</param>
-public sealed record Address(string World, string Off, string Moves, int? Step = null, string Check = "")
+/// <param name="Checksums">A checksum of two characters for each step, or an empty string. The checksums reveal whether
+/// a later version of the code behaves differently.</param>
+public sealed record Address(string World, string Off, string Moves, int? Step = null, string Checksums = "")
 {
     private const string Version = "1";
     private const string Digits = "0123456789abcdefghijklmnopqrstuv";
@@ -19,7 +19,8 @@ public sealed record Address(string World, string Off, string Moves, int? Step =
     public static Address Of(string world, string off, Moment last)
     {
         var steps = last.Path()[1..];
-        return new(world, off, MoveText.Write(steps.Select(s => s.Move)), null, string.Concat(steps.Select(CheckOf)));
+        var moves = MoveText.Write(steps.Select(s => s.Move));
+        return new(world, off, moves, null, string.Concat(steps.Select(ChecksumOf)));
     }
 
     /// <summary>Reads the parameters that follow the question mark in a web address.</summary>
@@ -52,8 +53,8 @@ public sealed record Address(string World, string Off, string Moves, int? Step =
         foreach (var move in MoveText.Read(Moves))
         {
             if (at.After(move) is not { } next) return (at, differsAt ?? at.Number + 1);
-            var expected = Check.Length >= 2 * next.Number ? Check.Substring(2 * at.Number, 2) : null;
-            if (expected is not null && expected != CheckOf(next)) differsAt ??= next.Number;
+            var expected = Checksums.Length >= 2 * next.Number ? Checksums.Substring(2 * at.Number, 2) : null;
+            if (expected is not null && expected != ChecksumOf(next)) differsAt ??= next.Number;
             at = next;
         }
         return (at, differsAt);
@@ -61,11 +62,11 @@ public sealed record Address(string World, string Off, string Moves, int? Step =
 
     /// <summary>Returns the part of the web address that begins with <c>#</c>.</summary>
     public override string ToString() => $"#play?v={Version}&world={World}&off={Off}&moves={Moves}"
-        + (Check is "" ? "" : $"&check={Check}") + (Step is null ? "" : $"&step={Step}");
+        + (Checksums is "" ? "" : $"&check={Checksums}") + (Step is null ? "" : $"&step={Step}");
 
     /// <summary>Returns a checksum of the nodes' roles, their logs and the messages in flight after a step. The
     /// checksum ignores descriptive texts, so saved links stay valid when these texts are reworded.</summary>
-    private static string CheckOf(Moment step)
+    private static string ChecksumOf(Moment step)
     {
         var hash = new Fingerprint(0);
         foreach (var node in step.Picture.Nodes)

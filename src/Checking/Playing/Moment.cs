@@ -70,15 +70,17 @@ public abstract class Moment
     /// <summary>Returns the complete state of the state machines as text.</summary>
     public abstract string Dump();
 
-    /// <summary>Continues the run with random events, and returns whether these events break an invariant.</summary>
+    /// <summary>Returns whether an invariant is broken, either in this state or in one random run that starts
+    /// here.</summary>
     public abstract bool BreaksInRandomRun(ulong seed, int steps);
 
     private protected abstract Moment? Take(Move move);
 
     private string Consequence(Choice cause)
     {
-        var notes = Events.Where(e => e is { From: 0, Brief: { } brief }
-            && !cause.Text.Contains(brief, StringComparison.Ordinal)).ToList();
+        var notes = Events
+            .Where(e => e is { From: 0, Brief: { } brief } && !cause.Text.Contains(brief, StringComparison.Ordinal))
+            .ToList();
         if ((notes.Find(e => e.Kind == RunEventKind.Difference) ?? notes.LastOrDefault()) is not { } note) return "";
         return $" {Words.Capital(Picture.Nodes[note.Node - 1].Name)} {note.Brief}.";
     }

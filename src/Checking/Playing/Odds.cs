@@ -8,7 +8,7 @@ namespace Reference.Checking.Playing;
 /// <param name="Points">For each sampled step, the number of random continuations that broke an invariant.</param>
 public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Points)
 {
-    private const int MostPoints = 24, StepsPerRun = 30;
+    private const int MaxPoints = 24, StepsPerRun = 30;
 
     public static readonly Odds Unknown = new(0, []);
 
@@ -16,7 +16,7 @@ public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Point
     /// from those steps. Yields a refined estimate after each round of simulations, and never ends.</summary>
     public static IEnumerable<Odds> Estimate(PlayedRun run)
     {
-        var points = Enumerable.Range(0, MostPoints + 1).Select(i => i * run.Climax / MostPoints).Distinct()
+        var points = Enumerable.Range(0, MaxPoints + 1).Select(i => i * run.DecisiveStep / MaxPoints).Distinct()
             .Select(step => (Step: step, Broken: 0)).ToArray();
         for (var runs = 1; ; runs++)
         {

@@ -14,10 +14,10 @@ public sealed class PlayedRun(Moment last)
         field ??= [.. Path.Where(step => step.Broken is not null).DistinctBy(step => step.Broken!.Invariant)];
 
     /// <summary>The steps in which an injected bug made a node deviate from the correct protocol.</summary>
-    public IReadOnlyList<Moment> Ignoring => field ??= [.. Path.Where(step => step.IgnoresRule)];
+    public IReadOnlyList<Moment> DeviatingSteps => field ??= [.. Path.Where(step => step.IgnoresRule)];
 
     /// <summary>The first step that breaks an invariant, or the last step if the run breaks none.</summary>
-    public int Climax => (Findings is [var first, ..] ? first : last).Number;
+    public int DecisiveStep => (Findings is [var first, ..] ? first : last).Number;
 
     /// <summary>Returns the latest invariant violation at or before the given step. If there is none yet, returns the
     /// run's first violation. Returns null if the run has no violations.</summary>
@@ -36,8 +36,8 @@ public sealed class PlayedRun(Moment last)
         return new(end);
     }
 
-    /// <summary>Returns a copy of this run in which the messages from node <c>from</c> to node <c>to</c> are delivered
-    /// last. Returns null if the messages can't be delayed, because all other possible events are faults.</summary>
+    /// <summary>Returns a copy of this run that postpones the messages between two nodes, in one direction, from the
+    /// given step on. Returns null if only faults could happen before these messages arrive.</summary>
     public PlayedRun? Delay(int step, int from, int to)
     {
         var (start, end) = (Path[step], Path[step]);

@@ -25,7 +25,8 @@ public sealed class Outcome
     public long Runs { get; internal set; }
 
     /// <summary>A sentence that describes the progress of the search to the user.</summary>
-    public string HowFar => Moves is { } moves ? $"Shortening a run of {Words.Count(moves.Length, "step")}."
+    public string ProgressText => Moves is { } moves
+        ? $"Shortening a run of {Words.Count(moves.Length, "step")}."
         : $"The search has visited {Words.Count(States, "state")}, to a depth of {Words.Count(Depth, "step")}"
             + (Runs == 0 ? "." : $", and has tried {Words.Count(Runs, "random run")}.");
 }
@@ -40,13 +41,12 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
 {
     private const int ReportEveryMs = 200, StatesBeforeRandomRuns = 300, LongestForPairs = 20;
 
-    /// <summary>An exhaustive search stops when the process uses more than <c>MostBytes</c> of memory. The limit
-    /// applies only to searches with more than <c>FewStates</c> states, because smaller searches use little
-    /// memory.</summary>
-    private const int MostBytes = 700 << 20, FewStates = 20_000;
+    /// <summary>An exhaustive search stops when the process uses more than <c>MaxBytes</c> of memory. The limit applies
+    /// only after the search has visited <c>FewStates</c> states.</summary>
+    private const int MaxBytes = 700 << 20, FewStates = 20_000;
 
     /// <summary>Whether an exception in a state machine counts as a broken invariant.</summary>
-    public bool JudgesExceptions { get; init; } = true;
+    public bool ReportsExceptions { get; init; } = true;
 
     /// <summary>An optional function that replaces the default exhaustive search with a faster one.</summary>
     public Func<Bounds, Exploration>? FasterExplorer { get; init; }
@@ -63,7 +63,7 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
 
     /// <inheritdoc/>
     public Outcome Visit<TWorld>(Func<TWorld> make, int nodes) where TWorld : class, IWorld<TWorld> =>
-        new Search<TWorld>(this, SimulatedRuns.Do(make, Beginning).World).Run();
+        new Search<TWorld>(this, SimulatedRuns.Replay(make, Beginning).World).Run();
 
     private sealed class Search<TWorld> where TWorld : class, IWorld<TWorld>
     {
@@ -75,7 +75,7 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
         private bool _isMemoryFull;
 
         public Search(RunFinder finder, TWorld start) =>
-            (_finder, _start) = (finder, new(new(start, finder.JudgesExceptions), finder.Wanted, OnStep));
+            (_finder, _start) = (finder, new(new(start, finder.ReportsExceptions), finder.Wanted, OnStep));
 
         private bool IsOver => _outcome.Moves is not null || _outcome.IsFixpoint || _clock.Elapsed > _finder.Limit;
 
@@ -96,7 +96,7 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
                 ?? Explorer.Run(new WorldModel<Watched<TWorld>>(() => _start), bounds);
             (_outcome.States, _outcome.IsFixpoint) = (explored.States, explored.Fixpoint);
             _outcome.Moves ??= explored.Violation?.Moves;
-            if (_isMemoryFull) _isMemoryFull = GC.GetTotalMemory(forceFullCollection: true) > MostBytes;
+            if (_isMemoryFull) _isMemoryFull = GC.GetTotalMemory(forceFullCollection: true) > MaxBytes;
         }
 
         /// <summary>Pauses the exhaustive search to try random runs. <c>RandomShare</c> sets the fraction of the total
@@ -129,8 +129,8 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
         {
             if (_clock.ElapsedMilliseconds - _reportedMs < ReportEveryMs) return;
             _reportedMs = _clock.ElapsedMilliseconds;
-            _isMemoryFull = _outcome.States > FewStates && GC.GetTotalMemory(forceFullCollection: false) > MostBytes;
-            _finder.Progress(_outcome.HowFar);
+            _isMemoryFull = _outcome.States > FewStates && GC.GetTotalMemory(forceFullCollection: false) > MaxBytes;
+            _finder.Progress(_outcome.ProgressText);
         }
     }
 }

@@ -9,6 +9,8 @@ public sealed record Wanted(bool IsBroken = false, ulong Goals = 0, Func<Picture
 {
     public bool IsOnlyBroken => this is { IsBroken: true, Goals: 0, Shows: null };
 
-    public static Wanted Both(Wanted one, Wanted other) => new(one.IsBroken || other.IsBroken, one.Goals | other.Goals,
+    public static Wanted Both(Wanted one, Wanted other) => new(
+        one.IsBroken || other.IsBroken,
+        one.Goals | other.Goals,
         one.Shows is null || other.Shows is null ? one.Shows ?? other.Shows : p => one.Shows(p) && other.Shows(p));
 }

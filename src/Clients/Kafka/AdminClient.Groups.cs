@@ -11,8 +11,9 @@ public sealed partial class AdminClient
     /// <summary>Returns the names of all consumer groups in alphabetical order.</summary>
     public async Task<string[]> ListGroupsAsync()
     {
-        var lists = await Retry(AskAllBrokers, all => all.Any(list => IsMoving(list.Error))).ConfigureAwait(false);
-        foreach (var list in lists) Check(list.Error, "the list of groups");
+        var lists = await Retry(AskAllBrokers, all => all.Any(list => IsCoordinatorError(list.Error)))
+            .ConfigureAwait(false);
+        foreach (var list in lists) ThrowIfError(list.Error, "the list of groups");
         return [.. lists.SelectMany(list => list.Groups, (_, g) => g.GroupId).Distinct().Order(StringComparer.Ordinal)];
 
         async Task<ListGroupsResponse[]> AskAllBrokers()
@@ -26,35 +27,40 @@ public sealed partial class AdminClient
     /// <summary>Returns the id of the broker that coordinates a group.</summary>
     public async Task<int> CoordinatorOfAsync(string group)
     {
-        var found = await Retry(Find, r => IsMoving(r.Error)).ConfigureAwait(false);
-        Check(found.Error, $"the coordinator of group {group}");
+        var found = await Retry(Find, r => IsCoordinatorError(r.Error)).ConfigureAwait(false);
+        ThrowIfError(found.Error, $"the coordinator of group {group}");
         if (!cluster.Brokers.ContainsKey(found.NodeId)) await MetadataAsync([]).ConfigureAwait(false);
         return found.NodeId;
 
         async Task<FindCoordinatorResponse> Find()
         {
             var connection = await cluster.AnyConnection().ConfigureAwait(false);
-            return await cluster.Within(connection.Send(Apis.FindCoordinator, new() { Key = group }), timeoutMs)
+            return await cluster.WithTimeout(connection.Send(Apis.FindCoordinator, new() { Key = group }), timeoutMs)
                 .ConfigureAwait(false);
         }
     }
 
     /// <summary>Returns the state and the members of a group. A group that doesn't exist has the state
     /// <c>Dead</c>.</summary>
-    public async Task<DescribedGroup> DescribeGroupAsync(string group) =>
-        (await AtCoordinator(group, Apis.DescribeGroups, new() { Groups = [group] }, r => r.Groups[0].Error)
-            .ConfigureAwait(false)).Groups[0];
+    public async Task<DescribedGroup> DescribeGroupAsync(string group)
+    {
+        var asked = AskCoordinator(group, Apis.DescribeGroups, new() { Groups = [group] }, r => r.Groups[0].Error);
+        return (await asked.ConfigureAwait(false)).Groups[0];
+    }
 
     /// <summary>Deletes a group and its committed offsets. The group must have no members.</summary>
     public Task DeleteGroupAsync(string group) =>
-        AtCoordinator(group, Apis.DeleteGroups, new() { Groups = [group] }, r => r.Results[0].Error);
+        AskCoordinator(group, Apis.DeleteGroups, new() { Groups = [group] }, r => r.Results[0].Error);
 
     public async Task<Dictionary<TopicPartition, long>> CommittedOffsetsAsync(string group)
     {
-        var all = await AtCoordinator(group, Apis.OffsetFetch, new() { GroupId = group, Topics = null }, r => r.Error)
+        var all = await AskCoordinator(group, Apis.OffsetFetch, new() { GroupId = group, Topics = null }, r => r.Error)
             .ConfigureAwait(false);
-        return all.Topics.SelectMany(t => t.Partitions.Where(p => p.Offset >= 0),
-            (t, p) => (new TopicPartition(t.Name, p.Index), p.Offset)).ToDictionary();
+        return all.Topics
+            .SelectMany(
+                t => t.Partitions.Where(p => p.Offset >= 0),
+                (t, p) => (new TopicPartition(t.Name, p.Index), p.Offset))
+            .ToDictionary();
     }
 
     /// <summary>Commits offsets for a group that has no members.</summary>
@@ -65,25 +71,25 @@ public sealed partial class AdminClient
             Name = topic.Key,
             Partitions = [.. topic.Select(o => new OffsetCommitPartition { Index = o.Key.Partition, Offset = o.Value })]
         });
-        return AtCoordinator(group, Apis.OffsetCommit, new() { GroupId = group, Topics = [.. topics] },
+        return AskCoordinator(group, Apis.OffsetCommit, new() { GroupId = group, Topics = [.. topics] },
             r => r.Topics.SelectMany(t => t.Partitions, (_, p) => p.Error).FirstOrDefault(e => e != ErrorCode.None));
     }
 
     /// <summary>Returns whether an error means that a group is getting a new coordinator.</summary>
-    private static bool IsMoving(ErrorCode error) =>
+    private static bool IsCoordinatorError(ErrorCode error) =>
         error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress;
 
-    private static void Check(ErrorCode error, string what)
+    private static void ThrowIfError(ErrorCode error, string what)
     {
         if (error != ErrorCode.None) throw new KafkaException(error, what);
     }
 
-    private async Task<TResponse> AtCoordinator<TRequest, TResponse>(string group, Api<TRequest, TResponse> api,
+    private async Task<TResponse> AskCoordinator<TRequest, TResponse>(string group, Api<TRequest, TResponse> api,
         TRequest request, Func<TResponse, ErrorCode> errorOf)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
-        var response = await Retry(Ask, r => IsMoving(errorOf(r))).ConfigureAwait(false);
-        Check(errorOf(response), $"group {group}");
+        var response = await Retry(Ask, r => IsCoordinatorError(errorOf(r))).ConfigureAwait(false);
+        ThrowIfError(errorOf(response), $"group {group}");
         return response;
 
         async Task<TResponse> Ask() =>
@@ -94,6 +100,6 @@ public sealed partial class AdminClient
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
         var connection = await cluster.ConnectionTo(broker).ConfigureAwait(false);
-        return await cluster.Within(connection.Send(api, request), timeoutMs).ConfigureAwait(false);
+        return await cluster.WithTimeout(connection.Send(api, request), timeoutMs).ConfigureAwait(false);
     }
 }

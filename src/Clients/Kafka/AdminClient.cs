@@ -6,7 +6,7 @@ namespace Reference.Clients.Kafka;
 /// <summary>Administers a Kafka cluster. It creates, extends and deletes topics, and reads the metadata and settings of
 /// the cluster.</summary>
 /// <param name="cluster">The client of the cluster. The caller disposes it.</param>
-/// <param name="timeoutMs">How long to retry a request, and how long the controller may take for it.</param>
+/// <param name="timeoutMs">How long to retry a request, and how long to wait for each response.</param>
 public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 30_000)
 {
     private const int RetryMs = 50;
@@ -17,20 +17,29 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
         Retry(() => cluster.RefreshAsync(topics), _ => false);
 
     /// <summary>Creates topics, and returns one result for each topic.</summary>
-    public async Task<CreatableTopicResult[]> CreateTopicsAsync(params CreatableTopic[] topics) =>
-        (await AtController(Apis.CreateTopics, new CreateTopicsRequest { Topics = topics, TimeoutMs = timeoutMs },
-            r => r.Topics.Any(t => t.Error == ErrorCode.NotController)).ConfigureAwait(false)).Topics;
+    public async Task<CreatableTopicResult[]> CreateTopicsAsync(params CreatableTopic[] topics)
+    {
+        var asked = AskController(Apis.CreateTopics, new CreateTopicsRequest { Topics = topics, TimeoutMs = timeoutMs },
+            r => r.Topics.Any(t => t.Error == ErrorCode.NotController));
+        return (await asked.ConfigureAwait(false)).Topics;
+    }
 
     /// <summary>Deletes topics, and returns one result for each topic.</summary>
-    public async Task<DeletableTopicResult[]> DeleteTopicsAsync(params string[] names) =>
-        (await AtController(Apis.DeleteTopics, new DeleteTopicsRequest { Names = names, TimeoutMs = timeoutMs },
-            r => r.Topics.Any(t => t.Error == ErrorCode.NotController)).ConfigureAwait(false)).Topics;
+    public async Task<DeletableTopicResult[]> DeleteTopicsAsync(params string[] names)
+    {
+        var asked = AskController(Apis.DeleteTopics, new DeleteTopicsRequest { Names = names, TimeoutMs = timeoutMs },
+            r => r.Topics.Any(t => t.Error == ErrorCode.NotController));
+        return (await asked.ConfigureAwait(false)).Topics;
+    }
 
     /// <summary>Adds partitions to topics, and returns one result for each topic.</summary>
-    public async Task<CreatePartitionsResult[]> CreatePartitionsAsync(params CreatePartitionsTopic[] topics) =>
-        (await AtController(Apis.CreatePartitions,
-            new CreatePartitionsRequest { Topics = topics, TimeoutMs = timeoutMs }, r =>
-            r.Results.Any(t => t.Error == ErrorCode.NotController)).ConfigureAwait(false)).Results;
+    public async Task<CreatePartitionsResult[]> CreatePartitionsAsync(params CreatePartitionsTopic[] topics)
+    {
+        var asked = AskController(Apis.CreatePartitions,
+            new CreatePartitionsRequest { Topics = topics, TimeoutMs = timeoutMs },
+            r => r.Results.Any(t => t.Error == ErrorCode.NotController));
+        return (await asked.ConfigureAwait(false)).Results;
+    }
 
     /// <summary>Returns the settings of a topic.</summary>
     public Task<DescribeConfigsResult> DescribeTopicAsync(string topic) =>
@@ -40,17 +49,18 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
     public Task<DescribeConfigsResult> DescribeBrokerAsync(int broker) =>
         DescribeAsync(4, $"{broker}", () => cluster.ConnectionTo(broker));
 
-    /// <summary>Returns the offset of the first record at or after a given time. Two times have a special meaning: −1
-    /// returns the end of the partition, and −2 returns its start.</summary>
+    /// <summary>Returns the offset of the first record at or after a given time, or −1 if there is none. The special
+    /// timestamp −1 asks for the end of the partition, and −2 for its start.</summary>
     /// <exception cref="KafkaException">The partition's leader refuses the request.</exception>
     public async Task<long> OffsetAsync(string topic, int partition, long timestampMs)
     {
-        var request =
-            new ListOffsetsRequest { Topics = [
-                new() { Name = topic, Partitions = [new() { Index = partition, Timestamp = timestampMs }] }] };
-        var answer = (await Retry(Ask, a => a.Error.IsRetriable()).ConfigureAwait(false));
-        return answer.Error == ErrorCode.None ? answer.Offset
-            : throw new KafkaException(answer.Error, $"offset of {topic}-{partition}");
+        var request = new ListOffsetsRequest
+        {
+            Topics = [new() { Name = topic, Partitions = [new() { Index = partition, Timestamp = timestampMs }] }],
+        };
+        var answer = await Retry(Ask, a => a.Error.IsRetriable()).ConfigureAwait(false);
+        if (answer.Error != ErrorCode.None) throw new KafkaException(answer.Error, $"offset of {topic}-{partition}");
+        return answer.Offset;
 
         async Task<ListOffsetsPartitionResult> Ask()
         {
@@ -58,8 +68,8 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
             var leader = cluster.LeaderOf(topic, partition);
             if (leader < 0) return new() { Error = ErrorCode.LeaderNotAvailable };
             var connection = await cluster.ConnectionTo(leader).ConfigureAwait(false);
-            var result = (await cluster.Within(connection.Send(Apis.ListOffsets, request), timeoutMs)
-                .ConfigureAwait(false)).Topics[0].Partitions[0];
+            var asked = connection.Send(Apis.ListOffsets, request);
+            var result = (await cluster.WithTimeout(asked, timeoutMs).ConfigureAwait(false)).Topics[0].Partitions[0];
             if (result.Error.IsRetriable()) await cluster.RefreshAsync([topic]).ConfigureAwait(false);
             return result;
         }
@@ -67,41 +77,42 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
 
     private Task<DescribeConfigsResult> DescribeAsync(sbyte type, string name, Func<Task<KafkaConnection>> connect) =>
         Retry(async () =>
-    {
-        if (cluster.Brokers.IsEmpty) await cluster.RefreshAsync([]).ConfigureAwait(false);
-        var connection = await connect().ConfigureAwait(false);
-        var request = new DescribeConfigsRequest { Resources = [new() { Type = type, Name = name }] };
-        return (await cluster.Within(connection.Send(Apis.DescribeConfigs, request), timeoutMs)
-            .ConfigureAwait(false)).Results[0];
-    }, _ => false);
+        {
+            if (cluster.Brokers.IsEmpty) await cluster.RefreshAsync([]).ConfigureAwait(false);
+            var connection = await connect().ConfigureAwait(false);
+            var request = new DescribeConfigsRequest { Resources = [new() { Type = type, Name = name }] };
+            var asked = connection.Send(Apis.DescribeConfigs, request);
+            return (await cluster.WithTimeout(asked, timeoutMs).ConfigureAwait(false)).Results[0];
+        }, _ => false);
 
-    private Task<TResponse> AtController<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request,
-        Func<TResponse, bool> isElsewhere)
+    private Task<TResponse> AskController<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request,
+        Func<TResponse, bool> isNotController)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new() =>
-            Retry(async () =>
-    {
-        var connection = await cluster.ConnectionToController().ConfigureAwait(false);
-        var response = await cluster.Within(connection.Send(api, request), timeoutMs + 1000L).ConfigureAwait(false);
-        if (isElsewhere(response)) await cluster.RefreshAsync([]).ConfigureAwait(false);
-        return response;
-    }, isElsewhere);
+        Retry(async () =>
+        {
+            var connection = await cluster.ConnectionToController().ConfigureAwait(false);
+            var asked = connection.Send(api, request);
+            var response = await cluster.WithTimeout(asked, timeoutMs + 1000L).ConfigureAwait(false);
+            if (isNotController(response)) await cluster.RefreshAsync([]).ConfigureAwait(false);
+            return response;
+        }, isNotController);
 
     /// <summary>Repeats a request until its result needs no retry, or until the time is up. Then returns the last
     /// result, or throws the last error.</summary>
-    private async Task<T> Retry<T>(Func<Task<T>> attempt, Func<T, bool> again)
+    private async Task<T> Retry<T>(Func<Task<T>> attempt, Func<T, bool> needsRetry)
     {
-        var until = cluster.Clock.NowMs + timeoutMs;
+        var deadline = cluster.Clock.NowMs + timeoutMs;
         while (true)
         {
             try
             {
                 var answer = await attempt().ConfigureAwait(false);
-                if (!again(answer) || cluster.Clock.NowMs > until) return answer;
+                if (!needsRetry(answer) || cluster.Clock.NowMs > deadline) return answer;
             }
-            catch (IOException) when (cluster.Clock.NowMs <= until)
+            catch (IOException) when (cluster.Clock.NowMs <= deadline)
             {
                 try { await cluster.RefreshAsync([]).ConfigureAwait(false); }
-                catch (IOException) when (cluster.Clock.NowMs <= until) { }
+                catch (IOException) when (cluster.Clock.NowMs <= deadline) { }
             }
             await cluster.Clock.Delay(RetryMs, default).ConfigureAwait(false);
         }

@@ -27,7 +27,7 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
     private ImmutableDictionary<int, (string Host, int Port)> _brokers = ImmutableDictionary<int, (string, int)>.Empty;
     private ImmutableDictionary<string, MetadataTopic> _topics = ImmutableDictionary<string, MetadataTopic>.Empty;
     private int _controller = -1;
-    private int _turn;
+    private int _rotation;
     private bool _disposed;
 
     public IClock Clock => clock;
@@ -48,8 +48,8 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
     public int LeaderOf(string topic, int partition)
     {
         foreach (var one in Topic(topic)?.Partitions ?? [])
-            if (one.Index == partition) return one.Error is ErrorCode.None or ErrorCode.ReplicaNotAvailable
-                ? one.LeaderId : -1;
+            if (one.Index == partition)
+                return one.Error is ErrorCode.None or ErrorCode.ReplicaNotAvailable ? one.LeaderId : -1;
         return -1;
     }
 
@@ -57,28 +57,32 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
     /// the client asks another broker.</summary>
     /// <param name="topics">The topics to ask for. Null stands for all topics.</param>
     /// <param name="create">Whether the broker may create topics that don't exist.</param>
-    /// <param name="doubted">A broker that seems to be silent, so it is asked last. −1 stands for none.</param>
+    /// <param name="askLast">The id of a broker to ask last, because it seems not to respond. −1 stands for
+    /// none.</param>
     /// <exception cref="IOException">No broker responds.</exception>
     public async Task<MetadataResponse> RefreshAsync(IReadOnlyCollection<string>? topics, bool create = false,
-        int doubted = -1)
+        int askLast = -1)
     {
-        var request = new MetadataRequest { Topics = topics?.Select(name => new MetadataTopicName { Name = name })
-            .ToArray(), AllowAutoTopicCreation = create };
+        var request = new MetadataRequest
+        {
+            Topics = topics?.Select(name => new MetadataTopicName { Name = name }).ToArray(),
+            AllowAutoTopicCreation = create,
+        };
         IOException? last = null;
-        var silent = Brokers.GetValueOrDefault(doubted);
+        var silent = Brokers.GetValueOrDefault(askLast);
         foreach (var address in Candidates().OrderBy(a => a == silent))
         {
             try
             {
                 var connection = await ConnectionTo(address).ConfigureAwait(false);
-                var response = await Within(connection.Send(Apis.Metadata, request), MetadataTimeoutMs)
+                var response = await WithTimeout(connection.Send(Apis.Metadata, request), MetadataTimeoutMs)
                     .ConfigureAwait(false);
-                Keep(response, all: topics is null);
+                StoreMetadata(response, all: topics is null);
                 return response;
             }
             catch (IOException e)
             {
-                Drop(address);
+                Disconnect(address);
                 last = e;
             }
         }
@@ -91,7 +95,8 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
     /// broken.</summary>
     /// <exception cref="IOException">The metadata doesn't list the broker, or the broker can't be reached.</exception>
     public Task<KafkaConnection> ConnectionTo(int broker) =>
-        Brokers.TryGetValue(broker, out var address) ? ConnectionTo(address)
+        Brokers.TryGetValue(broker, out var address)
+            ? ConnectionTo(address)
             : throw new IOException($"the cluster's metadata doesn't list broker {broker}");
 
     /// <summary>Returns a connection to the cluster's controller.</summary>
@@ -116,25 +121,25 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
     }
 
     /// <summary>Closes the connection to a broker. Requests that still wait for this broker's response fail.</summary>
-    public void Drop(int broker)
+    public void Disconnect(int broker)
     {
-        if (Brokers.TryGetValue(broker, out var address)) Drop(address);
+        if (Brokers.TryGetValue(broker, out var address)) Disconnect(address);
     }
 
     /// <summary>Waits for a task and returns its result. Throws an <see cref="IOException"/> if the task takes too
     /// long.</summary>
-    public async Task<T> Within<T>(Task<T> task, long ms)
+    public async Task<T> WithTimeout<T>(Task<T> task, long ms)
     {
         if (task.IsCompleted) return await task.ConfigureAwait(false);
-        using var given = new CancellationTokenSource();
-        var delay = clock.Delay(ms, given.Token);
+        using var timer = new CancellationTokenSource();
+        var delay = clock.Delay(ms, timer.Token);
         if (await Task.WhenAny([task, delay]).ConfigureAwait(false) == delay)
         {
             _ = task.ContinueWith(late => _ = late.Exception, CancellationToken.None,
                 TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             throw new IOException($"no response within {ms} ms");
         }
-        await given.CancelAsync().ConfigureAwait(false);
+        await timer.CancelAsync().ConfigureAwait(false);
         return await task.ConfigureAwait(false);
     }
 
@@ -156,11 +161,11 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
     private List<(string Host, int Port)> Candidates()
     {
         var known = Brokers.OrderBy(b => b.Key).Select(b => b.Value).ToList();
-        var turn = (uint)Interlocked.Increment(ref _turn);
+        var rotation = (uint)Interlocked.Increment(ref _rotation);
         List<(string, int)> all = [];
-        for (var i = 0; i < known.Count; i++) all.Add(known[(int)((turn + (uint)i) % (uint)known.Count)]);
+        for (var i = 0; i < known.Count; i++) all.Add(known[(int)((rotation + (uint)i) % (uint)known.Count)]);
         for (var i = 0; i < bootstrap.Count; i++)
-            if (bootstrap[(int)((turn + (uint)i) % (uint)bootstrap.Count)] is var address && !all.Contains(address))
+            if (bootstrap[(int)((rotation + (uint)i) % (uint)bootstrap.Count)] is var address && !all.Contains(address))
                 all.Add(address);
         return all;
     }
@@ -172,7 +177,8 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
             ObjectDisposedException.ThrowIf(_disposed, this);
             if (_connections.TryGetValue(address, out var existing)
                 && !(existing.IsFaulted || existing.IsCanceled
-                    || (existing.IsCompletedSuccessfully && existing.Result.IsBroken))) return existing;
+                    || (existing.IsCompletedSuccessfully && existing.Result.IsBroken)))
+                return existing;
             if (existing is not null) Close(existing);
             return _connections[address] = ConnectAsync(address);
         }
@@ -184,7 +190,7 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
         var connecting = KafkaConnection.ConnectAsync(network, address.Host, address.Port, clientId, giveUp.Token);
         try
         {
-            return await Within(connecting, ConnectTimeoutMs).ConfigureAwait(false);
+            return await WithTimeout(connecting, ConnectTimeoutMs).ConfigureAwait(false);
         }
         catch (OperationCanceledException e)
         {
@@ -196,7 +202,7 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
         }
     }
 
-    private void Drop((string Host, int Port) address)
+    private void Disconnect((string Host, int Port) address)
     {
         Task<KafkaConnection>? connection;
         lock (_gate) _connections.Remove(address, out connection);
@@ -204,19 +210,21 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
     }
 
     private static void Close(Task<KafkaConnection> connection) =>
-        _ =
-            connection.ContinueWith(done =>
-                { if (done.IsCompletedSuccessfully) done.Result.Dispose(); else _ = done.Exception; },
-                    CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = connection.ContinueWith(done =>
+        {
+            if (done.IsCompletedSuccessfully) done.Result.Dispose();
+            else _ = done.Exception;
+        }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-    private void Keep(MetadataResponse response, bool all)
+    private void StoreMetadata(MetadataResponse response, bool all)
     {
         lock (_gate)
         {
             if (response.Brokers.Length > 0)
                 _brokers = response.Brokers.ToImmutableDictionary(b => b.NodeId, b => (b.Host, b.Port));
             _controller = response.ControllerId;
-            _topics = all ? response.Topics.ToImmutableDictionary(t => t.Name)
+            _topics = all
+                ? response.Topics.ToImmutableDictionary(t => t.Name)
                 : _topics.SetItems(response.Topics.Select(t => KeyValuePair.Create(t.Name, t)));
         }
     }

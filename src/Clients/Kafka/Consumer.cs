@@ -9,7 +9,7 @@ namespace Reference.Clients.Kafka;
 public sealed record ConsumedRecord(string Topic, int Partition, long Offset, long TimestampMs, byte[]? Key,
     byte[]? Value);
 
-/// <summary>The settings of a <see cref="Consumer"/>. Most of them have the same names as in Kafka's own
+/// <summary>The settings of a <see cref="Consumer"/>. Most of them correspond to settings of Kafka's own
 /// consumer.</summary>
 public sealed record ConsumerSettings
 {
@@ -42,16 +42,17 @@ public sealed record ConsumerSettings
 public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
 {
     private readonly Dictionary<(string Topic, int Partition), long> _positions = [];
-    private readonly Dictionary<int, Fetching> _underWay = [];
-    private readonly Dictionary<(string Topic, int Partition), long> _ends = [];
-    private readonly OneCaller _caller = new("a consumer");
+    private readonly Dictionary<int, PendingFetch> _inFlight = [];
+    private readonly Dictionary<(string Topic, int Partition), long> _highWatermarks = [];
+    private readonly SingleCallerGuard _guard = new("a consumer");
 
     /// <summary>The assigned partitions, each with the offset of the next record that the consumer will read.</summary>
     public IReadOnlyDictionary<(string Topic, int Partition), long> Positions => _positions;
 
     /// <summary>Returns the high watermark of a partition, according to the latest response. Returns −1 if no response
     /// has contained this partition yet.</summary>
-    public long EndOf(string topic, int partition) => _ends.GetValueOrDefault((topic, partition), -1);
+    public long HighWatermarkOf(string topic, int partition) =>
+        _highWatermarks.GetValueOrDefault((topic, partition), -1);
 
     /// <summary>Starts to read a partition at a given offset. Call <see cref="AdminClient.OffsetAsync"/> to get the
     /// offset of the partition's start or end.</summary>
@@ -64,31 +65,31 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     /// time, or if leaders are unknown.</summary>
     /// <exception cref="KafkaException">The partition can't be read at its current offset, because the records there
     /// are deleted, damaged, or not written yet.</exception>
-    /// <exception cref="InvalidDataException">A batch fails its checksum.</exception>
+    /// <exception cref="InvalidDataException">A batch has a wrong checksum or an invalid header.</exception>
     /// <exception cref="InvalidOperationException">Another poll is running.</exception>
     public async Task<List<ConsumedRecord>> PollAsync()
     {
-        using var turn = _caller.Begin();
+        using var call = _guard.Enter();
         try
         {
-            await Ask().ConfigureAwait(false);
+            await SendFetches().ConfigureAwait(false);
         }
         catch (IOException)
         {
             await cluster.Clock.Delay(settings.RetryBackoffMs, default).ConfigureAwait(false);
             return [];
         }
-        if (_underWay.Count == 0)
+        if (_inFlight.Count == 0)
         {
             await cluster.Clock.Delay(settings.RetryBackoffMs, default).ConfigureAwait(false);
             return [];
         }
-        await Task.WhenAny([.. _underWay.Values.Select(fetch => fetch.Response)]).ConfigureAwait(false);
+        await Task.WhenAny([.. _inFlight.Values.Select(fetch => fetch.Response)]).ConfigureAwait(false);
         List<ConsumedRecord> records = [];
         var stale = false;
-        foreach (var (broker, fetch) in _underWay.Where(one => one.Value.Response.IsCompleted).ToList())
+        foreach (var (broker, fetch) in _inFlight.Where(one => one.Value.Response.IsCompleted).ToList())
         {
-            _underWay.Remove(broker);
+            _inFlight.Remove(broker);
             stale |= !await Take(broker, fetch, records).ConfigureAwait(false);
         }
         if (stale) await Refresh().ConfigureAwait(false);
@@ -97,13 +98,13 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
 
     /// <summary>Asks each leader for new records of the assigned partitions. Skips a leader that hasn't responded to
     /// the previous request yet.</summary>
-    private async Task Ask()
+    private async Task SendFetches()
     {
         if (_positions.Keys.Any(p => cluster.LeaderOf(p.Topic, p.Partition) < 0))
             await cluster.RefreshAsync([.. _positions.Keys.Select(p => p.Topic).Distinct()]).ConfigureAwait(false);
         foreach (var leader in _positions.Keys.GroupBy(p => cluster.LeaderOf(p.Topic, p.Partition)))
         {
-            if (leader.Key < 0 || _underWay.ContainsKey(leader.Key)) continue;
+            if (leader.Key < 0 || _inFlight.ContainsKey(leader.Key)) continue;
             var request = new FetchRequest
             {
                 MaxWaitMs = settings.MaxWaitMs,
@@ -112,64 +113,68 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
                 Topics = [.. leader.GroupBy(p => p.Topic).Select(topic => new FetchTopic
                 {
                     Name = topic.Key,
-                    Partitions =
-                        [.. topic.Select(p => new FetchPartition { Index = p.Partition, FetchOffset = _positions[p],
-                            MaxBytes = settings.PartitionMaxBytes })],
+                    Partitions = [.. topic.Select(p => new FetchPartition
+                    {
+                        Index = p.Partition,
+                        FetchOffset = _positions[p],
+                        MaxBytes = settings.PartitionMaxBytes,
+                    })],
                 })],
             };
-            _underWay[leader.Key] = new(leader.ToDictionary(p => p, p => _positions[p]),
-                FetchFrom(leader.Key, request));
+            _inFlight[leader.Key] =
+                new(leader.ToDictionary(p => p, p => _positions[p]), FetchFrom(leader.Key, request));
         }
     }
 
     private async Task<FetchResponse> FetchFrom(int broker, FetchRequest request)
     {
         var connection = await cluster.ConnectionTo(broker).ConfigureAwait(false);
-        return await cluster.Within(connection.Send(Apis.Fetch, request), settings.RequestTimeoutMs
-            + settings.MaxWaitMs).ConfigureAwait(false);
+        var asked = connection.Send(Apis.Fetch, request);
+        return await cluster.WithTimeout(asked, settings.RequestTimeoutMs + settings.MaxWaitMs).ConfigureAwait(false);
     }
 
     /// <summary>Adds the records in a broker's response to a list. Returns false if the consumer needs new metadata,
     /// for example because a partition has a new leader.</summary>
-    private async Task<bool> Take(int broker, Fetching fetch, List<ConsumedRecord> records)
+    private async Task<bool> Take(int broker, PendingFetch fetch, List<ConsumedRecord> records)
     {
         try
         {
             using var response = await fetch.Response.ConfigureAwait(false);
             if (response.Error != ErrorCode.None)
                 throw new KafkaException(response.Error, $"fetch from broker {broker}");
-            var found = true;
+            var isFresh = true;
             foreach (var topic in response.Topics)
                 foreach (var partition in topic.Partitions.Where(p => IsCurrent(fetch, (topic.Name, p.Index))))
-                    found &= Take(topic.Name, partition, records);
-            return found;
+                    isFresh &= Take(topic.Name, partition, records);
+            return isFresh;
         }
         catch (IOException)
         {
-            cluster.Drop(broker);
+            cluster.Disconnect(broker);
             return false;
         }
     }
 
     /// <summary>Returns whether a fetch asked for the consumer's current offset in a partition. The application may
     /// have changed this offset, or unassigned the partition, while the fetch was in flight.</summary>
-    private bool IsCurrent(Fetching fetch, (string, int) partition) =>
+    private bool IsCurrent(PendingFetch fetch, (string, int) partition) =>
         _positions.TryGetValue(partition, out var now) && fetch.Offsets.TryGetValue(partition, out var asked)
         && asked == now;
 
     private bool Take(string topic, FetchPartitionResult partition, List<ConsumedRecord> records)
     {
-        if (partition.Error != ErrorCode.None) return partition.Error.IsRetriable() ? false
-            : throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index}");
+        if (partition.Error.IsRetriable()) return false;
+        if (partition.Error != ErrorCode.None)
+            throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index}");
         var position = _positions[(topic, partition.Index)];
-        _ends[(topic, partition.Index)] = partition.HighWatermark;
+        _highWatermarks[(topic, partition.Index)] = partition.HighWatermark;
         for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault; )
         {
             // The last batch may be incomplete, because a response has a limited size. The next response has all of it.
             if (rest.Length < RecordBatch.HeaderSize || new RecordBatch(rest).Size > rest.Length) break;
             if (fault != BatchFault.None)
-                throw new InvalidDataException($"{topic}-{partition.Index} at offset {position}: damaged batch "
-                    + $"({fault})");
+                throw new InvalidDataException(
+                    $"{topic}-{partition.Index} at offset {position}: damaged batch ({fault})");
             var batch = new RecordBatch(rest);
             if (batch.NextOffset > position)
             {
@@ -191,8 +196,8 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         catch (UnreadableRecordsException e)
         {
             throw new KafkaException(ErrorCode.InvalidRecord,
-                $"{topic}-{partition} at offset {batch.BaseOffset}: {e.Message}. To skip the batch, read on from "
-                    + $"offset {batch.NextOffset}");
+                $"{topic}-{partition} at offset {batch.BaseOffset}: {e.Message}. "
+                    + $"To skip the batch, read on from offset {batch.NextOffset}");
         }
     }
 
@@ -204,8 +209,9 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         while (reader.MoveNext())
         {
             if (reader.Offset < from) continue;
-            records.Add(new(topic, partition, reader.Offset, reader.Timestamp, reader.HasKey ? reader.Key.ToArray()
-                : null, reader.HasValue ? reader.Value.ToArray() : null));
+            var key = reader.HasKey ? reader.Key.ToArray() : null;
+            var value = reader.HasValue ? reader.Value.ToArray() : null;
+            records.Add(new(topic, partition, reader.Offset, reader.Timestamp, key, value));
         }
     }
 
@@ -217,5 +223,5 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     }
 
     /// <summary>A fetch request that is in flight, with the offset that it asks for in each partition.</summary>
-    private sealed record Fetching(Dictionary<(string, int), long> Offsets, Task<FetchResponse> Response);
+    private sealed record PendingFetch(Dictionary<(string, int), long> Offsets, Task<FetchResponse> Response);
 }

@@ -9,11 +9,11 @@ public static class EndOffsets
 {
     /// <summary>The special replica id that a client sends in a ListOffsets request to get the leader's high
     /// watermark.</summary>
-    public const int Committed = -1;
+    public const int ConsumerReplicaId = -1;
 
     /// <summary>A special replica id for ListOffsets requests. It makes a broker report where its copy of the log ends,
     /// even if the broker is a follower.</summary>
-    public const int Appended = -2;
+    public const int DebuggingReplicaId = -2;
 
     private const long Latest = -1;
 
@@ -28,8 +28,11 @@ public static class EndOffsets
         });
         var response = await broker.Send(Apis.ListOffsets, new() { ReplicaId = replicaId, Topics = [.. topics] })
             .ConfigureAwait(false);
-        return response.Topics.SelectMany(t => t.Partitions.Where(p => p.Error == ErrorCode.None),
-            (t, p) => (new TopicPartition(t.Name, p.Index), p.Offset)).ToDictionary();
+        return response.Topics
+            .SelectMany(
+                t => t.Partitions.Where(p => p.Error == ErrorCode.None),
+                (t, p) => (new TopicPartition(t.Name, p.Index), p.Offset))
+            .ToDictionary();
     }
 
     /// <summary>Asks one broker for the end offsets of the given partitions. The result is empty if the broker doesn't
@@ -39,12 +42,13 @@ public static class EndOffsets
     {
         try
         {
-            var connection = await cluster.Within(cluster.ConnectionTo(broker), timeoutMs).ConfigureAwait(false);
-            return await cluster.Within(AskAsync(connection, partitions, replicaId), timeoutMs).ConfigureAwait(false);
+            var connection = await cluster.WithTimeout(cluster.ConnectionTo(broker), timeoutMs).ConfigureAwait(false);
+            return await cluster.WithTimeout(AskAsync(connection, partitions, replicaId), timeoutMs)
+                .ConfigureAwait(false);
         }
         catch (IOException)
         {
-            cluster.Drop(broker);
+            cluster.Disconnect(broker);
             return [];
         }
     }
@@ -54,7 +58,7 @@ public static class EndOffsets
         IEnumerable<TopicPartition> partitions, int timeoutMs)
     {
         var asked = partitions.Distinct().GroupBy(p => cluster.LeaderOf(p.Topic, p.Partition))
-            .Select(led => AskAsync(cluster, led.Key, led, Committed, timeoutMs));
+            .Select(led => AskAsync(cluster, led.Key, led, ConsumerReplicaId, timeoutMs));
         return (await Task.WhenAll(asked).ConfigureAwait(false)).SelectMany(ends => ends).ToDictionary();
     }
 }

@@ -27,7 +27,7 @@ public sealed record GroupReaderSettings
     /// (<c>auto.commit.interval.ms</c>).</summary>
     public int AutoCommitMs { get; init; } = 5000;
 
-    /// <summary>Called whenever the reader has committed an offset of a partition.</summary>
+    /// <summary>Called with the partition and the offset after each successful commit.</summary>
     public Action<TopicPartition, long>? Committed { get; init; }
 
     /// <summary>Called after each rebalance, with the group's generation and all partitions of this member.</summary>
@@ -40,8 +40,8 @@ public sealed record GroupReaderSettings
 
 /// <summary>Reads topics as a member of a consumer group. It sends heartbeats, takes part in rebalances, and commits
 /// offsets.</summary>
-/// <remarks><see cref="GroupConsumer"/> decides what the member does, and this class does it. The coordinator may take
-/// minutes to respond, so requests to it have connections of their own.</remarks>
+/// <remarks><see cref="GroupConsumer"/> is the member's state machine, and this class carries out its effects. The
+/// coordinator may take minutes to respond, so requests to it have connections of their own.</remarks>
 public sealed class GroupReader : IAsyncDisposable
 {
     private const int TickMs = 50;
@@ -51,15 +51,15 @@ public sealed class GroupReader : IAsyncDisposable
     private readonly string _group;
     private readonly ConsumerGroupSettings _membership;
     private readonly GroupReaderSettings _settings;
-    private readonly Action<string> _say;
+    private readonly Action<string> _log;
     private readonly Core<ConsumerState, ConsumerInput, ConsumerEffect> _core;
-    private readonly Consumer _reader;
+    private readonly Consumer _consumer;
     private readonly AdminClient _admin;
     private readonly object _gate = new();
-    private readonly OneCaller _caller = new("a member of a group");
-    private readonly Queue<ConsumerEffect> _orders = [];                   // run by PollAsync
-    private readonly Queue<ConsumedRecord> _read = [];                     // not returned by PollAsync yet
-    private readonly SortedDictionary<TopicPartition, long> _given = [], _committed = [];
+    private readonly SingleCallerGuard _guard = new("a member of a group");
+    private readonly Queue<ConsumerEffect> _pendingEffects = [];    // run by PollAsync
+    private readonly Queue<ConsumedRecord> _fetched = [];           // not returned by PollAsync yet
+    private readonly SortedDictionary<TopicPartition, long> _positions = [], _committed = [];
     private readonly CancellationTokenSource _ended = new();
     private volatile int _coordinator = -1;
     private long _lastCommitMs;
@@ -67,17 +67,19 @@ public sealed class GroupReader : IAsyncDisposable
     /// <param name="cluster">The client that reads records. The caller disposes it.</param>
     /// <param name="coordination">A second client, for requests to the coordinator. The reader disposes it.</param>
     /// <param name="group">The name of the group (<c>group.id</c>).</param>
-    /// <param name="membership">The settings of the membership.</param>
+    /// <param name="membership">The member's topics, assignors and timeouts.</param>
     /// <param name="settings">The settings of the reader.</param>
-    /// <param name="say">Receives messages for the user.</param>
+    /// <param name="log">Receives messages for the user.</param>
     public GroupReader(ClusterClient cluster, ClusterClient coordination, string group,
-        ConsumerGroupSettings membership, GroupReaderSettings settings, Action<string> say)
+        ConsumerGroupSettings membership, GroupReaderSettings settings, Action<string> log)
     {
-        (_cluster, _coordination, _group, _membership, _settings, _say) =
-            (cluster, coordination, group, membership, settings, say);
+        (_cluster, _coordination, _group, _membership, _settings, _log) =
+            (cluster, coordination, group, membership, settings, log);
         _core = new(ConsumerState.Start, new GroupConsumer(membership).Take,
-            settings.Trace is { } trace ? [trace.Of(TracedCores.GroupMember, $"of group {group}", membership)] : []);
-        (_reader, _admin) = (new(cluster, new() { MaxWaitMs = 200 }), new(cluster));
+            settings.Trace is { } trace
+                ? [trace.ObserverFor(TracedCores.GroupMember, $"of group {group}", membership)]
+                : []);
+        (_consumer, _admin) = (new(cluster, new() { MaxWaitMs = 200 }), new(cluster));
         _ = TickAsync();
     }
 
@@ -85,37 +87,38 @@ public sealed class GroupReader : IAsyncDisposable
 
     /// <summary>Returns the next records, or none if nothing arrived in a short time. By polling again, the caller
     /// confirms that it has processed the records of the previous poll.</summary>
-    /// <exception cref="KafkaException">The consumer can't stay in this group.</exception>
+    /// <exception cref="KafkaException">The consumer can't stay in this group, or a partition can't be read at its
+    /// current offset.</exception>
     /// <exception cref="InvalidOperationException">Another call is running.</exception>
     public async Task<List<ConsumedRecord>> PollAsync()
     {
-        using var turn = _caller.Begin();
+        using var call = _guard.Enter();
         Take(new Polled(NowMs));
-        await RunOrders().ConfigureAwait(false);
+        await ApplyRebalance().ConfigureAwait(false);
         if (_settings.AutoCommit && NowMs - _lastCommitMs >= _settings.AutoCommitMs)
-            await CommitAsync(_given).ConfigureAwait(false);
-        if (_read.Count == 0)
-            foreach (var record in await _reader.PollAsync().ConfigureAwait(false)) _read.Enqueue(record);
-        await RunOrders().ConfigureAwait(false);
+            await CommitAsync(_positions).ConfigureAwait(false);
+        if (_fetched.Count == 0)
+            foreach (var record in await _consumer.PollAsync().ConfigureAwait(false)) _fetched.Enqueue(record);
+        await ApplyRebalance().ConfigureAwait(false);
 
         List<ConsumedRecord> records = [];
-        while (records.Count < _settings.MaxPollRecords && _read.TryDequeue(out var record))
+        while (records.Count < _settings.MaxPollRecords && _fetched.TryDequeue(out var record))
         {
             records.Add(record);
-            _given[new(record.Topic, record.Partition)] = record.Offset + 1;
+            _positions[new(record.Topic, record.Partition)] = record.Offset + 1;
         }
         return records;
     }
 
-    /// <summary>Leaves the group. If <see cref="GroupReaderSettings.AutoCommit"/> is set, the reader commits its
-    /// offsets first.</summary>
+    /// <summary>Leaves the group. If <see cref="GroupReaderSettings.AutoCommit"/> is set, the reader first commits the
+    /// offsets of all records that it has returned.</summary>
     /// <exception cref="InvalidOperationException">A poll is running.</exception>
     public async Task CloseAsync()
     {
-        using var turn = _caller.Begin();
-        if (_settings.AutoCommit) await CommitAsync(_given).ConfigureAwait(false);
+        using var call = _guard.Enter();
+        if (_settings.AutoCommit) await CommitAsync(_positions).ConfigureAwait(false);
         Take(new Closing(NowMs));
-        await _lastWord.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _leaveRequest.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <inheritdoc/>
@@ -125,7 +128,7 @@ public sealed class GroupReader : IAsyncDisposable
         _coordination.Dispose();
     }
 
-    private Task _lastWord = Task.CompletedTask;
+    private Task _leaveRequest = Task.CompletedTask;
 
     private void Take(ConsumerInput input)
     {
@@ -141,19 +144,19 @@ public sealed class GroupReader : IAsyncDisposable
     {
         switch (effect)
         {
-            case FindCoordinator: _ = FindAsync(); break;
-            case SendJoin e: _ = Answered(() => JoinAsync(e)); break;
-            case SendSync e: _ = Answered(() => SyncAsync(e)); break;
-            case SendBeat e: _ = Answered(() => BeatAsync(e)); break;
-            case SendLeave e: _lastWord = LeaveAsync(e); break;
-            case Say e: _say(e.What); break;
-            default: _orders.Enqueue(effect); break;
+            case FindCoordinator: _ = FindCoordinatorAsync(); break;
+            case SendJoin e: _ = AskCoordinator(() => JoinAsync(e)); break;
+            case SendSync e: _ = AskCoordinator(() => SyncAsync(e)); break;
+            case SendHeartbeat e: _ = AskCoordinator(() => HeartbeatAsync(e)); break;
+            case SendLeave e: _leaveRequest = LeaveAsync(e); break;
+            case NotifyUser e: _log(e.Text); break;
+            default: _pendingEffects.Enqueue(effect); break;
         }
     }
 
     /// <summary>Sends a request to the group's coordinator, and handles the response. If the coordinator can't be
     /// reached, the reader looks for the current coordinator.</summary>
-    private async Task Answered(Func<Task<ConsumerInput>> ask)
+    private async Task AskCoordinator(Func<Task<ConsumerInput>> ask)
     {
         ConsumerInput answer;
         try
@@ -162,7 +165,7 @@ public sealed class GroupReader : IAsyncDisposable
         }
         catch (IOException)
         {
-            _coordination.Drop(_coordinator);
+            _coordination.Disconnect(_coordinator);
             answer = new CoordinatorLost(NowMs);
         }
         catch (ObjectDisposedException)
@@ -176,61 +179,78 @@ public sealed class GroupReader : IAsyncDisposable
     {
         var r = await (await Coordinator().ConfigureAwait(false)).Send(Apis.JoinGroup, new JoinGroupRequest
         {
-            GroupId = _group, SessionTimeoutMs = _membership.SessionTimeoutMs,
-                RebalanceTimeoutMs = _membership.MaxPollMs, MemberId = e.Member, GroupInstanceId = _membership.Instance,
-                ProtocolType = "consumer",
-            Protocols =
-                [.. e.Protocols.Select(p =>
-                    new JoinGroupProtocol { Name = p.Name, Metadata = OffsetsRecords.Unwrap(p.Metadata) })],
+            GroupId = _group,
+            SessionTimeoutMs = _membership.SessionTimeoutMs,
+            RebalanceTimeoutMs = _membership.MaxPollMs,
+            MemberId = e.Member,
+            GroupInstanceId = _membership.Instance,
+            ProtocolType = "consumer",
+            Protocols = [.. e.Protocols.Select(p => new JoinGroupProtocol
+            {
+                Name = p.Name,
+                Metadata = OffsetsRecords.Unwrap(p.Metadata),
+            })],
         }).ConfigureAwait(false);
-        var members =
-            r.Members.Select(m => new JoinedMember(m.MemberId, m.GroupInstanceId, OffsetsRecords.Wrap(m.Metadata)))
-                .ToImmutableArray();
+        var members = r.Members
+            .Select(m => new JoinedMember(m.MemberId, m.GroupInstanceId, OffsetsRecords.Wrap(m.Metadata)))
+            .ToImmutableArray();
         var answer = new JoinAnswer((GroupError)r.Error, r.GenerationId, r.ProtocolName, r.Leader, r.MemberId, members);
-        return new JoinTold(e.Request, answer, await PartitionsOf(members).ConfigureAwait(false), NowMs);
+        return new JoinAnswered(e.Request, answer, await PartitionCountsOf(members).ConfigureAwait(false), NowMs);
     }
 
-    private async Task<ImmutableSortedDictionary<string, int>> PartitionsOf(ImmutableArray<JoinedMember> members)
+    private async Task<ImmutableSortedDictionary<string, int>> PartitionCountsOf(ImmutableArray<JoinedMember> members)
     {
-        var topics = members.SelectMany(m => ConsumerProtocol.ReadSubscription(m.Metadata)?.Topics ?? []).Distinct()
+        var topics = members
+            .SelectMany(m => ConsumerProtocol.ReadSubscription(m.Metadata)?.Topics ?? [])
+            .Distinct()
             .ToList();
         if (topics.Count > 0) await _cluster.RefreshAsync(topics).ConfigureAwait(false);
-        return topics.ToImmutableSortedDictionary(t => t, t => _cluster.Topic(t)?.Partitions.Length
-            ?? 0, StringComparer.Ordinal);
+        return topics.ToImmutableSortedDictionary(
+            t => t, t => _cluster.Topic(t)?.Partitions.Length ?? 0, StringComparer.Ordinal);
     }
 
     private async Task<ConsumerInput> SyncAsync(SendSync e)
     {
         var r = await (await Coordinator().ConfigureAwait(false)).Send(Apis.SyncGroup, new SyncGroupRequest
         {
-            GroupId = _group, GenerationId = e.Generation, MemberId = e.Member, GroupInstanceId = _membership.Instance,
-            Assignments =
-                [.. e.Assignments.Select(a =>
-                    new SyncGroupAssignment { MemberId = a.Key, Assignment = OffsetsRecords.Unwrap(a.Value) })],
+            GroupId = _group,
+            GenerationId = e.Generation,
+            MemberId = e.Member,
+            GroupInstanceId = _membership.Instance,
+            Assignments = [.. e.Assignments.Select(a => new SyncGroupAssignment
+            {
+                MemberId = a.Key,
+                Assignment = OffsetsRecords.Unwrap(a.Value),
+            })],
         }).ConfigureAwait(false);
         var assignment = OffsetsRecords.Wrap(r.Assignment);
         if (r.Error == ErrorCode.None)
             _settings.Assigned?.Invoke(e.Generation, ConsumerProtocol.ReadAssignment(assignment) ?? []);
-        return new SyncTold(e.Request, new((GroupError)r.Error, assignment), NowMs);
+        return new SyncAnswered(e.Request, new((GroupError)r.Error, assignment), NowMs);
     }
 
-    private async Task<ConsumerInput> BeatAsync(SendBeat e)
+    private async Task<ConsumerInput> HeartbeatAsync(SendHeartbeat e)
     {
-        var asked = (await Coordinator().ConfigureAwait(false))
-            .Send(Apis.Heartbeat, new HeartbeatRequest { GroupId = _group, GenerationId = e.Generation,
-                MemberId = e.Member, GroupInstanceId = _membership.Instance });
-        return new BeatTold(e.Generation, (GroupError)(await _coordination.Within(asked, _membership.SessionTimeoutMs)
-            .ConfigureAwait(false)).Error, NowMs);
+        var connection = await Coordinator().ConfigureAwait(false);
+        var asked = connection.Send(Apis.Heartbeat, new HeartbeatRequest
+        {
+            GroupId = _group,
+            GenerationId = e.Generation,
+            MemberId = e.Member,
+            GroupInstanceId = _membership.Instance,
+        });
+        var response = await _coordination.WithTimeout(asked, _membership.SessionTimeoutMs).ConfigureAwait(false);
+        return new HeartbeatAnswered(e.Generation, (GroupError)response.Error, NowMs);
     }
 
     private async Task LeaveAsync(SendLeave e)
     {
         try
         {
-            var asked = (await Coordinator().ConfigureAwait(false))
-                .Send(Apis.LeaveGroup,
-                    new LeaveGroupRequest { GroupId = _group, Members = [new() { MemberId = e.Member }] });
-            await _coordination.Within(asked, _membership.HeartbeatMs).ConfigureAwait(false);
+            var connection = await Coordinator().ConfigureAwait(false);
+            var asked = connection.Send(Apis.LeaveGroup,
+                new LeaveGroupRequest { GroupId = _group, Members = [new() { MemberId = e.Member }] });
+            await _coordination.WithTimeout(asked, _membership.HeartbeatMs).ConfigureAwait(false);
         }
         catch (IOException)
         {
@@ -238,17 +258,15 @@ public sealed class GroupReader : IAsyncDisposable
         }
     }
 
-    private async Task FindAsync()
+    private async Task FindCoordinatorAsync()
     {
         while (!_ended.IsCancellationRequested)
         {
             try
             {
                 var connection = await _coordination.AnyConnection().ConfigureAwait(false);
-                var found =
-                    await _coordination.Within(connection.Send(Apis.FindCoordinator,
-                        new FindCoordinatorRequest { Key = _group }), _membership.SessionTimeoutMs)
-                        .ConfigureAwait(false);
+                var asked = connection.Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = _group });
+                var found = await _coordination.WithTimeout(asked, _membership.SessionTimeoutMs).ConfigureAwait(false);
                 if (found.Error == ErrorCode.None)
                 {
                     if (!_coordination.Brokers.ContainsKey(found.NodeId))
@@ -291,62 +309,65 @@ public sealed class GroupReader : IAsyncDisposable
     /// <summary>Applies a rebalance: starts reading newly assigned partitions, and stops reading revoked ones. Each
     /// poll calls this method before and after fetching, because the assignment must not change during a
     /// fetch.</summary>
-    private async Task RunOrders()
+    private async Task ApplyRebalance()
     {
-        while (TryNext() is { } order)
+        while (NextEffect() is { } effect)
         {
-            switch (order)
+            switch (effect)
             {
-                case Assign e: await Begin(e.Partitions).ConfigureAwait(false); break;
+                case Assign e: await StartReading(e.Partitions).ConfigureAwait(false); break;
                 case Revoke e:
-                    _say($"this member gives up {Names(e.Partitions)}");
+                    _log($"this member gives up {Names(e.Partitions)}");
                     if (_settings.AutoCommit)
-                        await CommitAsync(_given.Where(g => e.Partitions.Contains(g.Key)).ToDictionary())
+                        await CommitAsync(_positions.Where(g => e.Partitions.Contains(g.Key)).ToDictionary())
                             .ConfigureAwait(false);
-                    Stop(e.Partitions);
+                    StopReading(e.Partitions);
                     Take(new Released(NowMs));
                     break;
                 case Lose e:
-                    _say($"this member lost {Names(e.Partitions)}");
-                    Stop(e.Partitions);
+                    _log($"this member lost {Names(e.Partitions)}");
+                    StopReading(e.Partitions);
                     break;
                 case Fail e: throw new KafkaException((ErrorCode)e.Error, $"group {_group}: {e.Why}");
-                default: throw new InvalidOperationException($"there is no code for the effect {order}");
+                default: throw new InvalidOperationException($"there is no code for the effect {effect}");
             }
         }
     }
 
-    private ConsumerEffect? TryNext()
+    private ConsumerEffect? NextEffect()
     {
-        lock (_gate) return _orders.TryDequeue(out var order) ? order : null;
+        lock (_gate) return _pendingEffects.TryDequeue(out var effect) ? effect : null;
     }
 
-    private void Stop(ImmutableSortedSet<TopicPartition> partitions)
+    private void StopReading(ImmutableSortedSet<TopicPartition> partitions)
     {
         foreach (var p in partitions)
         {
-            _reader.Unassign(p.Topic, p.Partition);
-            _given.Remove(p);
+            _consumer.Unassign(p.Topic, p.Partition);
+            _positions.Remove(p);
             _committed.Remove(p);
         }
-        var kept = _read.Where(r => !partitions.Contains(new(r.Topic, r.Partition))).ToList();
-        _read.Clear();
-        foreach (var record in kept) _read.Enqueue(record);
+        var kept = _fetched.Where(r => !partitions.Contains(new(r.Topic, r.Partition))).ToList();
+        _fetched.Clear();
+        foreach (var record in kept) _fetched.Enqueue(record);
     }
 
-    private async Task Begin(ImmutableSortedSet<TopicPartition> partitions)
+    private async Task StartReading(ImmutableSortedSet<TopicPartition> partitions)
     {
-        _say(partitions.IsEmpty ? "this member got no further partitions" : $"this member reads {Names(partitions)}");
+        _log(partitions.IsEmpty ? "this member got no further partitions" : $"this member reads {Names(partitions)}");
         if (partitions.IsEmpty) return;
-        if (await CommittedAsync(partitions).ConfigureAwait(false) is not { } committed) return;
+        if (await FetchOffsetsAsync(partitions).ConfigureAwait(false) is not { } committed) return;
         foreach (var p in partitions)
-            _reader.Assign(p.Topic, p.Partition, committed.GetValueOrDefault(p, -1) is >= 0 and var at ? at
-                : await StartOf(p).ConfigureAwait(false));
+        {
+            var offset = committed.GetValueOrDefault(p, -1);
+            if (offset < 0) offset = await InitialOffsetOf(p).ConfigureAwait(false);
+            _consumer.Assign(p.Topic, p.Partition, offset);
+        }
     }
 
     /// <summary>Returns the offset where the reader starts if the group hasn't committed an offset for a partition.
     /// Waits until the partition has a leader.</summary>
-    private async Task<long> StartOf(TopicPartition p)
+    private async Task<long> InitialOffsetOf(TopicPartition p)
     {
         while (true)
         {
@@ -355,8 +376,8 @@ public sealed class GroupReader : IAsyncDisposable
                 return await _admin.OffsetAsync(p.Topic, p.Partition, _settings.FromEarliest ? -2 : -1)
                     .ConfigureAwait(false);
             }
-            catch (Exception e) when (e is IOException || e is KafkaException { Error: var error }
-                && error.IsRetriable())
+            catch (Exception e)
+                when (e is IOException || e is KafkaException { Error: var error } && error.IsRetriable())
             {
                 await _cluster.Clock.Delay(RetryMs, _ended.Token).ConfigureAwait(false);
             }
@@ -369,31 +390,36 @@ public sealed class GroupReader : IAsyncDisposable
     }
 
     /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
-    /// Gives up and returns null if this consumer no longer owns any of these partitions. The next poll can then look
-    /// for a new coordinator.</summary>
-    private async Task<Dictionary<TopicPartition, long>?> CommittedAsync(ImmutableSortedSet<TopicPartition> partitions)
+    /// Gives up and returns null if this consumer no longer owns any of these partitions.</summary>
+    private async Task<Dictionary<TopicPartition, long>?> FetchOffsetsAsync(
+        ImmutableSortedSet<TopicPartition> partitions)
     {
-        var request =
-            new OffsetFetchRequest { GroupId = _group,
-                Topics =
-                [.. partitions.GroupBy(p => p.Topic)
-                    .Select(t =>
-                        new OffsetFetchTopic { Name = t.Key, Partitions = [.. t.Select(p => p.Partition)] })] };
+        var request = new OffsetFetchRequest
+        {
+            GroupId = _group,
+            Topics = [.. partitions.GroupBy(p => p.Topic).Select(t => new OffsetFetchTopic
+            {
+                Name = t.Key,
+                Partitions = [.. t.Select(p => p.Partition)],
+            })],
+        };
         while (OwnsAny(partitions))
         {
             try
             {
                 var connection = await Coordinator().ConfigureAwait(false);
-                var fetched = await _coordination.Within(connection.Send(Apis.OffsetFetch, request),
-                    _membership.SessionTimeoutMs).ConfigureAwait(false);
+                var fetched = await _coordination
+                    .WithTimeout(connection.Send(Apis.OffsetFetch, request), _membership.SessionTimeoutMs)
+                    .ConfigureAwait(false);
                 if (fetched.Error == ErrorCode.None)
-                    return fetched.Topics.SelectMany(t =>
-                        t.Partitions.Select(p => (new TopicPartition(t.Name, p.Index), p.Offset))).ToDictionary();
+                    return fetched.Topics
+                        .SelectMany(t => t.Partitions.Select(p => (new TopicPartition(t.Name, p.Index), p.Offset)))
+                        .ToDictionary();
                 if (fetched.Error == ErrorCode.NotCoordinator) Take(new CoordinatorLost(NowMs));
             }
             catch (IOException)
             {
-                _coordination.Drop(_coordinator);
+                _coordination.Disconnect(_coordinator);
                 Take(new CoordinatorLost(NowMs));
             }
             await _cluster.Clock.Delay(RetryMs, _ended.Token).ConfigureAwait(false);
@@ -414,28 +440,30 @@ public sealed class GroupReader : IAsyncDisposable
         try
         {
             var connection = await Coordinator().ConfigureAwait(false);
-            var answered = await _coordination.Within(connection.Send(Apis.OffsetCommit, new OffsetCommitRequest
+            var asked = connection.Send(Apis.OffsetCommit, new OffsetCommitRequest
             {
-                GroupId = _group, GenerationId = state.Generation, MemberId = state.Member,
-                    GroupInstanceId = _membership.Instance,
-                Topics =
-                    [.. due.GroupBy(o => o.Key.Topic)
-                        .Select(t =>
-                            new OffsetCommitTopic { Name = t.Key,
-                                Partitions =
-                                [.. t.Select(o =>
-                                    new OffsetCommitPartition { Index = o.Key.Partition, Offset = o.Value })] })],
-            }), _membership.SessionTimeoutMs).ConfigureAwait(false);
+                GroupId = _group,
+                GenerationId = state.Generation,
+                MemberId = state.Member,
+                GroupInstanceId = _membership.Instance,
+                Topics = [.. due.GroupBy(o => o.Key.Topic).Select(t => new OffsetCommitTopic
+                {
+                    Name = t.Key,
+                    Partitions =
+                        [.. t.Select(o => new OffsetCommitPartition { Index = o.Key.Partition, Offset = o.Value })],
+                })],
+            });
+            var answered = await _coordination.WithTimeout(asked, _membership.SessionTimeoutMs).ConfigureAwait(false);
             var refused = answered.Topics.SelectMany(t => t.Partitions).Select(p => p.Error)
                 .FirstOrDefault(e => e != ErrorCode.None);
-            if (refused == ErrorCode.None) Committed(due);
-            else _say($"offsets of {Names(due.Select(d => d.Key))} were not committed: {refused}");
+            if (refused == ErrorCode.None) MarkCommitted(due);
+            else _log($"offsets of {Names(due.Select(d => d.Key))} were not committed: {refused}");
         }
         catch (IOException e)
         {
-            _coordination.Drop(_coordinator);
+            _coordination.Disconnect(_coordinator);
             Take(new CoordinatorLost(NowMs));
-            _say($"offsets of {Names(due.Select(d => d.Key))} were not committed: {e.Message}");
+            _log($"offsets of {Names(due.Select(d => d.Key))} were not committed: {e.Message}");
         }
     }
 
@@ -445,7 +473,7 @@ public sealed class GroupReader : IAsyncDisposable
     private static bool MayCommit(ConsumerState state, TopicPartition partition) =>
         state.Owned.Contains(partition) || state.Phase == ConsumerPhase.Releasing;
 
-    private void Committed(List<KeyValuePair<TopicPartition, long>> offsets)
+    private void MarkCommitted(List<KeyValuePair<TopicPartition, long>> offsets)
     {
         foreach (var (partition, offset) in offsets)
         {

@@ -6,31 +6,32 @@ namespace Reference.Clients.Kafka;
 
 /// <summary>A connection to one Kafka broker. Callers can send more requests while earlier requests still wait for
 /// their responses.</summary>
-/// <remarks>A response with records uses the received frame until the response is disposed. The records of a request
-/// must not change until its response arrives. If the connection breaks, or the broker sends an unexpected response,
-/// all current and later requests fail with an <see cref="IOException"/>. This class is thread-safe.</remarks>
+/// <remarks>The caller must dispose each fetch response, because its records stay in the received frame. The records of
+/// a request must not change until its response arrives. If the connection breaks, or the broker sends an unexpected
+/// response, all current and later requests fail with an <see cref="IOException"/>. This class is
+/// thread-safe.</remarks>
 public sealed class KafkaConnection : IDisposable
 {
-    private const int LargestFrame = 256 * 1024 * 1024;
+    private const int MaxFrameBytes = 256 * 1024 * 1024;
 
     private readonly IConnection _connection;
     private readonly string _clientId;
-    private readonly Func<int> _correlate;
+    private readonly Func<int> _nextCorrelationId;
     private readonly object _gate = new();
     private readonly Queue<Pending> _pending = [];
-    private readonly Dictionary<ApiKey, Versions> _served = [];
+    private readonly Dictionary<ApiKey, Versions> _brokerVersions = [];
     private WireWriter _filling = new(), _sending = new();
     private TaskCompletionSource? _drained;
-    private bool _busy;
+    private bool _isSending;
     private int _correlation;
-    private IOException? _broken;
+    private IOException? _failure;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private KafkaConnection(IConnection connection, string clientId, Func<int>? correlate)
+    private KafkaConnection(IConnection connection, string clientId, Func<int>? nextCorrelationId)
     {
         _connection = connection;
         _clientId = clientId;
-        _correlate = correlate ?? (() => _correlation++);
+        _nextCorrelationId = nextCorrelationId ?? (() => _correlation++);
         _ = ReceiveAllAsync();
     }
 
@@ -42,19 +43,19 @@ public sealed class KafkaConnection : IDisposable
     /// <param name="port">The broker's port.</param>
     /// <param name="clientId">The name of this client in the broker's log.</param>
     /// <param name="cancellation">Cancels the attempt to connect.</param>
-    /// <param name="correlate">Returns the next correlation id. By default, the ids count from 0.</param>
+    /// <param name="nextCorrelationId">Returns the next correlation id. By default, the ids count from 0.</param>
     public static async Task<KafkaConnection> ConnectAsync(INetwork network, string host, int port, string clientId,
-        CancellationToken cancellation, Func<int>? correlate = null)
+        CancellationToken cancellation, Func<int>? nextCorrelationId = null)
     {
-        var connection = new KafkaConnection(await network.ConnectAsync(host, port, cancellation)
-            .ConfigureAwait(false), clientId, correlate);
+        var transport = await network.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
+        var connection = new KafkaConnection(transport, clientId, nextCorrelationId);
         try
         {
             using var response = await connection.Send(Apis.ApiVersions, new ApiVersionsRequest(), 0)
                 .WaitAsync(cancellation).ConfigureAwait(false);
             if (response.Error != ErrorCode.None)
                 throw new IOException($"{host}:{port} responds to ApiVersions with {response.Error}");
-            foreach (var api in response.Apis) connection._served[(ApiKey)api.Key] = new(api.First, api.Last);
+            foreach (var api in response.Apis) connection._brokerVersions[(ApiKey)api.Key] = new(api.First, api.Last);
             return connection;
         }
         catch
@@ -74,7 +75,7 @@ public sealed class KafkaConnection : IDisposable
     {
         get
         {
-            lock (_gate) return _broken is not null;
+            lock (_gate) return _failure is not null;
         }
     }
 
@@ -82,11 +83,11 @@ public sealed class KafkaConnection : IDisposable
     /// <exception cref="IOException">The client and the broker support no common version.</exception>
     public short VersionOf(Api api)
     {
-        if (!_served.TryGetValue(api.Key, out var there)) throw new IOException($"{Remote} doesn't serve {api.Key}");
-        var version = Math.Min(api.Last, there.Last);
-        return version >= api.First && version >= there.First ? version
-            : throw new IOException(
-                $"{Remote} supports {api.Key} {there}, but this client only {api.First}-{api.Last}");
+        if (!_brokerVersions.TryGetValue(api.Key, out var served))
+            throw new IOException($"{Remote} doesn't serve {api.Key}");
+        var version = Math.Min(api.Last, served.Last);
+        if (version >= api.First && version >= served.First) return version;
+        throw new IOException($"{Remote} supports {api.Key} {served}, but this client only {api.First}-{api.Last}");
     }
 
     /// <summary>Sends a request in the newest version that the client and the broker both support. Returns the
@@ -94,7 +95,7 @@ public sealed class KafkaConnection : IDisposable
     /// <exception cref="IOException">The connection broke, or the broker doesn't support the request.</exception>
     public Task<TResponse> Send<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new() =>
-            Send(api, request, VersionOf(api));
+        Send(api, request, VersionOf(api));
 
     /// <summary>Sends a request in the given version, and returns the response.</summary>
     /// <exception cref="IOException">The connection broke.</exception>
@@ -109,7 +110,7 @@ public sealed class KafkaConnection : IDisposable
     /// <summary>Sends a produce request with <c>acks</c> 0, to which the broker doesn't respond. Completes when the
     /// request has been sent.</summary>
     /// <exception cref="IOException">The connection broke.</exception>
-    public Task SendUnanswered(ProduceRequest request)
+    public Task SendWithoutAcks(ProduceRequest request)
     {
         if (request.Acks != 0) throw new ArgumentException("acks other than 0 have a response", nameof(request));
         Enqueue(Apis.Produce, request, VersionOf(Apis.Produce), pending: null);
@@ -119,7 +120,7 @@ public sealed class KafkaConnection : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        Break(new IOException($"this client closed the connection to {Remote}"));
+        FailAll(new IOException($"this client closed the connection to {Remote}"));
         _connection.Dispose();
     }
 
@@ -129,16 +130,16 @@ public sealed class KafkaConnection : IDisposable
     {
         lock (_gate)
         {
-            if (_broken is not null) throw new IOException(_broken.Message, _broken);
-            var correlation = _correlate();
+            if (_failure is not null) throw new IOException(_failure.Message, _failure);
+            var correlation = _nextCorrelationId();
             WriteFrame(api, request, new(api.Key, version, correlation, _clientId));
             if (pending is not null)
             {
-                pending.Correlation = correlation;
+                pending.CorrelationId = correlation;
                 _pending.Enqueue(pending);
             }
-            if (_busy) return;
-            _busy = true;
+            if (_isSending) return;
+            _isSending = true;
         }
         _ = SendAllAsync();
     }
@@ -166,27 +167,27 @@ public sealed class KafkaConnection : IDisposable
     {
         try
         {
-            while (TakeFilled()) await _connection.SendAsync(_sending).ConfigureAwait(false);
+            while (TrySwapBuffers()) await _connection.SendAsync(_sending).ConfigureAwait(false);
         }
         catch (IOException e)
         {
-            Break(e);
+            FailAll(e);
             _connection.Abort();
         }
     }
 
-    private bool TakeFilled()
+    private bool TrySwapBuffers()
     {
         TaskCompletionSource? drained;
         lock (_gate)
         {
             _sending.Clear();
-            if (_broken is null && _filling.Length > 0)
+            if (_failure is null && _filling.Length > 0)
             {
                 (_filling, _sending) = (_sending, _filling);
                 return true;
             }
-            _busy = false;
+            _isSending = false;
             (drained, _drained) = (_drained, null);
         }
         drained?.SetResult();
@@ -197,27 +198,27 @@ public sealed class KafkaConnection : IDisposable
     {
         lock (_gate)
         {
-            if (_broken is not null) return Task.FromException(_broken);
-            if (!_busy) return Task.CompletedTask;
+            if (_failure is not null) return Task.FromException(_failure);
+            if (!_isSending) return Task.CompletedTask;
             return (_drained ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
     }
 
     private async Task ReceiveAllAsync()
     {
-        using var frames = new FrameSource(_connection, LargestFrame);
+        using var frames = new FrameSource(_connection, MaxFrameBytes);
         try
         {
             while (await frames.ReadAsync().ConfigureAwait(false) is { } frame) Receive(frame);
-            Break(new IOException($"{Remote} closed the connection"));
+            FailAll(new IOException($"{Remote} closed the connection"));
         }
         catch (IOException e)
         {
-            Break(e);
+            FailAll(e);
         }
         catch (MalformedRequestException e)
         {
-            Break(new IOException($"{Remote} sent a response that can't be read: {e.Message}", e));
+            FailAll(new IOException($"{Remote} sent a response that can't be read: {e.Message}", e));
             _connection.Abort();
         }
     }
@@ -229,22 +230,21 @@ public sealed class KafkaConnection : IDisposable
         Pending pending;
         lock (_gate)
         {
-            if (_broken is not null || !_pending.TryPeek(out pending!) || pending.Correlation != correlation)
-                throw new MalformedRequestException(
-                    $"the response to request {correlation} is not the expected one");
+            if (_failure is not null || !_pending.TryPeek(out pending!) || pending.CorrelationId != correlation)
+                throw new MalformedRequestException($"the response to request {correlation} is not the expected one");
             _pending.Dequeue();
         }
         pending.Receive(ref reader, frame);
     }
 
-    private void Break(IOException why)
+    private void FailAll(IOException why)
     {
         Pending[] pending;
         TaskCompletionSource? drained;
         lock (_gate)
         {
-            if (_broken is not null) return;
-            _broken = why;
+            if (_failure is not null) return;
+            _failure = why;
             pending = [.. _pending];
             _pending.Clear();
             (drained, _drained) = (_drained, null);
@@ -256,7 +256,7 @@ public sealed class KafkaConnection : IDisposable
 
     private abstract class Pending
     {
-        public int Correlation { get; set; }
+        public int CorrelationId { get; set; }
         public abstract void Receive(ref WireReader reader, Frame frame);
         public abstract void Fail(IOException why);
     }

@@ -4,7 +4,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Clients.Kafka;
 
-/// <summary>The settings of a <see cref="Producer"/>. They have the same names as in Kafka's own producer.</summary>
+/// <summary>The settings of a <see cref="Producer"/>. Each corresponds to a setting of Kafka's own producer.</summary>
 public sealed record ProducerSettings
 {
     /// <summary>Which replicas must store a record before it counts as delivered (<c>acks</c>). 0 means none, 1 means
@@ -41,8 +41,8 @@ public sealed record ProducerSettings
 }
 
 /// <summary>The outcome of sending one record.</summary>
-/// <param name="Error">None, or the reason why the record couldn't be delivered. After a timeout, the record may have
-/// been stored all the same.</param>
+/// <param name="Error">None, or the reason why the record couldn't be delivered. After a timeout or a network error,
+/// the record may still have been stored.</param>
 /// <param name="Partition">The partition to which the record was sent.</param>
 /// <param name="Offset">The record's offset, or −1 if the record failed or <c>acks</c> is 0.</param>
 public readonly record struct Delivery(ErrorCode Error, int Partition, long Offset);
@@ -56,24 +56,25 @@ public readonly record struct Delivery(ErrorCode Error, int Partition, long Offs
 /// <param name="settings">The settings of the producer.</param>
 public sealed class Producer(ClusterClient cluster, ProducerSettings settings) : IDisposable
 {
-    private const int NumberingMs = 3000;       // how long a broker may take to assign a producer id
-    // If a leader is silent, the producer asks for new metadata every DoubtMs. After SuspicionMs, it asks more often.
-    private const int DoubtMs = 100, SuspicionMs = 500, SuspiciousMs = 25;
+    private const int ProducerIdTimeoutMs = 3000;
+    // While a leader doesn't respond, the producer refreshes its metadata every RefreshMs, to look for a new leader.
+    // After FastRefreshAfterMs, it refreshes every FastRefreshMs.
+    private const int RefreshMs = 100, FastRefreshAfterMs = 500, FastRefreshMs = 25;
 
-    private readonly bool _numbers = settings.Idempotent
-        && (settings.Acks == -1 ? true
-            : throw new ArgumentException("an idempotent producer waits for all in-sync replicas, so acks must be -1",
-                nameof(settings)));
+    private readonly bool _isIdempotent = settings.Idempotent && settings.Acks != -1
+        ? throw new ArgumentException(
+            "an idempotent producer waits for all in-sync replicas, so acks must be -1", nameof(settings))
+        : settings.Idempotent;
     private readonly object _gate = new();
     private readonly Dictionary<(string Topic, int Partition), PartitionQueue> _queues = [];
-    private readonly HashSet<string> _stale = [];
+    private readonly HashSet<string> _staleTopics = [];
     private readonly CancellationTokenSource _ended = new();
     private TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _bufferFreed;
     private TaskCompletionSource? _idle;
-    private long _buffered;
-    private int _records;
-    private uint _turn;
+    private long _bufferedBytes;
+    private int _pendingRecords;
+    private uint _roundRobin;
     private bool _running;
     private bool _flushing;
 
@@ -102,19 +103,25 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
     /// <param name="key">The key that chooses the partition, or null.</param>
     /// <param name="value">The value, or null for a tombstone.</param>
     /// <param name="delivered">Called once with the outcome.</param>
-    /// <param name="partition">The partition, or −1 to let the key choose. Records without a key then go to all
-    /// partitions in turn.</param>
+    /// <param name="partition">The partition, or −1 to let the key choose. With −1, records without a key are
+    /// distributed round-robin.</param>
     /// <param name="timestampMs">The time in milliseconds since 1970, or −1 for the current time.</param>
     /// <exception cref="KafkaException">The topic doesn't exist and couldn't be created.</exception>
     public async ValueTask PostAsync(string topic, byte[]? key, byte[]? value, Action<Delivery>? delivered,
         int partition = -1, long timestampMs = -1)
     {
         var partitions = cluster.Topic(topic)?.Partitions.Length ?? await AwaitTopic(topic).ConfigureAwait(false);
-        if (partition < 0) partition = key is null ? (int)(Interlocked.Increment(ref _turn) % (uint)partitions)
-            : Murmur2.PartitionOf(key, partitions);
-        var size = BatchBuilder.SizeOf(key?.Length ?? 0, value?.Length ?? 0);
-        while (!TryAdd(topic, partition, key, value, timestampMs < 0 ? cluster.Clock.WallMs
-            : timestampMs, delivered, size, out var room)) await room.ConfigureAwait(false);
+        if (partition < 0)
+            partition = key is null
+                ? (int)(Interlocked.Increment(ref _roundRobin) % (uint)partitions)
+                : Murmur2.PartitionOf(key, partitions);
+        var size = BatchBuilder.MaxSizeOf(key?.Length ?? 0, value?.Length ?? 0);
+        while (true)
+        {
+            var recordTimeMs = timestampMs < 0 ? cluster.Clock.WallMs : timestampMs;
+            if (TryAdd(topic, partition, key, value, recordTimeMs, delivered, size, out var room)) return;
+            await room.ConfigureAwait(false);
+        }
     }
 
     /// <summary>Sends all queued records immediately. Completes when each record is delivered or has failed.</summary>
@@ -123,7 +130,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         Task idle;
         lock (_gate)
         {
-            if (_records == 0) return;
+            if (_pendingRecords == 0) return;
             _flushing = true;
             _idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
             idle = _idle.Task;
@@ -147,23 +154,23 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         {
             ObjectDisposedException.ThrowIf(_ended.IsCancellationRequested, this);
             room = Task.CompletedTask;
-            if (_buffered > 0 && _buffered + size > settings.BufferBytes)
+            if (_bufferedBytes > 0 && _bufferedBytes + size > settings.BufferBytes)
             {
-                _room ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-                room = _room.Task;
+                _bufferFreed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+                room = _bufferFreed.Task;
                 return false;
             }
             if (!_queues.TryGetValue((topic, partition), out var queue))
                 _queues[(topic, partition)] = queue = new(topic, partition);
             var now = cluster.Clock.NowMs;
-            if (queue.Filling is null || queue.Filling.Builder.Length + size > settings.BatchBytes)
+            if (queue.OpenBatch is null || queue.OpenBatch.Builder.Length + size > settings.BatchBytes)
                 queue.Waiting.AddLast(new Batch(new(settings.BatchBytes), now));
-            var batch = queue.Filling!;
+            var batch = queue.OpenBatch!;
             batch.Builder.Add(key is not null, key, value is not null, value, timestampMs);
             batch.Deliveries.Add(delivered);
             batch.Size += size;
-            _buffered += size;
-            _records++;
+            _bufferedBytes += size;
+            _pendingRecords++;
             wake = batch.Deliveries.Count == 1;
             if (!_running)
             {
@@ -213,20 +220,20 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
                 woken = _wake.Task;
             }
             await RefreshStale().ConfigureAwait(false);
-            if (_numbers) await NumberQueues().ConfigureAwait(false);
+            if (_isIdempotent) await InitProducerId().ConfigureAwait(false);
             var (requests, nextMs) = TakeReady();
             foreach (var (leader, batches) in requests) _ = SendToAsync(leader, batches);
             if (nextMs == long.MaxValue) await woken.ConfigureAwait(false);
-            else await WakeWithin(woken, nextMs).ConfigureAwait(false);
+            else await WaitForWake(woken, nextMs).ConfigureAwait(false);
         }
         FailAll();
     }
 
-    private async Task WakeWithin(Task woken, long ms)
+    private async Task WaitForWake(Task woken, long ms)
     {
-        using var enough = new CancellationTokenSource();
-        await Task.WhenAny([woken, cluster.Clock.Delay(Math.Max(ms, 1), enough.Token)]).ConfigureAwait(false);
-        await enough.CancelAsync().ConfigureAwait(false);
+        using var timer = new CancellationTokenSource();
+        await Task.WhenAny([woken, cluster.Clock.Delay(Math.Max(ms, 1), timer.Token)]).ConfigureAwait(false);
+        await timer.CancelAsync().ConfigureAwait(false);
     }
 
     private async Task RefreshStale()
@@ -234,45 +241,45 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         string[] stale;
         lock (_gate)
         {
-            stale = [.. _stale];
-            _stale.Clear();
+            stale = [.. _staleTopics];
+            _staleTopics.Clear();
         }
         if (stale.Length == 0) return;
         try { await cluster.RefreshAsync(stale).ConfigureAwait(false); }
         catch (IOException)
         {
-            lock (_gate) _stale.UnionWith(stale);
+            lock (_gate) _staleTopics.UnionWith(stale);
         }
     }
 
-    /// <summary>Asks a broker for a new producer id if any partition's queued batches need one. A new id is needed at
-    /// startup, and after a failed batch has left a gap in the sequence numbers.</summary>
-    private async Task NumberQueues()
+    /// <summary>Asks a broker for a new producer id if any partition's queued batches need one. A partition needs an id
+    /// for its first batch, and again after a failed batch may have left a gap in the sequence numbers.</summary>
+    private async Task InitProducerId()
     {
-        PartitionQueue[] unnumbered;
-        lock (_gate) unnumbered = [.. _queues.Values.Where(queue => queue.Numbers is null && queue.Waiting.Count > 0)];
-        if (unnumbered.Length == 0) return;
-        InitProducerIdResponse given;
+        PartitionQueue[] withoutId;
+        lock (_gate) withoutId = [.. _queues.Values.Where(q => q.NextSequence is null && q.Waiting.Count > 0)];
+        if (withoutId.Length == 0) return;
+        InitProducerIdResponse response;
         try
         {
             var connection = await cluster.AnyConnection().ConfigureAwait(false);
-            given = await cluster.Within(connection.Send(Apis.InitProducerId, new InitProducerIdRequest()), NumberingMs)
-                .ConfigureAwait(false);
+            var asked = connection.Send(Apis.InitProducerId, new InitProducerIdRequest());
+            response = await cluster.WithTimeout(asked, ProducerIdTimeoutMs).ConfigureAwait(false);
         }
         catch (IOException)
         {
             // The loop asks again after retry.backoff.ms, until the batches reach their delivery timeouts.
             return;
         }
-        if (given.Error != ErrorCode.None) return;
+        if (response.Error != ErrorCode.None) return;
         lock (_gate)
         {
-            foreach (var queue in unnumbered) queue.Numbers = new(given.ProducerId, given.ProducerEpoch, 0);
+            foreach (var queue in withoutId) queue.NextSequence = new(response.ProducerId, response.ProducerEpoch, 0);
         }
     }
 
     /// <summary>Returns the batches that can be sent now, at most one for each partition. Also returns the time until
-    /// the next batch is due.</summary>
+    /// the next batch is due. Batches that have reached their delivery timeout fail.</summary>
     private (Dictionary<int, List<(PartitionQueue Queue, Batch Batch)>> Requests, long NextMs) TakeReady()
     {
         Dictionary<int, List<(PartitionQueue, Batch)>> requests = [];
@@ -283,10 +290,11 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             var now = cluster.Clock.NowMs;
             foreach (var queue in _queues.Values)
             {
-                if (queue.UnderWay || queue.Waiting.First?.Value is not { } batch) continue;
-                var due = _flushing || queue.Waiting.Count > 1 || batch.Attempts > 0 ? batch.NotBefore
-                    : Math.Max(batch.NotBefore, batch.Since + settings.LingerMs);
-                if (now - batch.Since > settings.DeliveryTimeoutMs)
+                if (queue.IsInFlight || queue.Waiting.First?.Value is not { } batch) continue;
+                var due = _flushing || queue.Waiting.Count > 1 || batch.Retries > 0
+                    ? batch.RetryAtMs
+                    : Math.Max(batch.RetryAtMs, batch.CreatedMs + settings.LingerMs);
+                if (now - batch.CreatedMs > settings.DeliveryTimeoutMs)
                 {
                     queue.Waiting.RemoveFirst();
                     queue.GiveUp(batch);
@@ -294,16 +302,17 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
                     nextMs = 0;
                 }
                 else if (due > now) nextMs = Math.Min(nextMs, due - now);
-                else if (_numbers && queue.Numbers is null) nextMs = Math.Min(nextMs, settings.RetryBackoffMs);
+                else if (_isIdempotent && queue.NextSequence is null)
+                    nextMs = Math.Min(nextMs, settings.RetryBackoffMs);
                 else if (cluster.LeaderOf(queue.Topic, queue.Partition) is var leader && leader < 0)
                 {
-                    _stale.Add(queue.Topic);
+                    _staleTopics.Add(queue.Topic);
                     nextMs = Math.Min(nextMs, settings.RetryBackoffMs);
                 }
                 else
                 {
-                    queue.UnderWay = true;
-                    queue.Number(batch);
+                    queue.IsInFlight = true;
+                    queue.AssignSequence(batch);
                     queue.Waiting.RemoveFirst();
                     if (!requests.TryGetValue(leader, out var batches)) requests[leader] = batches = [];
                     batches.Add((queue, batch));
@@ -323,9 +332,11 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             Topics = [.. batches.GroupBy(b => b.Queue.Topic).Select(topic => new ProduceTopic
             {
                 Name = topic.Key,
-                Partitions =
-                    [.. topic.Select(b => new ProducePartition { Index = b.Queue.Partition,
-                        Records = new(b.Batch.Seal(settings.Compression)) })],
+                Partitions = [.. topic.Select(b => new ProducePartition
+                {
+                    Index = b.Queue.Partition,
+                    Records = new(b.Batch.Seal(settings.Compression)),
+                })],
             })],
         };
         var unanswered = batches.ToDictionary(b => (b.Queue.Topic, b.Queue.Partition));
@@ -334,73 +345,78 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             var connection = await cluster.ConnectionTo(leader).ConfigureAwait(false);
             if (settings.Acks == 0)
             {
-                await connection.SendUnanswered(request).ConfigureAwait(false);
-                foreach (var (queue, batch) in batches) Done(queue, batch, ErrorCode.None, -1);
+                await connection.SendWithoutAcks(request).ConfigureAwait(false);
+                foreach (var (queue, batch) in batches) CompleteOrRetry(queue, batch, ErrorCode.None, -1);
                 unanswered.Clear();
             }
             else
             {
-                var response = await AnswerFrom(leader, connection.Send(Apis.Produce, request), batches)
+                var response = await AwaitResponse(leader, connection.Send(Apis.Produce, request), batches)
                     .ConfigureAwait(false);
                 foreach (var topic in response.Topics)
                     foreach (var partition in topic.Partitions)
                         if (unanswered.Remove((topic.Name, partition.Index), out var answered))
-                            Done(answered.Queue, answered.Batch, partition.Error, partition.BaseOffset);
+                            CompleteOrRetry(answered.Queue, answered.Batch, partition.Error, partition.BaseOffset);
             }
         }
         catch (IOException)
         {
-            // The connection is closed before the batch is sent on another one, so that the first copy can't arrive
-            // later.
-            cluster.Drop(leader);
+            // Close the connection before the retry, so that this client can't send the old request after the new one.
+            cluster.Disconnect(leader);
         }
-        foreach (var (queue, batch) in unanswered.Values) Done(queue, batch, ErrorCode.NetworkException, -1);
+        foreach (var (queue, batch) in unanswered.Values) CompleteOrRetry(queue, batch, ErrorCode.NetworkException, -1);
         Wake();
     }
 
     /// <summary>Waits for a broker's response to a produce request. Gives up early if the broker no longer leads any of
     /// the request's partitions.</summary>
-    private async Task<ProduceResponse> AnswerFrom(int leader, Task<ProduceResponse> answer,
+    private async Task<ProduceResponse> AwaitResponse(int leader, Task<ProduceResponse> answer,
         List<(PartitionQueue Queue, Batch Batch)> batches)
     {
-        for (int waited = 0, step = DoubtMs; waited < settings.RequestTimeoutMs; waited += step)
+        for (int waited = 0, step = RefreshMs; waited < settings.RequestTimeoutMs; waited += step)
         {
-            if (waited >= SuspicionMs) step = SuspiciousMs;
-            if (await Completes(answer, step).ConfigureAwait(false)) return await answer.ConfigureAwait(false);
-            try { await cluster.RefreshAsync([.. batches.Select(b => b.Queue.Topic).Distinct()], doubted: leader)
-                .ConfigureAwait(false); }
-            catch (IOException) { continue; }
+            if (waited >= FastRefreshAfterMs) step = FastRefreshMs;
+            if (await CompletesWithin(answer, step).ConfigureAwait(false)) return await answer.ConfigureAwait(false);
+            try
+            {
+                await cluster.RefreshAsync([.. batches.Select(b => b.Queue.Topic).Distinct()], askLast: leader)
+                    .ConfigureAwait(false);
+            }
+            catch (IOException)
+            {
+                continue;
+            }
             if (!batches.Exists(b => cluster.LeaderOf(b.Queue.Topic, b.Queue.Partition) == leader))
                 throw new IOException($"broker {leader} is silent and no longer leads these partitions");
         }
-        return await cluster.Within(answer, DoubtMs).ConfigureAwait(false);
+        return await cluster.WithTimeout(answer, RefreshMs).ConfigureAwait(false);
     }
 
-    private async Task<bool> Completes(Task task, int ms)
+    private async Task<bool> CompletesWithin(Task task, int ms)
     {
-        using var given = new CancellationTokenSource();
-        await Task.WhenAny([task, cluster.Clock.Delay(ms, given.Token)]).ConfigureAwait(false);
-        await given.CancelAsync().ConfigureAwait(false);
+        using var timer = new CancellationTokenSource();
+        await Task.WhenAny([task, cluster.Clock.Delay(ms, timer.Token)]).ConfigureAwait(false);
+        await timer.CancelAsync().ConfigureAwait(false);
         return task.IsCompleted;
     }
 
-    private void Done(PartitionQueue queue, Batch batch, ErrorCode error, long baseOffset)
+    private void CompleteOrRetry(PartitionQueue queue, Batch batch, ErrorCode error, long baseOffset)
     {
-        var again = error.IsRetriable() && !_ended.IsCancellationRequested
-            && cluster.Clock.NowMs - batch.Since < settings.DeliveryTimeoutMs;
+        var retry = error.IsRetriable() && !_ended.IsCancellationRequested
+            && cluster.Clock.NowMs - batch.CreatedMs < settings.DeliveryTimeoutMs;
         lock (_gate)
         {
-            queue.UnderWay = false;
-            if (again)
+            queue.IsInFlight = false;
+            if (retry)
             {
-                batch.Attempts++;
-                batch.NotBefore = cluster.Clock.NowMs + settings.RetryBackoffMs;
+                batch.Retries++;
+                batch.RetryAtMs = cluster.Clock.NowMs + settings.RetryBackoffMs;
                 queue.Waiting.AddFirst(batch);
-                _stale.Add(queue.Topic);
+                _staleTopics.Add(queue.Topic);
             }
             else if (error != ErrorCode.None) queue.GiveUp(batch);
         }
-        if (!again) Complete(batch, error, queue.Partition, baseOffset);
+        if (!retry) Complete(batch, error, queue.Partition, baseOffset);
     }
 
     private void Complete(Batch batch, ErrorCode error, int partition, long baseOffset)
@@ -415,10 +431,10 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         TaskCompletionSource? room, idle = null;
         lock (_gate)
         {
-            _buffered -= batch.Size;
-            _records -= batch.Deliveries.Count;
-            (room, _room) = (_room, null);
-            if (_records == 0)
+            _bufferedBytes -= batch.Size;
+            _pendingRecords -= batch.Deliveries.Count;
+            (room, _bufferFreed) = (_bufferFreed, null);
+            if (_pendingRecords == 0)
             {
                 _flushing = false;
                 (idle, _idle) = (_idle, null);
@@ -445,45 +461,45 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         public string Topic => topic;
         public int Partition => partition;
         public LinkedList<Batch> Waiting { get; } = [];
-        public bool UnderWay { get; set; }
+        public bool IsInFlight { get; set; }
 
         /// <summary>The producer id and the sequence number for the next batch. Null means that the partition has no
         /// producer id.</summary>
-        public BatchNumbers? Numbers { get; set; }
+        public BatchSequence? NextSequence { get; set; }
 
         /// <summary>Gives a new batch its producer id and sequence number. A batch that is sent again keeps its old
         /// numbers.</summary>
-        public void Number(Batch batch)
+        public void AssignSequence(Batch batch)
         {
-            if (batch.Numbers is not null || Numbers is not { } numbers) return;
-            batch.Numbers = numbers;
-            Numbers = numbers.After(batch.Builder.Count);
+            if (batch.Sequence is not null || NextSequence is not { } sequence) return;
+            batch.Sequence = sequence;
+            NextSequence = sequence.After(batch.Builder.Count);
         }
 
-        /// <summary>Called when a batch couldn't be delivered. An idempotent producer must then use a new producer id
-        /// for later batches.</summary>
+        /// <summary>Discards the partition's producer id if the failed batch already had sequence numbers. Otherwise,
+        /// the leader could see a gap before the next batch.</summary>
         public void GiveUp(Batch batch)
         {
-            if (batch.Numbers is not null) Numbers = null;
+            if (batch.Sequence is not null) NextSequence = null;
         }
 
         /// <summary>The batch to which the next record can be added, or null if the next record needs a new
         /// batch.</summary>
-        public Batch? Filling => Waiting.Last?.Value is { Attempts: 0 } last ? last : null;
+        public Batch? OpenBatch => Waiting.Last?.Value is { Retries: 0 } last ? last : null;
     }
 
-    private sealed class Batch(BatchBuilder builder, long since)
+    private sealed class Batch(BatchBuilder builder, long createdMs)
     {
         private ReadOnlyMemory<byte>? _sealed;
 
         public BatchBuilder Builder => builder;
         public List<Action<Delivery>?> Deliveries { get; } = [];
         public int Size { get; set; }
-        public long Since => since;
-        public long NotBefore { get; set; }
-        public int Attempts { get; set; }
-        public BatchNumbers? Numbers { get; set; }
+        public long CreatedMs => createdMs;
+        public long RetryAtMs { get; set; }
+        public int Retries { get; set; }
+        public BatchSequence? Sequence { get; set; }
 
-        public ReadOnlyMemory<byte> Seal(Compression codec) => _sealed ??= builder.Seal(codec, Numbers);
+        public ReadOnlyMemory<byte> Seal(Compression codec) => _sealed ??= builder.Seal(codec, Sequence);
     }
 }

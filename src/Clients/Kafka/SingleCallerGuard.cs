@@ -3,20 +3,20 @@ namespace Reference.Clients.Kafka;
 /// <summary>Prevents concurrent calls to a consumer by refusing the second call. Two concurrent calls could return the
 /// same records twice.</summary>
 /// <param name="what">The name of the object, for the error message.</param>
-internal sealed class OneCaller(string what)
+internal sealed class SingleCallerGuard(string what)
 {
     private int _running;
 
-    /// <summary>Marks the start of a method call on a Kafka consumer, so that concurrent calls can be refused. Dispose
-    /// the returned object when the call ends.</summary>
+    /// <summary>Marks the start of a call to the guarded object. Dispose the result when the call ends.</summary>
     /// <exception cref="InvalidOperationException">Another call is running.</exception>
-    public Turn Begin() => Interlocked.Exchange(ref _running, 1) == 0 ? new(this)
+    public Scope Enter() => Interlocked.Exchange(ref _running, 1) == 0
+        ? new(this)
         : throw new InvalidOperationException($"{what} allows only one call at a time. Wait until the first has ended");
 
     /// <summary>A running call.</summary>
-    public readonly struct Turn(OneCaller caller) : IDisposable
+    public readonly struct Scope(SingleCallerGuard guard) : IDisposable
     {
         /// <inheritdoc/>
-        public void Dispose() => Volatile.Write(ref caller._running, 0);
+        public void Dispose() => Volatile.Write(ref guard._running, 0);
     }
 }

@@ -16,20 +16,20 @@ public abstract class Call(Opcode opcode, string? path)
 
     /// <summary>If the client has found no server by this time, the request fails. The time is in milliseconds of the
     /// client's clock.</summary>
-    public long GiveUpMs { get; set; }
+    public long DeadlineMs { get; set; }
 
     public abstract void Write(FrameWriter frames);
 
     /// <summary>Completes the request with the server's reply, which contains either an error or the result.</summary>
-    /// <exception cref="MalformedFrameException">The body can't be read. The caller gets the error
+    /// <exception cref="MalformedFrameException">The reply's body can't be read. The request then fails with
     /// ConnectionLoss.</exception>
-    public abstract void Replied(ZooKeeperError error, ref JuteReader reader);
+    public abstract void Complete(ZooKeeperError error, ref JuteReader reader);
 
     /// <summary>Completes the request with a reply that contains no data.</summary>
-    public void Replied(ZooKeeperError error)
+    public void Complete(ZooKeeperError error)
     {
         var nothing = new JuteReader([]);
-        Replied(error, ref nothing);
+        Complete(error, ref nothing);
     }
 
     /// <summary>Completes the request with an error.</summary>
@@ -40,10 +40,10 @@ public abstract class Call(Opcode opcode, string? path)
 public delegate TResult ReadReply<out TResult>(ref JuteReader reader);
 
 /// <inheritdoc cref="Call"/>
-/// <remarks>The client's loop calls <paramref name="settled"/> before the caller gets its result, so that watches are
+/// <remarks>The client's loop calls <paramref name="onReply"/> before the caller gets its result, so that watches are
 /// registered in time.</remarks>
 public sealed class Call<TRequest, TResult>(Opcode opcode, string? path, TRequest request, ReadReply<TResult> read,
-    Action<ZooKeeperError>? settled) : Call(opcode, path)
+    Action<ZooKeeperError>? onReply) : Call(opcode, path)
     where TRequest : struct, IRecord
 {
     private readonly TaskCompletionSource<TResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -59,9 +59,9 @@ public sealed class Call<TRequest, TResult>(Opcode opcode, string? path, TReques
         frames.End();
     }
 
-    public override void Replied(ZooKeeperError error, ref JuteReader reader)
+    public override void Complete(ZooKeeperError error, ref JuteReader reader)
     {
-        settled?.Invoke(error);
+        onReply?.Invoke(error);
         if (error != ZooKeeperError.Ok)
         {
             Fail(error);

@@ -7,8 +7,8 @@ namespace Reference.Clients.ZooKeeper;
 /// <param name="loop">The client's loop.</param>
 public sealed class ClientWatches(LoopScope loop)
 {
-    private readonly Dictionary<string, HashSet<Action<WatchedEvent>>> _data = [], _exist = [], _child = [],
-        _persistent = [], _recursive = [];
+    private readonly Dictionary<string, HashSet<Action<WatchedEvent>>>
+        _data = [], _exist = [], _child = [], _persistent = [], _recursive = [];
 
     /// <summary>The kinds of watches, in the order in which ZooKeeper's request setWatches2 lists them.</summary>
     public enum Kind
@@ -20,7 +20,7 @@ public sealed class ClientWatches(LoopScope loop)
         Recursive,
     }
 
-    /// <summary>Adds a watcher, which is called when the znode at a path changes. Adding the same watcher again has no
+    /// <summary>Adds a watcher for a path. Adding the same watcher again, with the same kind and path, has no
     /// effect.</summary>
     public void Add(Kind kind, string path, Action<WatchedEvent> watcher)
     {
@@ -45,35 +45,36 @@ public sealed class ClientWatches(LoopScope loop)
 
     /// <summary>Calls all watchers that wait for this event. Removes the watchers that were set for only one
     /// event.</summary>
-    public void Fire(WatchedEvent seen)
+    public void Fire(WatchedEvent change)
     {
         loop.AssertInside();
-        HashSet<Action<WatchedEvent>> told = [];
-        if (seen.Type != WatchedEventType.ChildrenChanged)
+        HashSet<Action<WatchedEvent>> toNotify = [];
+        if (change.Type != WatchedEventType.ChildrenChanged)
         {
-            Take(_data, seen.Path, told);
-            Take(_exist, seen.Path, told);
-            AddRecursive(seen.Path, told);
+            Take(_data, change.Path, toNotify);
+            Take(_exist, change.Path, toNotify);
+            AddRecursive(change.Path, toNotify);
         }
 
-        if (seen.Type is WatchedEventType.ChildrenChanged or WatchedEventType.Deleted) Take(_child, seen.Path, told);
-        if (_persistent.TryGetValue(seen.Path, out var persistent)) told.UnionWith(persistent);
-        foreach (var watcher in told) watcher(seen);
+        if (change.Type is WatchedEventType.ChildrenChanged or WatchedEventType.Deleted)
+            Take(_child, change.Path, toNotify);
+        if (_persistent.TryGetValue(change.Path, out var persistent)) toNotify.UnionWith(persistent);
+        foreach (var watcher in toNotify) watcher(change);
     }
 
     private static void Take(Dictionary<string, HashSet<Action<WatchedEvent>>> watches, string path,
-        HashSet<Action<WatchedEvent>> told)
+        HashSet<Action<WatchedEvent>> toNotify)
     {
-        if (watches.Remove(path, out var watchers)) told.UnionWith(watchers);
+        if (watches.Remove(path, out var watchers)) toNotify.UnionWith(watchers);
     }
 
-    private void AddRecursive(string path, HashSet<Action<WatchedEvent>> told)
+    private void AddRecursive(string path, HashSet<Action<WatchedEvent>> toNotify)
     {
         if (_recursive.Count == 0) return;
-        for (var above = path; ; above = above[..Math.Max(1, above.LastIndexOf('/'))])
+        for (var ancestor = path; ; ancestor = ancestor[..Math.Max(1, ancestor.LastIndexOf('/'))])
         {
-            if (_recursive.TryGetValue(above, out var watchers)) told.UnionWith(watchers);
-            if (above == "/") return;
+            if (_recursive.TryGetValue(ancestor, out var watchers)) toNotify.UnionWith(watchers);
+            if (ancestor == "/") return;
         }
     }
 

@@ -15,10 +15,10 @@ public sealed record ConnectionString(ImmutableArray<(string Host, int Port)> Se
     {
         var slash = text.IndexOf('/', StringComparison.Ordinal);
         var chroot = slash < 0 ? "" : text[slash..].TrimEnd('/');
-        if (chroot.Contains("//", StringComparison.Ordinal)) throw Wrong(text, "has an empty name in its chroot");
+        if (chroot.Contains("//", StringComparison.Ordinal)) throw Invalid(text, "has an empty name in its chroot");
         var servers = ImmutableArray.CreateBuilder<(string, int)>();
-        foreach (var server in (slash < 0 ? text : text[..slash])
-            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        var hosts = slash < 0 ? text : text[..slash];
+        foreach (var server in hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             var colon = server.LastIndexOf(':');
             if (colon < 0 || server.EndsWith(']'))
@@ -29,17 +29,16 @@ public sealed record ConnectionString(ImmutableArray<(string Host, int Port)> Se
 
             if (!int.TryParse(server.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
                 || port is 0 or > 65535)
-                throw Wrong(text, $"has no valid port in \"{server}\"");
+                throw Invalid(text, $"has no valid port in \"{server}\"");
             servers.Add((server[..colon].Trim('[', ']'), port));
         }
 
-        if (servers.Count == 0) throw Wrong(text, "names no server");
+        if (servers.Count == 0) throw Invalid(text, "names no server");
         return new(servers.DrainToImmutable(), new Chroot(chroot));
     }
 
-    private static UserError Wrong(string text, string why) =>
-        new(
-            $"the ensemble's address \"{text}\" {why}: write host:port,host:port and, if needed, /chroot at the end");
+    private static UserError Invalid(string text, string why) =>
+        new($"the ensemble's address \"{text}\" {why}: write host:port,host:port and, if needed, /chroot at the end");
 }
 
 /// <summary>The znode that a client uses as its root (<c>/</c>). If the path is empty, the client uses the ensemble's
@@ -48,10 +47,10 @@ public sealed record ConnectionString(ImmutableArray<(string Host, int Port)> Se
 public readonly record struct Chroot(string Path)
 {
     /// <summary>Converts a path that is relative to the client's root znode to the full path on the server.</summary>
-    public string Outwards(string path) => Path.Length == 0 ? path : path == "/" ? Path : Path + path;
+    public string ToServerPath(string path) => Path.Length == 0 ? path : path == "/" ? Path : Path + path;
 
     /// <summary>Converts a full path on the server to the path that is relative to the client's root znode.</summary>
-    public string Inwards(string? path)
+    public string ToClientPath(string? path)
     {
         if (path is null) throw new MalformedFrameException("a reply contains a null path");
         if (Path.Length == 0 || !path.StartsWith(Path, StringComparison.Ordinal)) return path;

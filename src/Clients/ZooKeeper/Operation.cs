@@ -12,7 +12,7 @@ public abstract record Operation(string Path)
     internal MultiOperationRecord Encode(Chroot chroot)
     {
         var item = new MultiOperationRecord { Header = new MultiHeader { Type = (int)Opcode, Error = -1 } };
-        Fill(ref item, chroot.Outwards(Path));
+        Fill(ref item, chroot.ToServerPath(Path));
         return item;
     }
 

@@ -11,7 +11,7 @@ public sealed class ServerLink : IDisposable
 {
     private readonly IConnection _connection;
     private readonly IClock _clock;
-    private readonly Queue<Call> _underWay = new();
+    private readonly Queue<Call> _inFlight = new();
     private readonly Queue<Call> _auths = new();
     private readonly object _gate;
     private int _xid;
@@ -25,7 +25,7 @@ public sealed class ServerLink : IDisposable
     {
         (_connection, _clock, _gate) = (connection, clock, gate);
         Reader = new FrameReader(connection, maxFrameBytes);
-        Frames = new FrameWriter(connection, _ => connection.Abort());      // the reading side notices and says why
+        Frames = new FrameWriter(connection, _ => connection.Abort());      // the next read reports the failure
         _lastSentMs = _lastHeardMs = clock.NowMs;
     }
 
@@ -33,25 +33,26 @@ public sealed class ServerLink : IDisposable
 
     public FrameWriter Frames { get; }
 
-    /// <summary>The server's address, for messages.</summary>
+    /// <summary>The server's address, for log messages.</summary>
     public string Server => _connection.Remote.ToString();
 
     /// <summary>The time when the client last sent something to the server, in milliseconds of the client's
     /// clock.</summary>
     public long LastSentMs => Volatile.Read(ref _lastSentMs);
 
-    /// <summary>The time when the server last sent something, in milliseconds of the client's clock.</summary>
+    /// <summary>The time when the client last received something from the server, in milliseconds of the client's
+    /// clock.</summary>
     public long LastHeardMs
     {
         get => Volatile.Read(ref _lastHeardMs);
         set => Volatile.Write(ref _lastHeardMs, value);
     }
 
-    /// <summary>Whether a flush is planned. The flush will send all requests that are in the output buffer.</summary>
-    public bool FlushDue { get; set; }
+    /// <summary>Whether a flush is scheduled. The flush will send all requests that are in the output buffer.</summary>
+    public bool IsFlushScheduled { get; set; }
 
-    /// <summary>Gives a request its number, and adds the request to the output buffer. The next flush sends the buffer
-    /// to the server.</summary>
+    /// <summary>Gives a request its xid, and adds the request to the output buffer. The next flush sends the buffer to
+    /// the server.</summary>
     public void Send(Call call)
     {
         AssertLocked();
@@ -63,7 +64,7 @@ public sealed class ServerLink : IDisposable
         else
         {
             call.Xid = _xid = _xid == int.MaxValue ? 1 : _xid + 1;
-            _underWay.Enqueue(call);
+            _inFlight.Enqueue(call);
         }
 
         call.Write(Frames);
@@ -83,7 +84,7 @@ public sealed class ServerLink : IDisposable
         Volatile.Write(ref _lastSentMs, _clock.NowMs);
     }
 
-    public void Ping() => Send(SpecialXid.Ping, Opcode.Ping, default(NothingRecord));
+    public void Ping() => Send(SpecialXid.Ping, Opcode.Ping, default(EmptyRecord));
 
     /// <summary>Returns the request that a reply with this xid belongs to, and removes it from the waiting
     /// requests.</summary>
@@ -91,11 +92,11 @@ public sealed class ServerLink : IDisposable
     public Call Take(int xid)
     {
         AssertLocked();
-        if (!_underWay.TryPeek(out var call))
+        if (!_inFlight.TryPeek(out var call))
             throw new MalformedFrameException($"a reply with xid {xid}, but no request waits for a reply");
         if (call.Xid != xid)
             throw new MalformedFrameException($"a reply with xid {xid}, but the next reply should have xid {call.Xid}");
-        return _underWay.Dequeue();
+        return _inFlight.Dequeue();
     }
 
     /// <summary>Returns the oldest authentication request that has no reply yet, and removes it from the waiting
@@ -110,9 +111,9 @@ public sealed class ServerLink : IDisposable
     public IReadOnlyCollection<Call> TakeAll()
     {
         AssertLocked();
-        Call[] all = [.. _auths, .. _underWay];
+        Call[] all = [.. _auths, .. _inFlight];
         _auths.Clear();
-        _underWay.Clear();
+        _inFlight.Clear();
         return all;
     }
 

@@ -23,8 +23,9 @@ public static class Translate
         if (results.Length != operations.Length)
             throw new MalformedFrameException(
                 $"{results.Length} results for a multi of {operations.Length} operations");
-        var errors = results.Select(r => r.Header.Type == (int)Opcode.Error ? (ZooKeeperError)r.Error.Number
-            : ZooKeeperError.Ok).ToImmutableArray();
+        var errors = results
+            .Select(r => r.Header.Type == (int)Opcode.Error ? (ZooKeeperError)r.Error.Number : ZooKeeperError.Ok)
+            .ToImmutableArray();
         var failed = errors.FindIndex(e => e != ZooKeeperError.Ok);
         if (failed >= 0) throw new ZooKeeperMultiException(errors[failed], operations[failed].Path, failed, errors);
 
@@ -33,13 +34,13 @@ public static class Translate
 
     private static OperationResult Result(in MultiResultRecord result, Chroot chroot) =>
         (Opcode)result.Header.Type switch
-    {
-        Opcode.Create => new(chroot.Inwards(result.Created.Path)),
-        Opcode.Create2 or Opcode.CreateContainer =>
-            new(chroot.Inwards(result.Created.Path), result.Created.Stat.ToStat()),
-        Opcode.SetData => new(Stat: result.Stat.ToStat()),
-        _ => new(),
-    };
+        {
+            Opcode.Create => new(chroot.ToClientPath(result.Created.Path)),
+            Opcode.Create2 or Opcode.CreateContainer =>
+                new(chroot.ToClientPath(result.Created.Path), result.Created.Stat.ToStat()),
+            Opcode.SetData => new(Stat: result.Stat.ToStat()),
+            _ => new(),
+        };
 
     private static int FindIndex<T>(this ImmutableArray<T> items, Func<T, bool> wanted)
     {

@@ -35,7 +35,7 @@ public enum ClientState
     /// <summary>The client isn't connected, and is looking for a server of the ensemble.</summary>
     Disconnected,
 
-    /// <summary>A server serves the session.</summary>
+    /// <summary>The client is connected to a server that has accepted its session.</summary>
     Connected,
 
     /// <summary>The ensemble has ended the session, and deleted its ephemeral znodes. This state is final.</summary>

@@ -8,29 +8,29 @@ namespace Reference.Clients.ZooKeeper;
 /// lost, the client connects to another server.</summary>
 public sealed partial class ZooKeeperClient
 {
-    private const int FirstPauseMs = 10, LongestPauseMs = 250;
-    private const int TurnMs = 10;                      // lets work run that already waits for a pool thread
+    private const int FirstPauseMs = 10, MaxPauseMs = 250;
+    private const int GraceMs = 10;                      // time to handle messages that have already arrived
     // Like Apache's client, this client splits a long list of watches into several requests, so that frames stay short.
     private const int SetWatchesBytes = 128 * 1024;
 
-    private ImmutableArray<(string Scheme, byte[] Credentials)> _auths;     // accepted, or from the settings
-    private TaskCompletionSource<ClientState> _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ImmutableArray<(string Scheme, byte[] Credentials)> _auths;     // sent on every new connection
+    private TaskCompletionSource<ClientState> _connectResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _lastZxid;
     private int _nextServer;
     private bool _closing;
 
-    private bool IsOver => State is ClientState.Expired or ClientState.AuthFailed or ClientState.Closed;
+    private bool HasEnded => State is ClientState.Expired or ClientState.AuthFailed or ClientState.Closed;
 
     /// <summary>Closes the session and ends the client. If the client is connected, the ensemble immediately deletes
     /// the session's ephemeral znodes.</summary>
     public async ValueTask DisposeAsync()
     {
-        Call<NothingRecord, bool>? closing = null;
+        Call<EmptyRecord, bool>? closing = null;
         lock (_gate)
         {
             if (_link is { } link && !_closing)
             {
-                closing = new(Opcode.CloseSession, null, default, Nothing, null);
+                closing = new(Opcode.CloseSession, null, default, NoResult, null);
                 link.Send(closing);
                 FlushSoon(link);
             }
@@ -38,7 +38,7 @@ public sealed partial class ZooKeeperClient
             _closing = true;
         }
 
-        if (closing is not null) await AnsweredOrLateAsync(closing.Result).ConfigureAwait(false);
+        if (closing is not null) await WaitForReplyAsync(closing.Result).ConfigureAwait(false);
         Abandon();
         await Completion.ConfigureAwait(false);
     }
@@ -70,17 +70,17 @@ public sealed partial class ZooKeeperClient
     private async Task<ServerLink?> FindServerAsync()
     {
         var pauseMs = FirstPauseMs;
-        for (var tried = 1; !IsOver; tried++)
+        for (var tried = 1; !HasEnded; tried++)
         {
             var server = _servers[_nextServer];
             _nextServer = (_nextServer + 1) % _servers.Length;
             if (await TryServerAsync(server.Host, server.Port).ConfigureAwait(false) is { } link) return link;
 
             var now = _clock.NowMs;
-            FailWaiting(call => call.GiveUpMs <= now, ZooKeeperError.ConnectionLoss);
-            if (tried % _servers.Length != 0 || IsOver) continue;
+            FailWaiting(call => call.DeadlineMs <= now, ZooKeeperError.ConnectionLoss);
+            if (tried % _servers.Length != 0 || HasEnded) continue;
             await PauseAsync(pauseMs).ConfigureAwait(false);
-            pauseMs = Math.Min(2 * pauseMs, LongestPauseMs);
+            pauseMs = Math.Min(2 * pauseMs, MaxPauseMs);
         }
 
         return null;
@@ -88,22 +88,22 @@ public sealed partial class ZooKeeperClient
 
     private async Task<ServerLink?> TryServerAsync(string host, int port)
     {
-        using var inTime = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
-        var late = AfterAsync(HandshakeMs(), inTime);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
+        var timer = CancelAfterAsync(ConnectTimeoutMs(), timeout);
         ServerLink? link = null;
         try
         {
-            var connection = await _network.ConnectAsync(host, port, inTime.Token).ConfigureAwait(false);
+            var connection = await _network.ConnectAsync(host, port, timeout.Token).ConfigureAwait(false);
             link = new ServerLink(connection, _clock, _settings.MaxFrameBytes, _gate);
-            using (inTime.Token.Register(connection.Abort))
+            using (timeout.Token.Register(connection.Abort))
             {
-                if (await ShakeHandsAsync(link).ConfigureAwait(false)) return link;
+                if (await HandshakeAsync(link).ConfigureAwait(false)) return link;
             }
         }
         catch (IOException e)
         {
-            _log.LogDebug("{Host}:{Port} doesn't serve session 0x{Session:x}: {Why}", host, port, SessionId,
-                inTime.IsCancellationRequested ? "no response in time" : e.Message);
+            _log.LogDebug("{Host}:{Port} doesn't serve session 0x{Session:x}: {Why}",
+                host, port, SessionId, timeout.IsCancellationRequested ? "no response in time" : e.Message);
         }
         catch (OperationCanceledException)
         {
@@ -111,19 +111,19 @@ public sealed partial class ZooKeeperClient
         }
         finally
         {
-            await inTime.CancelAsync().ConfigureAwait(false);
-            await late.ConfigureAwait(false);
+            await timeout.CancelAsync().ConfigureAwait(false);
+            await timer.ConfigureAwait(false);
         }
 
         link?.Dispose();
         return null;
     }
 
-    /// <summary>Returns how many milliseconds the client waits for one server. The client must be able to try all
-    /// servers within the session timeout.</summary>
-    private long HandshakeMs() => Math.Max(100, TimeoutMs / Math.Max(2, _servers.Length));
+    /// <summary>Returns how many milliseconds the client waits for one server to accept or close the session. The
+    /// client must be able to try all servers within the session timeout.</summary>
+    private long ConnectTimeoutMs() => Math.Max(100, TimeoutMs / Math.Max(2, _servers.Length));
 
-    private async Task<bool> ShakeHandsAsync(ServerLink link)
+    private async Task<bool> HandshakeAsync(ServerLink link)
     {
         link.Frames.Begin();
         new JuteWriter(link.Frames).Write(new ConnectRequest
@@ -159,14 +159,14 @@ public sealed partial class ZooKeeperClient
     /// <summary>Handles a server's messages until the connection is lost.</summary>
     private async Task ServeAsync(ServerLink link)
     {
-        using var served = new CancellationTokenSource();
+        using var detached = new CancellationTokenSource();
         var why = "the server closed the connection";
         try
         {
             if (!Attach(link)) return;
-            _log.LogInformation("{Server} serves session 0x{Session:x}, timeout {Timeout} ms", link.Server, SessionId,
-                TimeoutMs);
-            _ = KeepAliveAsync(link, served.Token);
+            _log.LogInformation("{Server} serves session 0x{Session:x}, timeout {Timeout} ms",
+                link.Server, SessionId, TimeoutMs);
+            _ = KeepAliveAsync(link, detached.Token);
             while (await link.Reader.ReadAsync().ConfigureAwait(false))
             {
                 link.LastHeardMs = _clock.NowMs;
@@ -179,7 +179,7 @@ public sealed partial class ZooKeeperClient
         }
         finally
         {
-            await served.CancelAsync().ConfigureAwait(false);
+            await detached.CancelAsync().ConfigureAwait(false);
             Detach(link, why);
         }
     }
@@ -191,10 +191,10 @@ public sealed partial class ZooKeeperClient
         using var inside = _scope.Enter();
         lock (_gate)
         {
-            if (IsOver) return false;
+            if (HasEnded) return false;
             foreach (var (scheme, credentials) in _auths)
                 link.Send(new Call<AuthPacket, bool>(Opcode.Auth, null,
-                    new AuthPacket { Scheme = scheme, Credentials = Blob.Of(credentials) }, Nothing, null));
+                    new AuthPacket { Scheme = scheme, Credentials = Blob.Of(credentials) }, NoResult, null));
             foreach (var call in _waiting) if (call.Opcode == Opcode.Auth) link.Send(call);
             SetWatches(link);
             foreach (var call in _waiting) if (call.Opcode != Opcode.Auth) link.Send(call);
@@ -216,7 +216,7 @@ public sealed partial class ZooKeeperClient
             lost = link.TakeAll();
         }
 
-        if (!IsOver && !_closing)
+        if (!HasEnded && !_closing)
             _log.LogInformation("{Server} no longer serves session 0x{Session:x}: {Why}", link.Server, SessionId, why);
         Become(ClientState.Disconnected);
         foreach (var call in lost) call.Fail(ZooKeeperError.ConnectionLoss);
@@ -239,16 +239,16 @@ public sealed partial class ZooKeeperClient
             default:
                 Call call;
                 lock (_gate) call = link.Take(header.Xid);
-                call.Replied(error, ref reader);
+                call.Complete(error, ref reader);
                 break;
         }
     }
 
-    private void OnEvent(in WatcherEvent seen)
+    private void OnEvent(in WatcherEvent change)
     {
-        if (Enum.IsDefined((WatchedEventType)seen.Type))
-            _watches.Fire(new WatchedEvent((WatchedEventType)seen.Type, _chroot.Inwards(seen.Path)));
-        else _log.LogDebug("ignores an event of the unknown type {Type} for {Path}", seen.Type, seen.Path);
+        if (Enum.IsDefined((WatchedEventType)change.Type))
+            _watches.Fire(new WatchedEvent((WatchedEventType)change.Type, _chroot.ToClientPath(change.Path)));
+        else _log.LogDebug("ignores an event of the unknown type {Type} for {Path}", change.Type, change.Path);
     }
 
     private void OnAuthAnswer(ServerLink link, ZooKeeperError error)
@@ -257,7 +257,7 @@ public sealed partial class ZooKeeperClient
         lock (_gate) call = link.TakeAuth();
         if (error == ZooKeeperError.Ok)
         {
-            call?.Replied(ZooKeeperError.Ok);
+            call?.Complete(ZooKeeperError.Ok);
             return;
         }
 
@@ -269,18 +269,17 @@ public sealed partial class ZooKeeperClient
 
     /// <summary>Sends a ping if the client has sent nothing for a third of the session timeout. Closes the connection
     /// if the server has sent nothing for two thirds of the session timeout.</summary>
-    /// <remarks>A process that has just started may have more work than threads. The session must survive that. So
-    /// pings don't wait for a pool thread, and a server doesn't count as silent while its messages wait for
-    /// one.</remarks>
-    private async Task KeepAliveAsync(ServerLink link, CancellationToken served)
+    /// <remarks>The session must survive an overloaded thread pool, which is common while a process starts. So pings
+    /// don't use the pool, and the client handles all received messages before it considers a server silent.</remarks>
+    private async Task KeepAliveAsync(ServerLink link, CancellationToken detached)
     {
         long pingMs = Math.Max(1, TimeoutMs / 3), silenceMs = Math.Max(2, TimeoutMs * 2L / 3);
-        var doubt = Task.CompletedTask;
-        while (!served.IsCancellationRequested)
+        var silenceCheck = Task.CompletedTask;
+        while (!detached.IsCancellationRequested)
         {
             var now = _clock.NowMs;
-            if (doubt.IsCompleted && now - link.LastHeardMs >= silenceMs)
-                doubt = GiveUpIfSilentAsync(link, silenceMs, served);
+            if (silenceCheck.IsCompleted && now - link.LastHeardMs >= silenceMs)
+                silenceCheck = GiveUpIfSilentAsync(link, silenceMs, detached);
             lock (_gate)
             {
                 if (now - link.LastSentMs >= pingMs)
@@ -290,23 +289,24 @@ public sealed partial class ZooKeeperClient
                 }
             }
 
-            var due = doubt.IsCompleted ? Math.Min(link.LastSentMs + pingMs, link.LastHeardMs + silenceMs)
+            var due = silenceCheck.IsCompleted
+                ? Math.Min(link.LastSentMs + pingMs, link.LastHeardMs + silenceMs)
                 : link.LastSentMs + pingMs;
-            await PauseAsync(Math.Max(1, due - now), served, isPunctual: true).ConfigureAwait(false);
+            await PauseAsync(Math.Max(1, due - now), detached, isPunctual: true).ConfigureAwait(false);
         }
     }
 
     /// <summary>Lets the client handle all messages that have arrived, and then closes the connection if the server has
     /// been silent for too long.</summary>
-    private async Task GiveUpIfSilentAsync(ServerLink link, long silenceMs, CancellationToken served)
+    private async Task GiveUpIfSilentAsync(ServerLink link, long silenceMs, CancellationToken detached)
     {
         // Lets the work that is already queued run first. A pause alone could end before that work.
         await Task.Yield();
-        await PauseAsync(TurnMs, served).ConfigureAwait(false);
+        await PauseAsync(GraceMs, detached).ConfigureAwait(false);
         var silentMs = _clock.NowMs - link.LastHeardMs;
-        if (silentMs < silenceMs || served.IsCancellationRequested) return;
-        _log.LogInformation("closes the connection to {Server}, which was silent for {Silence} ms", link.Server,
-            silentMs);
+        if (silentMs < silenceMs || detached.IsCancellationRequested) return;
+        _log.LogInformation("closes the connection to {Server}, which was silent for {Silence} ms",
+            link.Server, silentMs);
         link.Abort();
     }
 
@@ -314,7 +314,7 @@ public sealed partial class ZooKeeperClient
     {
         lock (_gate)
         {
-            if (!IsOver && !_closing)
+            if (!HasEnded && !_closing)
             {
                 if (_link is { } link)
                 {
@@ -323,7 +323,7 @@ public sealed partial class ZooKeeperClient
                 }
                 else
                 {
-                    call.GiveUpMs = _clock.NowMs + TimeoutMs;
+                    call.DeadlineMs = _clock.NowMs + TimeoutMs;
                     _waiting.Enqueue(call);
                 }
 
@@ -334,12 +334,12 @@ public sealed partial class ZooKeeperClient
         call.Fail(ErrorOf(State));
     }
 
-    /// <summary>Schedules a task that sends all requests in the output buffer. The task waits a moment, so that other
-    /// threads can add requests. The caller must hold the client's lock.</summary>
+    /// <summary>Schedules a task that sends all requests in the output buffer. Requests that are added before the task
+    /// runs are sent in the same write. The caller must hold the client's lock.</summary>
     private void FlushSoon(ServerLink link)
     {
-        if (link.FlushDue) return;
-        link.FlushDue = true;
+        if (link.IsFlushScheduled) return;
+        link.IsFlushScheduled = true;
         _ = FlushAsync(link);
     }
 
@@ -348,7 +348,7 @@ public sealed partial class ZooKeeperClient
         await Task.Yield();
         lock (_gate)
         {
-            link.FlushDue = false;
+            link.IsFlushScheduled = false;
             link.Frames.Flush();
         }
     }
@@ -360,9 +360,9 @@ public sealed partial class ZooKeeperClient
         var bytes = 0;
         foreach (var (kind, path) in _watches.All())
         {
-            var outwards = _chroot.Outwards(path);
-            lists[(int)kind].Add(outwards);
-            bytes += sizeof(int) + outwards.Length;
+            var serverPath = _chroot.ToServerPath(path);
+            lists[(int)kind].Add(serverPath);
+            bytes += sizeof(int) + serverPath.Length;
             if (bytes < SetWatchesBytes) continue;
             SendWatches(link, lists);
             foreach (var list in lists) list.Clear();
@@ -381,29 +381,32 @@ public sealed partial class ZooKeeperClient
             Exist = [.. lists[(int)ClientWatches.Kind.Exist]],
             Child = [.. lists[(int)ClientWatches.Kind.Child]],
         };
-        string[] persistent = [.. lists[(int)ClientWatches.Kind.Persistent]],
-            recursive = [.. lists[(int)ClientWatches.Kind.Recursive]];
-        if (persistent.Length + recursive.Length == 0) link.Send(SpecialXid.SetWatches, Opcode.SetWatches, oneShot);
-        else link.Send(SpecialXid.SetWatches, Opcode.SetWatches2,
-            new SetWatches2Record { OneShot = oneShot, Persistent = persistent, Recursive = recursive });
+        string[] persistent = [.. lists[(int)ClientWatches.Kind.Persistent]];
+        string[] recursive = [.. lists[(int)ClientWatches.Kind.Recursive]];
+        if (persistent.Length + recursive.Length == 0)
+            link.Send(SpecialXid.SetWatches, Opcode.SetWatches, oneShot);
+        else
+            link.Send(SpecialXid.SetWatches, Opcode.SetWatches2,
+                new SetWatches2Record { OneShot = oneShot, Persistent = persistent, Recursive = recursive });
     }
 
     /// <summary>Changes the client's state, and raises <see cref="StateChanged"/>. Does nothing if the session has
     /// ended already.</summary>
     private void Become(ClientState state)
     {
-        TaskCompletionSource<ClientState> settled;
+        TaskCompletionSource<ClientState> connectResult;
         lock (_gate)
         {
-            if (IsOver || State == state) return;
+            if (HasEnded || State == state) return;
             State = state;
-            if (state == ClientState.Disconnected) _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            settled = _settled;
+            if (state == ClientState.Disconnected)
+                _connectResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            connectResult = _connectResult;
         }
 
-        if (IsOver) _ended.Cancel();
+        if (HasEnded) _ended.Cancel();
         StateChanged?.Invoke(state);
-        if (state != ClientState.Disconnected) settled.TrySetResult(state);
+        if (state != ClientState.Disconnected) connectResult.TrySetResult(state);
     }
 
     private void FailWaiting(Func<Call, bool> which, ZooKeeperError error)
@@ -422,11 +425,11 @@ public sealed partial class ZooKeeperClient
         foreach (var call in failed) call.Fail(error);
     }
 
-    private async Task AnsweredOrLateAsync(Task answered)
+    private async Task WaitForReplyAsync(Task answered)
     {
-        using var given = new CancellationTokenSource();
-        await Task.WhenAny(new[] { answered, _clock.Delay(HandshakeMs(), given.Token) }).ConfigureAwait(false);
-        await given.CancelAsync().ConfigureAwait(false);
+        using var timer = new CancellationTokenSource();
+        await Task.WhenAny(new[] { answered, _clock.Delay(ConnectTimeoutMs(), timer.Token) }).ConfigureAwait(false);
+        await timer.CancelAsync().ConfigureAwait(false);
     }
 
     private Task PauseAsync(long ms) => PauseAsync(ms, _ended.Token);
@@ -443,9 +446,9 @@ public sealed partial class ZooKeeperClient
         }
     }
 
-    private async Task AfterAsync(long ms, CancellationTokenSource what)
+    private async Task CancelAfterAsync(long ms, CancellationTokenSource source)
     {
-        await PauseAsync(ms, what.Token).ConfigureAwait(false);
-        await what.CancelAsync().ConfigureAwait(false);
+        await PauseAsync(ms, source.Token).ConfigureAwait(false);
+        await source.CancelAsync().ConfigureAwait(false);
     }
 }

@@ -22,5 +22,5 @@ public sealed record ZooKeeperClientSettings
 
     /// <summary>A function that returns a random number from 0 to n − 1 for the argument n. The client uses it to try
     /// the servers in random order.</summary>
-    public Func<int, int> Draw { get; init; } = Random.Shared.Next;
+    public Func<int, int> NextRandom { get; init; } = Random.Shared.Next;
 }

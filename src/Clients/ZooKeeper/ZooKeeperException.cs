@@ -73,7 +73,7 @@ public class ZooKeeperException(ZooKeeperError error, string what, string? path)
     public string? Path { get; } = path;
 
     /// <summary>Whether the request may have been carried out despite the error.</summary>
-    public bool FateUnknown => Error == ZooKeeperError.ConnectionLoss;
+    public bool IsOutcomeUnknown => Error == ZooKeeperError.ConnectionLoss;
 }
 
 /// <summary>Reports that one operation of a multi request failed. None of the operations was carried out.</summary>
@@ -82,7 +82,7 @@ public sealed class ZooKeeperMultiException(ZooKeeperError error, string? path, 
     : ZooKeeperException(error, $"operation {failed} of a multi of {errors.Length}", path)
 {
     /// <summary>The index of the operation that failed in the multi request, counted from 0.</summary>
-    public int Failed { get; } = failed;
+    public int FailedIndex { get; } = failed;
 
     /// <summary>One error code for each operation of the multi request. Operations before the failed one have the code
     /// Ok, and later operations have RuntimeInconsistency.</summary>

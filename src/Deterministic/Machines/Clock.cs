@@ -7,10 +7,10 @@ namespace Reference.Deterministic.Machines;
 /// slow for the whole run.</summary>
 internal sealed class Clock(Scheduler scheduler) : IClock
 {
-    private const int MostHeadStartUs = 600_000_000, ShortestRetryMs = 6;
+    private const int MaxHeadStartUs = 600_000_000, ShortestRetryMs = 6;
 
     private readonly int _speedPercent = scheduler.Random.Next(97, 104);
-    private readonly int _headStartUs = scheduler.Random.Next(MostHeadStartUs);
+    private readonly int _headStartUs = scheduler.Random.Next(MaxHeadStartUs);
     private long _wallAtStartMs = 1_800_000_000_000;
 
     public long NowUs => _headStartUs + scheduler.NowUs * _speedPercent / 100;

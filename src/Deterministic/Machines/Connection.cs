@@ -11,7 +11,7 @@ internal sealed class Connection(Network network, int machine, Process process, 
     private const int SplitOneIn = 16;
 
     private readonly Queue<ReadOnlyMemory<byte>> _inFlight = [], _arrived = [];     // an empty packet ends the stream
-    private readonly Signal _news = new(process);
+    private readonly Signal _changed = new(process);
     private ReadOnlyMemory<byte> _unread;
     private bool _isBroken;
 
@@ -24,7 +24,7 @@ internal sealed class Connection(Network network, int machine, Process process, 
 
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
-        while (!_isBroken && _unread.IsEmpty && _arrived.Count == 0) await _news.WaitAsync(cancellation);
+        while (!_isBroken && _unread.IsEmpty && _arrived.Count == 0) await _changed.WaitAsync(cancellation);
         if (_isBroken) throw Broken();
         var total = 0;
         while (total < buffer.Length && HasUnread())
@@ -50,7 +50,7 @@ internal sealed class Connection(Network network, int machine, Process process, 
     public void KeepAlive(int seconds) => process.Scheduler.After(seconds * 1_000_000L, () =>
     {
         if (_isBroken) return;
-        network.Carry(machine, Peer.Machine, Peer.ResetIfBroken);
+        network.Transmit(machine, Peer.Machine, Peer.ResetIfBroken);
         KeepAlive(seconds);
     });
 
@@ -71,7 +71,7 @@ internal sealed class Connection(Network network, int machine, Process process, 
     {
         if (!_isBroken) network.Forget(this);
         _isBroken = true;
-        _news.Raise();
+        _changed.Raise();
     }
 
     private bool HasUnread()
@@ -83,15 +83,15 @@ internal sealed class Connection(Network network, int machine, Process process, 
     private void Send(ReadOnlyMemory<byte> packet)
     {
         Peer._inFlight.Enqueue(packet);
-        network.Carry(machine, Peer.Machine, Peer.ReceiveOldest);
+        network.Transmit(machine, Peer.Machine, Peer.ReceiveOldest);
     }
 
-    private void SendReset() => network.Carry(machine, Peer.Machine, Peer.Break);
+    private void SendReset() => network.Transmit(machine, Peer.Machine, Peer.Break);
 
     private void ReceiveOldest()
     {
         _arrived.Enqueue(_inFlight.Dequeue());
-        _news.Raise();
+        _changed.Raise();
         ResetIfBroken();
     }
 

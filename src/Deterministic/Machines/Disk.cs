@@ -10,7 +10,7 @@ namespace Reference.Deterministic.Machines;
 /// Flushing one folder therefore also makes such changes in all other folders durable.</remarks>
 internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
 {
-    private const int NoSpace = 28, LeastFlushUs = 100, MostFlushUs = 3000;
+    private const int NoSpace = 28, MinFlushUs = 100, MaxFlushUs = 3000;
     private static readonly Names Nothing = Names.Empty.WithComparers(StringComparer.Ordinal);
 
     // Snapshots of the directory tree, from the last flushed snapshot to the current one.
@@ -29,49 +29,49 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
     public long SlownessUs { get; init; }
 
     /// <summary>The paths of all files.</summary>
-    public IEnumerable<string> Files => Now.Keys.Where(Exists);
+    public IEnumerable<string> Files => Current.Keys.Where(Exists);
 
-    private Names Now => _versions[^1];
+    private Names Current => _versions[^1];
 
     public void LosePower()
     {
         _versions = [_versions[scheduler.Random.Next(_versions.Count)]];
-        foreach (var file in Now.Values) file?.LosePower(scheduler.Random);
+        foreach (var file in Current.Values) file?.LosePower(scheduler.Random);
     }
 
-    public void Empty() => _versions = [Nothing];
+    public void Erase() => _versions = [Nothing];
 
-    public StoredFile Find(string path) => Now.GetValueOrDefault(path) ?? throw new FileNotFoundException(path);
+    public StoredFile Find(string path) => Current.GetValueOrDefault(path) ?? throw new FileNotFoundException(path);
 
-    public bool Exists(string path) => Now.GetValueOrDefault(path) is not null;
+    public bool Exists(string path) => Current.GetValueOrDefault(path) is not null;
 
     public IReadOnlyList<string> List(string folder) =>
-        [.. Now.Keys.Where(path => FolderOf(path) == folder).Select(path => Path.GetFileName(path))];
+        [.. Current.Keys.Where(path => FolderOf(path) == folder).Select(path => Path.GetFileName(path))];
 
     public void CreateFolder(string folder)
     {
         if (HasFolder(folder)) return;
         CreateFolder(FolderOf(folder));
-        Change(Now.Add(folder, null));
+        Change(Current.Add(folder, null));
     }
 
     public IFile Open(string path, bool create)
     {
         if (!HasFolder(FolderOf(path))) throw new DirectoryNotFoundException(path);
-        if (create && !Exists(path)) Change(Now.Add(path, new() { ModifiedMs = clock.WallMs }));
+        if (create && !Exists(path)) Change(Current.Add(path, new() { ModifiedMs = clock.WallMs }));
         return new OpenFile(this, path, Find(path));
     }
 
-    public void Rename(string from, string to) => Change(Now.Remove(from).SetItem(to, Find(from)));
+    public void Rename(string from, string to) => Change(Current.Remove(from).SetItem(to, Find(from)));
 
-    public void RenameFolder(string from, string to) => Change(Now.RemoveRange(Below(from))
-        .AddRange(Below(from).Select(path => KeyValuePair.Create(to + path[from.Length..], Now[path]))));
+    public void RenameFolder(string from, string to) => Change(Current.RemoveRange(Below(from))
+        .AddRange(Below(from).Select(path => KeyValuePair.Create(to + path[from.Length..], Current[path]))));
 
-    public void Delete(string path) => Change(Now.Remove(path));
+    public void Delete(string path) => Change(Current.Remove(path));
 
-    public void DeleteFolder(string folder) => Change(Now.RemoveRange(Below(folder)));
+    public void DeleteFolder(string folder) => Change(Current.RemoveRange(Below(folder)));
 
-    public void FlushFolder(string folder) => _versions = [Now];
+    public void FlushFolder(string folder) => _versions = [Current];
 
     /// <summary>Pretends to lock a file. Locking always succeeds, because a simulated machine runs one process at a
     /// time.</summary>
@@ -81,11 +81,11 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
 
     private static string FolderOf(string path) => path[..Math.Max(0, path.LastIndexOf('/'))];
 
-    private bool HasFolder(string folder) => folder == "" || Now.ContainsKey(folder);
+    private bool HasFolder(string folder) => folder == "" || Current.ContainsKey(folder);
 
     /// <summary>Returns the paths of a folder and of everything in it.</summary>
     private IEnumerable<string> Below(string folder) =>
-        Now.Keys.Where(path => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal));
+        Current.Keys.Where(path => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal));
 
     private void Change(Names names)
     {
@@ -105,7 +105,7 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : IDisk
     {
         var changes = file.Changes;
         var stallUs = Math.Max(0, StalledUntilUs - scheduler.NowUs);
-        await Process.Running.Sleep(stallUs + SlownessUs + scheduler.Random.Next(LeastFlushUs, MostFlushUs));
+        await Process.Running.Sleep(stallUs + SlownessUs + scheduler.Random.Next(MinFlushUs, MaxFlushUs));
         file.Flush(changes);
     }
 

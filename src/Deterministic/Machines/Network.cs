@@ -8,7 +8,7 @@ namespace Reference.Deterministic.Machines;
 /// back and delivered later, as if TCP had retransmitted them.</summary>
 internal sealed class Network(Scheduler scheduler)
 {
-    private const int LeastDelayUs = 50, MostDelayUs = 1500;
+    private const int MinDelayUs = 50, MaxDelayUs = 1500;
 
     private readonly List<(int From, int To)> _cuts = [];
     private readonly HashSet<int> _withoutPower = [];
@@ -32,7 +32,7 @@ internal sealed class Network(Scheduler scheduler)
     public void Repair(int from, int to)
     {
         _cuts.Remove((from, to));
-        RepeatHeld();
+        ResendHeld();
     }
 
     /// <summary>Closes the ports and connections of a machine whose process has ended. If the machine has lost power,
@@ -49,7 +49,7 @@ internal sealed class Network(Scheduler scheduler)
 
     public void PowerOn(int machine)
     {
-        if (_withoutPower.Remove(machine)) RepeatHeld();
+        if (_withoutPower.Remove(machine)) ResendHeld();
     }
 
     /// <summary>Aborts all connections of a machine, but leaves the machine's process running.</summary>
@@ -58,8 +58,8 @@ internal sealed class Network(Scheduler scheduler)
     public void Forget(Connection closed) => _open.Remove(closed);
 
     /// <summary>Sends a packet, and calls an action when the packet arrives.</summary>
-    public void Carry(int from, int to, Action arrive) =>
-        scheduler.After(scheduler.Random.Next(LeastDelayUs, MostDelayUs), () =>
+    public void Transmit(int from, int to, Action arrive) =>
+        scheduler.After(scheduler.Random.Next(MinDelayUs, MaxDelayUs), () =>
         {
             if (_cuts.Contains((from, to)) || _withoutPower.Contains(to)) _held.Add((from, to, arrive));
             else arrive();
@@ -67,21 +67,21 @@ internal sealed class Network(Scheduler scheduler)
 
     private static int MachineOf(IPEndPoint address) => address.Address.GetAddressBytes()[^1];
 
-    private void RepeatHeld()
+    private void ResendHeld()
     {
         (var held, _held) = (_held, []);
-        foreach (var (from, to, arrive) in held) Carry(from, to, arrive);
+        foreach (var (from, to, arrive) in held) Transmit(from, to, arrive);
     }
 
     private Task<IConnection> Connect(int from, IPEndPoint address, CancellationToken cancellation)
     {
         var (process, to, done) = (Process.Running, MachineOf(address), new TaskCompletionSource<IConnection>());
         var registration = cancellation.Register(() => process.Post(() => done.TrySetCanceled(cancellation)));
-        Carry(from, to, () =>
+        Transmit(from, to, () =>
         {
             if (done.Task.IsCompleted || process.IsDead) return;
             var connection = _listeners.TryGetValue(address, out var listener) ? Pair(from, process, listener) : null;
-            Carry(to, from, () => process.Post(() =>
+            Transmit(to, from, () => process.Post(() =>
             {
                 registration.Dispose();
                 if (connection is null) done.TrySetException(new ConnectionRefusedException(HostOf(to), address.Port));
@@ -118,7 +118,7 @@ internal sealed class Network(Scheduler scheduler)
     private sealed class Listener(Network network, IPEndPoint address) : IListener
     {
         private readonly Queue<Connection> _waiting = [];
-        private readonly Signal _news = new(Process.Running);
+        private readonly Signal _changed = new(Process.Running);
         private bool _isClosed;
 
         public Process Process { get; } = Process.Running;
@@ -128,12 +128,12 @@ internal sealed class Network(Scheduler scheduler)
         public void Add(Connection connection)
         {
             _waiting.Enqueue(connection);
-            _news.Raise();
+            _changed.Raise();
         }
 
         public async Task<IConnection?> AcceptAsync(CancellationToken cancellation)
         {
-            while (!_isClosed && _waiting.Count == 0) await _news.WaitAsync(cancellation);
+            while (!_isClosed && _waiting.Count == 0) await _changed.WaitAsync(cancellation);
             return _isClosed ? null : _waiting.Dequeue();
         }
 
@@ -142,7 +142,7 @@ internal sealed class Network(Scheduler scheduler)
             _isClosed = true;
             network._listeners.Remove(address);
             while (_waiting.TryDequeue(out var connection)) connection.Abort();
-            _news.Raise();
+            _changed.Raise();
         }
     }
 }

@@ -12,14 +12,14 @@ internal static class BitRot
 {
     private const int ChecksumAt = 17, BitsOfByte = 8;
 
-    public static void Strike(Server server, Random random)
+    public static void FlipRandomBit(Server server, Random random)
     {
         var areas = (server.IsBroker ? Batches(server.Disk) : EnsembleFiles(server.Disk)).ToList();
         if (areas.Count == 0) return;
         var area = areas[random.Next(areas.Count)];
         var at = random.Next(area.Start, area.End);
         server.Disk.Find(area.Path).FlipBit(at, random.Next(BitsOfByte));
-        server.IsRotten = true;
+        server.IsCorrupted = true;
         server.Log(LogLine.OfFault, $"a bit flips in byte {at} of {area.Path}");
     }
 

@@ -12,9 +12,9 @@ namespace Reference.Deterministic.Runs;
 internal sealed class ClusterRun
 {
     private const short AllReplicas = -1;
-    private const int MostStepsOfMinute = 1_000_000, MinutesToFinish = 15, Probes = 9, PromptMs = 20;
+    private const int MaxStepsPerMinute = 1_000_000, MinutesToFinish = 15, Probes = 9, MaxLatencyMs = 20;
     private const double SlownessTolerance = 1.1;
-    private static readonly TimeSpan Healing = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan HealTimeout = TimeSpan.FromSeconds(90);
 
     private readonly List<LogLine> _log = [];
     private readonly List<Minute> _minutes = [];
@@ -42,11 +42,11 @@ internal sealed class ClusterRun
 
     public ImmutableArray<Server> Servers { get; }
 
-    public Judge Judge { get; } = new(Workload.Producers(AllReplicas));
+    public Checker Checker { get; } = new(Workload.Producers(AllReplicas));
 
     private IEnumerable<Server> Brokers => Servers.Where(server => server.IsBroker);
 
-    private long Acknowledged => Judge.Records.Acknowledged + Judge.Znodes.Acknowledged;
+    private long Acknowledged => Checker.Records.Acknowledged + Checker.Znodes.Acknowledged;
 
     /// <summary>Simulates the run that a <c>Plan</c> in JSON describes, and returns the <c>Outcome</c> as
     /// JSON.</summary>
@@ -59,7 +59,7 @@ internal sealed class ClusterRun
     /// <summary>Ends the run, because a server has crashed for a reason that no fault explains.</summary>
     public void Crashed(Server server, Exception e)
     {
-        Judge.EndedByItself(server.Name, exitCode: 1, [.. e.ToString().Split('\n').Take(8)]);
+        Checker.EndedByItself(server.Name, exitCode: 1, [.. e.ToString().Split('\n').Take(8)]);
         _isOver = true;
     }
 
@@ -72,35 +72,35 @@ internal sealed class ClusterRun
         });
         Scheduler.After((Plan.Minutes + MinutesToFinish) * 1000L * Plan.MinuteMs,
             () => Scheduler.Fail($"a client still waits, {MinutesToFinish} minutes after the last fault"));
-        Scheduler.RunUntil(() => _isOver || Scheduler.Steps > (Plan.Minutes + 1L) * MostStepsOfMinute);
+        Scheduler.RunUntil(() => _isOver || Scheduler.Steps > (Plan.Minutes + 1L) * MaxStepsPerMinute);
         if (!_isOver) Scheduler.Fail($"a process seems to spin: the run has taken {Scheduler.Steps} steps");
 
-        var problem = Enum.GetValues<Broken>().Where(kind => Judge.Count(kind) > 0).Select(kind => $"{kind}")
+        var problem = Enum.GetValues<ProblemKind>().Where(kind => Checker.Count(kind) > 0).Select(kind => $"{kind}")
             .FirstOrDefault() ?? (Scheduler.Failure is null ? null : "Aborted");
-        return new(Plan, problem, [.. Judge.Findings.Append(Scheduler.Failure).OfType<string>()], _digest.Value,
+        return new(Plan, problem, [.. Checker.Findings.Append(Scheduler.Failure).OfType<string>()], _digest.Value,
             Scheduler.Steps, _minutes, problem is null ? [] : _log);
     }
 
     private async Task RunAsync()
     {
         foreach (var server in Servers) server.Start();
-        if (!await Recovers()) return;
+        if (!await AwaitRecovery()) return;
         var injector = new Injector(this);
         // The time at which topics change shifts from minute to minute, so that some changes coincide with faults.
         var pace = new Pace(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 64_000)
         {
-            MostStayMs = 3 * Plan.MinuteMs,
+            MaxStayMs = 3 * Plan.MinuteMs,
             // Most bugs need a request in flight during a fault, so the clients are busiest when a fault begins.
-            Stretch = ms => _minutes.Count < Plan.Minutes ? Math.Clamp(injector.CalmMs, ms, 20 * ms) : ms,
+            Stretch = ms => _minutes.Count < Plan.Minutes ? Math.Clamp(injector.UntilBurstMs, ms, 20 * ms) : ms,
         };
-        var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Judge);
+        var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Checker);
         await work.StartAsync();
-        await work.AllGetOnAsync(Healing, default);
+        await work.AwaitProgress(HealTimeout, default);
         _clientClock.CoarseMs = pace.ZnodeMs;
-        while (_minutes.Count < Plan.Minutes && Judge.IsSatisfied) await RunMinute(injector);
+        while (_minutes.Count < Plan.Minutes && Checker.IsClean) await RunMinute(injector);
         _clientClock.CoarseMs = 0;
-        if (Judge.IsSatisfied && await Recovers()) await ReadBack(work);
-        if (Judge.IsSatisfied) await CheckPromptness();
+        if (Checker.IsClean && await AwaitRecovery()) await ReadBack(work);
+        if (Checker.IsClean) await CheckIdleLatency();
     }
 
     private async Task RunMinute(Injector injector)
@@ -110,28 +110,28 @@ internal sealed class ClusterRun
         await Substitutes.ForTask.WhenAll(
             faults.Select(injector.InjectAsync).Append(Process.Running.Sleep(Plan.MinuteMs * 1000L)));
         _minutes.Add(new(faults.Count, _requests - requests, Acknowledged - acknowledged));
-        if (injector.IsDataMissing && await Trouble() is null) injector.Recovered();
+        if (injector.IsDataMissing && await FindProblem() is null) injector.Recovered();
     }
 
     /// <summary>Waits until all servers accept clients and all replicas are in sync. Returns false after a
     /// timeout.</summary>
-    private async Task<bool> Recovers()
+    private async Task<bool> AwaitRecovery()
     {
-        var end = _access.Clock.NowMs + Healing.TotalMilliseconds;
+        var end = _access.Clock.NowMs + HealTimeout.TotalMilliseconds;
         string? trouble;
-        while ((trouble = await Trouble()) is not null && _access.Clock.NowMs < end)
+        while ((trouble = await FindProblem()) is not null && _access.Clock.NowMs < end)
             await _access.Clock.Delay(500, default);
-        if (trouble is not null) Judge.NotHealed($"after {Healing.TotalSeconds} s without faults, {trouble}");
+        if (trouble is not null) Checker.NotHealed($"after {HealTimeout.TotalSeconds} s without faults, {trouble}");
         return trouble is null;
     }
 
     /// <summary>Returns a reason why the cluster hasn't recovered, or null if it has.</summary>
-    private async Task<string?> Trouble()
+    private async Task<string?> FindProblem()
     {
-        if (Servers.FirstOrDefault(server => !server.Serves) is { } down) return $"{down.Name} doesn't serve";
+        if (Servers.FirstOrDefault(server => !server.IsServing) is { } down) return $"{down.Name} doesn't serve";
         foreach (var broker in Brokers)
         {
-            using var client = (_access with { Brokers = [broker.Endpoint] }).ToBrokers();
+            using var client = (_access with { Brokers = [broker.Endpoint] }).NewKafkaClient();
             try
             {
                 if (Readback.OutOfSync(broker.Name, await client.RefreshAsync(null)) is [var first, ..]) return first;
@@ -147,20 +147,20 @@ internal sealed class ClusterRun
     private async Task ReadBack(Workload work)
     {
         Log(Plan.Clients, LogLine.OfRepair, "all replicas are in sync, so the clients read everything back");
-        foreach (var writer in await work.AllGetOnAsync(Healing, default))
-            Judge.NotHealed($"{writer} gets no acknowledgement, although all servers run");
-        foreach (var client in await work.StopAsync(Healing))
-            Judge.NotHealed($"{client} still waits for a response, {Healing.TotalSeconds} s after it stopped");
-        var readback = new Readback(_access, Judge);
-        await readback.AllAsync(work);
-        foreach (var broker in Brokers) readback.Files(broker.Name, broker.Disk);
+        foreach (var writer in await work.AwaitProgress(HealTimeout, default))
+            Checker.NotHealed($"{writer} gets no acknowledgement, although all servers run");
+        foreach (var client in await work.StopAsync(HealTimeout))
+            Checker.NotHealed($"{client} still waits for a response, {HealTimeout.TotalSeconds} s after it stopped");
+        var readback = new Readback(_access, Checker);
+        await readback.CheckAllAsync(work);
+        foreach (var broker in Brokers) readback.CheckFiles(broker.Name, broker.Disk);
     }
 
     /// <summary>Checks that an idle cluster acknowledges records quickly. A delay suggests that a server's event loop
     /// wasn't woken for new work. In a busy cluster, other requests would wake the loop and hide such a bug.</summary>
-    private async Task CheckPromptness()
+    private async Task CheckIdleLatency()
     {
-        using var client = _access.ToBrokers();
+        using var client = _access.NewKafkaClient();
         using var producer = new Producer(client, new() { Acks = AllReplicas, LingerMs = 0 });
         List<long> times = [];
         while (times.Count < Probes)
@@ -170,10 +170,10 @@ internal sealed class ClusterRun
             times.Add(_access.Clock.NowMs - began);
         }
         var median = times.Order().ElementAt(Probes / 2);
-        var mostMs = PromptMs + (int)(Plan.DiskSlownessMs * SlownessTolerance);
-        if (median > mostMs)
-            Judge.NotHealed($"the idle cluster needs {median} ms to acknowledge a record, but the network and the "
-                + $"disks explain at most {mostMs} ms: a server sleeps although it has work");
+        var maxMs = MaxLatencyMs + (int)(Plan.DiskSlownessMs * SlownessTolerance);
+        if (median > maxMs)
+            Checker.NotHealed($"the idle cluster needs {median} ms to acknowledge a record, but the network and the "
+                + $"disks explain at most {maxMs} ms: a server sleeps although it has work");
     }
 
     private void OnSent(int machine, byte[] bytes)

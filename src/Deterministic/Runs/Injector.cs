@@ -8,8 +8,8 @@ namespace Reference.Deterministic.Runs;
 /// process.</remarks>
 internal sealed class Injector(ClusterRun run)
 {
-    private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MostJumpMs = 3_600_000, NearMs = 1000;
-    private const int RottenUntilMs = 55_000;       // measured from the start of the current minute
+    private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MaxJumpMs = 3_600_000, NearMs = 1000;
+    private const int CorruptUntilMs = 55_000;       // measured from the start of the current minute
 
     private readonly List<Server> _lostData = [];
     private readonly List<long> _beginningsMs = [];
@@ -17,7 +17,9 @@ internal sealed class Injector(ClusterRun run)
 
     /// <summary>The number of milliseconds until the test clients send their next burst of requests. The value is
     /// negative during a burst. Each burst starts one second before a fault begins, and lasts two seconds.</summary>
-    public long CalmMs => _beginningsMs.Select(at => at - run.Scheduler.NowUs / 1000).Where(left => left > -NearMs)
+    public long UntilBurstMs => _beginningsMs
+        .Select(at => at - run.Scheduler.NowUs / 1000)
+        .Where(left => left > -NearMs)
         .DefaultIfEmpty(Plan.MinuteMs).Min() - NearMs;
 
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
@@ -33,26 +35,26 @@ internal sealed class Injector(ClusterRun run)
         _beginningsMs.Add(run.Scheduler.NowUs / 1000 + fault.AtMs % Plan.MinuteMs);
         await Sleep(fault.AtMs % Plan.MinuteMs);
         var server = run.Servers[fault.Machine - 1];
-        await ((MayHit(server, fault.Kind) ? fault.Kind : FaultKind.Kill) switch
+        await ((TryAdmit(server, fault.Kind) ? fault.Kind : FaultKind.Kill) switch
         {
             FaultKind.Kill => Kill(server, fault, "the process is killed"),
             FaultKind.Shutdown => ShutDown(server, fault),
             FaultKind.Pause => Pause(server, fault),
             FaultKind.PowerLoss => LosePower(server, fault),
             FaultKind.EmptyDisk => Kill(server, fault, "the process is killed", server.EmptyDisk),
-            FaultKind.RottenDisk => Rot(server, fault),
+            FaultKind.RottenDisk => Corrupt(server, fault),
             FaultKind.FullDisk => Hold(server, fault, "the disk is full", on => server.Disk.IsFull = on),
             FaultKind.StalledDisk => Stall(server, fault.LastsMs),
             FaultKind.OneWayLink => Cut(server, fault, $"no packet reaches {Plan.NameOf(fault.Other)}",
                 [(fault.Machine, fault.Other)]),
             FaultKind.Isolation => Cut(server, fault, "no packet arrives or leaves", LinksOf(fault.Machine)),
             FaultKind.Reset => Reset(server),
-            FaultKind.ClockJump => Jump(server, fault, run.Scheduler.Random.Next(-MostJumpMs, MostJumpMs)),
+            FaultKind.ClockJump => Jump(server, fault, run.Scheduler.Random.Next(-MaxJumpMs, MaxJumpMs)),
             _ => throw new ArgumentOutOfRangeException(nameof(fault)),
         });
     }
 
-    private bool MayHit(Server server, FaultKind kind)
+    private bool TryAdmit(Server server, FaultKind kind)
     {
         var losesData = kind is FaultKind.EmptyDisk or FaultKind.RottenDisk
             || (kind == FaultKind.PowerLoss && server.IsBroker && !run.Plan.BrokersFlush);
@@ -74,16 +76,15 @@ internal sealed class Injector(ClusterRun run)
         server.Start();
     }
 
-    /// <summary>Kills a server and flips a bit on its disk. A broker may not notice the damage, because it may never
-    /// read the damaged batch. So if a broker's disk is still damaged near the end of the simulated minute, this method
-    /// erases the disk. That forces the broker to fetch the data again, before later faults can destroy the last intact
-    /// copies.</summary>
-    private async Task Rot(Server server, Fault fault)
+    /// <summary>Kills a server and flips a bit on its disk. A broker may never read the damaged batch, so this method
+    /// erases a broker's disk if it is still damaged near the end of the minute. The broker then fetches the data
+    /// again, before later faults can destroy the intact copies.</summary>
+    private async Task Corrupt(Server server, Fault fault)
     {
-        var replacement = Sleep(Math.Max(0, RottenUntilMs - fault.AtMs % Plan.MinuteMs));
-        await Kill(server, fault, "the process is killed", () => BitRot.Strike(server, run.Scheduler.Random));
+        var replacement = Sleep(Math.Max(0, CorruptUntilMs - fault.AtMs % Plan.MinuteMs));
+        await Kill(server, fault, "the process is killed", () => BitRot.FlipRandomBit(server, run.Scheduler.Random));
         await replacement;
-        if (server is { IsBroker: true, IsRotten: true })
+        if (server is { IsBroker: true, IsCorrupted: true })
             await Kill(server, fault with { LastsMs = 0 }, "the process is killed", server.EmptyDisk);
     }
 

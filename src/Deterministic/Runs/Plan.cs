@@ -27,7 +27,7 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
 public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArray<Fault> Faults)
 {
     public const int MinuteMs = 60_000, PerKind = Chaos.FaultPlan.PerKind, Servers = 2 * PerKind, Clients = Servers + 1;
-    private const int MinutesOfRun = 10, SeedsOfAttempt = 3, SlowDisksOneIn = 20, MostSlownessMs = 100;
+    private const int MinutesPerRun = 10, SeedsPerAttempt = 3, SlowDisksOneIn = 20, MaxSlownessMs = 100;
 
     /// <summary>An extra delay, in milliseconds, that is added to every disk flush on the brokers throughout the
     /// run.</summary>
@@ -38,21 +38,21 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     public static IEnumerable<Plan> Draw(int seed, int minutes)
     {
         var random = new Random(seed);
-        foreach (var run in Enumerable.Range(0, minutes).Chunk(MinutesOfRun))
+        foreach (var run in Enumerable.Range(0, minutes).Chunk(MinutesPerRun))
             yield return new(random.Next(1_000_000_000), run.Length, random.Next(2) == 0,
                 [.. Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random))])
             {
-                DiskSlownessMs = random.Next(SlowDisksOneIn) == 0 ? random.Next(MostSlownessMs) : 0,
+                DiskSlownessMs = random.Next(SlowDisksOneIn) == 0 ? random.Next(MaxSlownessMs) : 0,
             };
     }
 
     public static string NameOf(int machine) =>
         machine == Clients ? "clients" : machine <= PerKind ? $"server {machine}" : $"broker {machine - PerKind}";
 
-    /// <summary>Returns shorter or simpler versions of this fault plan, simplest first. Each version is repeated with
-    /// several random seeds, because removing a fault changes the timing and can hide a bug.</summary>
+    /// <summary>Returns shorter or simpler versions of this plan, simplest first. The whole list repeats with several
+    /// seeds, because removing a fault changes the timing and can hide a bug.</summary>
     public IEnumerable<Plan> Simpler() =>
-        Enumerable.Range(0, SeedsOfAttempt).SelectMany(more => Smaller().Select(p => p with { Seed = Seed + more }));
+        Enumerable.Range(0, SeedsPerAttempt).SelectMany(more => Smaller().Select(p => p with { Seed = Seed + more }));
 
     private IEnumerable<Plan> Smaller()
     {
@@ -84,7 +84,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         return Enumerable.Range(first, count).Select(machine => One(at, kind, machine));
 
         T Any<T>(T[] choices) => choices[random.Next(choices.Length)];
-        int Time(int mostMs) => random.Next(Any([mostMs / 50, mostMs / 15, mostMs / 5, mostMs]));
+        int Time(int maxMs) => random.Next(Any([maxMs / 50, maxMs / 15, maxMs / 5, maxMs]));
         Fault One(int atMs, FaultKind what, int machine) => new(atMs, Time(15_000), what, machine,
             what == FaultKind.OneWayLink ? (machine + random.Next(Servers)) % Clients + 1 : 0);
     }

@@ -20,7 +20,7 @@ internal sealed class Server
 
     private readonly ClusterRun _run;
     private TaskCompletionSource _stop = new();
-    private Func<bool> _serves = () => false;
+    private Func<bool> _isServing = () => false;
     private int _boots;
 
     public Server(ClusterRun run, int machine)
@@ -40,14 +40,14 @@ internal sealed class Server
 
     /// <summary>Whether the simulation has corrupted a file of this server. If so, the server may stop and report the
     /// damage.</summary>
-    public bool IsRotten { get; set; }
+    public bool IsCorrupted { get; set; }
 
     /// <summary>The number of faults that currently keep the server from starting.</summary>
     public int Outages { get; set; }
 
     public bool IsBroker => Machine > Plan.PerKind;
 
-    public bool Serves => Process is not null && _serves();
+    public bool IsServing => Process is not null && _isServing();
 
     public string Name => Plan.NameOf(Machine);
 
@@ -62,7 +62,7 @@ internal sealed class Server
         if (Process is not null || Outages > 0) return;
         Log(LogLine.OfRepair, "the process starts");
         _run.Network.PowerOn(Machine);
-        (_stop, _serves, Process) = (new(), () => false, new(_run.Scheduler, $"boot-{_boots}", OnCrash));
+        (_stop, _isServing, Process) = (new(), () => false, new(_run.Scheduler, $"boot-{_boots}", OnCrash));
         Process.Start(async () =>
         {
             await (IsBroker ? RunBroker() : RunEnsembleServer());
@@ -87,8 +87,8 @@ internal sealed class Server
     public void EmptyDisk()
     {
         Log(LogLine.OfFault, "the disk is replaced by an empty one");
-        Disk.Empty();
-        IsRotten = false;
+        Disk.Erase();
+        IsCorrupted = false;
     }
 
     public void Log(string source, string text) => _run.Log(Machine, source, text);
@@ -99,7 +99,7 @@ internal sealed class Server
     {
         Log(LogLine.OfFault, $"the process ends: {e.Message}");
         Kill();
-        if (e is CorruptFileException or UserError && IsRotten) EmptyDisk();
+        if (e is CorruptFileException or UserError && IsCorrupted) EmptyDisk();
         else if (e is not DiskException { IsFull: true }) _run.Crashed(this, e);
         _run.Scheduler.After(RestartUs, Start);
     }
@@ -114,7 +114,7 @@ internal sealed class Server
             SnapCount = 300,
         };
         using var server = EnsembleServer.Open(settings, _run.Network.Of(Machine), Disk, Clock, new MachineLog(Log));
-        _serves = () => server.Status.IsServing;
+        _isServing = () => server.Status.IsServing;
         var running = server.RunAsync();
         await WhenAny(running, _stop.Task);
         server.Stop();
@@ -133,11 +133,11 @@ internal sealed class Server
             LeaderImbalanceCheckIntervalSeconds = 45, ReplicaFetchWaitMaxMs = 8000,
             HighWatermarkCheckpointIntervalMs = 25_000,
         };
-        using var watch = new BrokerWatch(settings);
+        using var watch = new BrokerDiagnostics(settings);
         await using var broker =
             new KafkaBroker(settings, _run.Network.Of(Machine), Disk, Clock, new MachineLog(Log), watch.Observers);
         await await WhenAny(broker.StartAsync(), _stop.Task);
-        _serves = () => !_stop.Task.IsCompleted;
+        _isServing = () => !_stop.Task.IsCompleted;
         if (!_stop.Task.IsCompleted) await await WhenAny(broker.Failed, _stop.Task);
         await broker.StopAsync();
     }

@@ -19,7 +19,7 @@ public sealed class ClientConnection : IDisposable
     private readonly IClientPortBackend _backend;
     private readonly ClientPortSettings _settings;
     private readonly object _gate = new();
-    private readonly ConcurrentQueue<(int Xid, Request Request, long ReceivedMs)> _underWay = new();
+    private readonly ConcurrentQueue<(int Xid, Request Request, long ReceivedMs)> _inFlight = new();
     private readonly TaskCompletionSource _established = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource? _room;
     private int _outstanding;
@@ -56,7 +56,7 @@ public sealed class ClientConnection : IDisposable
     public int TimeoutMs => _session?.TimeoutMs ?? 0;
 
     /// <summary>Statistics about this connection, which the four-letter command <c>cons</c> shows.</summary>
-    public ConnectionFigures Figures { get; } = new();
+    public ConnectionStats Stats { get; } = new();
 
     /// <summary>The number of the client's requests that have no reply yet.</summary>
     public int Outstanding => Volatile.Read(ref _outstanding);
@@ -90,8 +90,8 @@ public sealed class ClientConnection : IDisposable
         if (!await _reader.ReadAsync().ConfigureAwait(false) || !_reader.TryRead(out var frame)) return null;
         var request = new JuteReader(frame.Span).Read<ConnectRequest>();
         if (request.ProtocolVersion != 0)
-            throw new MalformedFrameException($"the connect request has the unknown protocol version "
-                + $"{request.ProtocolVersion}");
+            throw new MalformedFrameException(
+                $"the connect request has the unknown protocol version {request.ProtocolVersion}");
         _knowsReadOnly = request.ReadOnly.HasValue;
         return request;
     }
@@ -107,7 +107,7 @@ public sealed class ClientConnection : IDisposable
         {
             await RoomAsync().ConfigureAwait(false);
             await _backend.RoomAsync().ConfigureAwait(false);
-            AddWaiting(new Moment(_clock.NowMs, _clock.WallMs));
+            AddBufferedRequests(new Moment(_clock.NowMs, _clock.WallMs));
             _backend.Wake();
         }
     }
@@ -149,7 +149,7 @@ public sealed class ClientConnection : IDisposable
         var drained = _replies.DrainedAsync();
         if (!drained.IsCompleted)
         {
-            using var deadline = new Deadline(_clock, _settings.LastWordsMs, Abort);
+            using var deadline = new Deadline(_clock, _settings.CloseTimeoutMs, Abort);
             await drained.ConfigureAwait(false);
         }
         Dispose();
@@ -174,16 +174,16 @@ public sealed class ClientConnection : IDisposable
     }
 
     /// <summary>Frees the memory for received data. Call this method only after the last request was read.</summary>
-    public void Forget() => _reader.Dispose();
+    public void ReleaseReadBuffer() => _reader.Dispose();
 
-    private void AddWaiting(Moment now)
+    private void AddBufferedRequests(Moment now)
     {
         while (_outstanding < _settings.MaxOutstanding && _reader.TryRead(out var frame))
         {
             var request = RequestReading.Read(frame.Span, out var xid);
-            if (xid >= 0) _underWay.Enqueue((xid, request, now.NowMs));
+            if (xid >= 0) _inFlight.Enqueue((xid, request, now.NowMs));
             Interlocked.Increment(ref _outstanding);
-            Figures.CountReceived();
+            Stats.CountReceived();
             _backend.Add(new Requested(Id, xid, request, now));
         }
     }
@@ -199,7 +199,7 @@ public sealed class ClientConnection : IDisposable
                 break;
             case Notify notify:
                 ReplyWriting.Write(frames, notify);
-                Figures.CountEvent();
+                Stats.CountEvent();
                 break;
             case AnswerConnect answer:
                 ReplyWriting.Write(frames, answer, _knowsReadOnly);
@@ -212,19 +212,19 @@ public sealed class ClientConnection : IDisposable
     private void Encode(FrameBuffer frames, Reply reply)
     {
         var nowMs = _clock.NowMs;
-        var request = TakeUnderWay(reply.Xid, nowMs, out var receivedMs);
+        var request = TakeInFlight(reply.Xid, nowMs, out var receivedMs);
         ReplyWriting.Write(frames, reply, request);
-        Figures.CountReply(reply.Xid, reply.Zxid, RequestType.Of(request, reply.Xid), nowMs, nowMs - receivedMs);
+        Stats.CountReply(reply.Xid, reply.Zxid, RequestType.Of(request, reply.Xid), nowMs, nowMs - receivedMs);
         if (Interlocked.Decrement(ref _outstanding) <= _settings.MaxOutstanding / 2) FreeRoom();
     }
 
     /// <summary>Removes and returns the pending request with the id <c>xid</c>. Returns null for special requests such
     /// as pings, because the connection doesn't store them.</summary>
-    private Request? TakeUnderWay(int xid, long nowMs, out long receivedMs)
+    private Request? TakeInFlight(int xid, long nowMs, out long receivedMs)
     {
         receivedMs = nowMs;
-        if (xid < 0 || !_underWay.TryPeek(out var first) || first.Xid != xid) return null;
-        _underWay.TryDequeue(out _);
+        if (xid < 0 || !_inFlight.TryPeek(out var first) || first.Xid != xid) return null;
+        _inFlight.TryDequeue(out _);
         receivedMs = first.ReceivedMs;
         return first.Request;
     }

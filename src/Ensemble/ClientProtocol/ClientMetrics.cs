@@ -5,17 +5,17 @@ namespace Reference.Ensemble.ClientProtocol;
 /// <summary>Turns the statistics about client connections into metrics.</summary>
 internal static class ClientMetrics
 {
-    public static Metric[] Of(ConnectionFigures all, int connections, int outstanding) =>
+    public static Metric[] Of(ConnectionStats all, int connections, int outstanding) =>
     [
         new("num_alive_connections", "The number of connected clients.", connections),
         new("outstanding_requests", "The number of requests that wait for a reply.", outstanding),
         new("packets_received", "The number of requests that clients have sent.", all.Received),
         new("packets_sent", "The number of replies and watch events that this server has sent.", all.Sent),
-        new("min_latency", "The shortest latency of a request in milliseconds.", Math.Min(all.LeastMs, all.GreatestMs)),
+        new("min_latency", "The shortest latency of a request in milliseconds.", Math.Min(all.MinMs, all.MaxMs)),
         new("avg_latency", "The mean latency of a request in milliseconds.", all.MeanMs),
-        new("max_latency", "The longest latency of a request in milliseconds.", all.GreatestMs),
-        .. Latency("readlatency", "reads", RequestType.All.Where(type => !type.Writes).Select(all.Of)),
-        .. Latency("updatelatency", "writes", RequestType.All.Where(type => type.Writes).Select(all.Of)),
+        new("max_latency", "The longest latency of a request in milliseconds.", all.MaxMs),
+        .. Latency("readlatency", "reads", RequestType.All.Where(type => !type.IsWrite).Select(all.Of)),
+        .. Latency("updatelatency", "writes", RequestType.All.Where(type => type.IsWrite).Select(all.Of)),
         .. RequestType.All.Where(type => all.Of(type).Count > 0)
             .SelectMany(type => Latency("request_latency", "requests", [all.Of(type)], ("request", type.Name))),
     ];

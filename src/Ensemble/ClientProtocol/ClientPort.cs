@@ -22,14 +22,14 @@ public sealed class ClientPort : IDisposable
     private readonly ClientPortSettings _settings;
     private readonly IClientPortBackend _backend;
     private readonly IClock _clock;
-    private readonly Func<ulong> _draw;
+    private readonly Func<ulong> _nextRandom;
     private readonly ILogger _log;
     private readonly IListener _listener;
     private readonly FourLetterWords _words;
     private readonly ConcurrentDictionary<long, ClientConnection> _connections = new();
     private readonly Dictionary<IPAddress, int> _perAddress = [];
     private readonly List<ClientConnection> _dirty = [];
-    private readonly ConnectionFigures _past = new();
+    private readonly ConnectionStats _closedStats = new();
     private readonly ClientMemory _memory;
     private long _lastId;
     private volatile bool _disposed;
@@ -39,13 +39,13 @@ public sealed class ClientPort : IDisposable
     /// <param name="network">The network on which to listen.</param>
     /// <param name="clock">The clock for timeouts and latencies.</param>
     /// <param name="backend">The server that handles the requests.</param>
-    /// <param name="draw">Returns 64 random bits that nobody can predict, for session ids and passwords.</param>
+    /// <param name="nextRandom">Returns 64 random bits that nobody can predict, for session ids and passwords.</param>
     /// <param name="log">Logs each closed connection with the reason.</param>
     /// <exception cref="AddressInUseException">Another process listens on this port.</exception>
     public ClientPort(ClientPortSettings settings, INetwork network, IClock clock, IClientPortBackend backend,
-        Func<ulong> draw, ILogger log)
+        Func<ulong> nextRandom, ILogger log)
     {
-        (_settings, _backend, _clock, _draw, _log) = (settings, backend, clock, draw, log);
+        (_settings, _backend, _clock, _nextRandom, _log) = (settings, backend, clock, nextRandom, log);
         _lastId = clock.WallMs << ConnectionIdBits;
         _memory = new(settings.Ensemble.QueuedMaxBytes, "queuedMaxBytes", clock, log);
         _words = new FourLetterWords(settings.Ensemble, this, backend);
@@ -60,38 +60,40 @@ public sealed class ClientPort : IDisposable
     internal int Count => _connections.Count;
 
     /// <summary>Returns statistics about all client connections together, including closed connections.</summary>
-    internal ConnectionFigures Figures()
+    internal ConnectionStats Stats()
     {
-        var all = new ConnectionFigures();
-        lock (_past)
+        var all = new ConnectionStats();
+        lock (_closedStats)
         {
-            all.Add(_past);
-            foreach (var connection in _connections.Values) all.Add(connection.Figures);
+            all.Add(_closedStats);
+            foreach (var connection in _connections.Values) all.Add(connection.Stats);
         }
         return all;
     }
 
     /// <summary>Returns the metrics about the connections and requests of clients.</summary>
-    internal Metric[] Metrics() => ClientMetrics.Of(Figures(), Count, Connections.Sum(c => c.Outstanding));
+    internal Metric[] Metrics() => ClientMetrics.Of(Stats(), Count, Connections.Sum(c => c.Outstanding));
 
     /// <summary>Resets the statistics about all client connections, including closed connections.</summary>
-    internal void ResetFigures()
+    internal void ResetStats()
     {
-        lock (_past) _past.Reset();
-        foreach (var connection in _connections.Values) connection.Figures.Reset();
+        lock (_closedStats) _closedStats.Reset();
+        foreach (var connection in _connections.Values) connection.Stats.Reset();
     }
 
     /// <summary>Accepts connections from clients until the port is closed.</summary>
     public async Task RunAsync()
     {
-        var door = new Door(_listener, _clock, _log);
-        while (await door.AcceptAsync().ConfigureAwait(false) is { } accepted)
+        var acceptor = new Acceptor(_listener, _clock, _log);
+        while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
-            if (_disposed || !TakePlace(accepted.Remote.Address))
+            if (_disposed || !TryAcquireSlot(accepted.Remote.Address))
             {
                 if (!_disposed)
-                    _log.LogWarning("refused {Remote}: its address already has {Limit} connections, which is all that "
-                        + "maxClientCnxns allows", accepted.Remote, _settings.Ensemble.MaxClientCnxns);
+                    _log.LogWarning(
+                        "refused {Remote}: its address already has {Limit} connections, which is all that "
+                            + "maxClientCnxns allows",
+                        accepted.Remote, _settings.Ensemble.MaxClientCnxns);
                 accepted.Abort();
                 continue;
             }
@@ -110,16 +112,16 @@ public sealed class ClientPort : IDisposable
         switch (effect)
         {
             case Reply reply:
-                Find(reply.Connection)?.Run(reply);
+                FindAndMarkDirty(reply.Connection)?.Run(reply);
                 return true;
             case Notify notify:
-                Find(notify.Connection)?.Run(notify);
+                FindAndMarkDirty(notify.Connection)?.Run(notify);
                 return true;
             case AnswerConnect answer:
-                Find(answer.Connection)?.Run(answer);
+                FindAndMarkDirty(answer.Connection)?.Run(answer);
                 return true;
             case Close close:
-                if (Find(close.Connection) is { } closing) End(closing, close.Why);
+                if (FindAndMarkDirty(close.Connection) is { } closing) End(closing, close.Why);
                 return true;
             default:
                 return false;
@@ -144,7 +146,7 @@ public sealed class ClientPort : IDisposable
         foreach (var connection in _connections.Values) connection.Dispose();
     }
 
-    private ClientConnection? Find(ConnectionId id)
+    private ClientConnection? FindAndMarkDirty(ConnectionId id)
     {
         if (!_connections.TryGetValue(id.Value, out var connection)) return null;
         if (!connection.IsDirty)
@@ -158,7 +160,7 @@ public sealed class ClientPort : IDisposable
 
     private async Task ServeAsync(ClientConnection connection)
     {
-        var ms = _settings.FirstWordsMs;
+        var ms = _settings.ConnectTimeoutMs;
         using var deadline =
             new Deadline(_clock, ms, () => Abort(connection, $"the client sent no connect request within {ms} ms"));
         try
@@ -193,16 +195,16 @@ public sealed class ClientPort : IDisposable
         await _backend.RoomAsync().ConfigureAwait(false);
         _backend.Add(new ConnectRequested(
             connection.Id, connection.Remote.Address.ToString(), request.LastZxidSeen, request.TimeOutMs,
-                new SessionId(request.SessionId), request.Password,
-            _draw(), _draw(), new Moment(_clock.NowMs, _clock.WallMs)));
+            new SessionId(request.SessionId), request.Password,
+            _nextRandom(), _nextRandom(), new Moment(_clock.NowMs, _clock.WallMs)));
         _backend.Wake();
         await connection.ReadRequestsAsync().ConfigureAwait(false);
     }
 
     private void Forget(ClientConnection connection)
     {
-        connection.Forget();
-        GivePlace(connection.Remote.Address);
+        connection.ReleaseReadBuffer();
+        ReleaseSlot(connection.Remote.Address);
         if (Remove(connection))
         {
             _backend.Add(new ConnectionClosed(connection.Id));
@@ -216,10 +218,10 @@ public sealed class ClientPort : IDisposable
     /// atomic, so that other threads never see the server's counters decrease.</summary>
     private bool Remove(ClientConnection connection)
     {
-        lock (_past)
+        lock (_closedStats)
         {
             if (!_connections.TryRemove(connection.Id.Value, out _)) return false;
-            _past.Add(connection.Figures);
+            _closedStats.Add(connection.Stats);
             return true;
         }
     }
@@ -240,10 +242,10 @@ public sealed class ClientPort : IDisposable
     }
 
     private void LogClosed(ClientConnection connection, string why) =>
-        _log.LogInformation("closed the connection of {Remote}, session 0x{Session:x}: {Why}", connection.Remote,
-            connection.SessionId, why);
+        _log.LogInformation("closed the connection of {Remote}, session 0x{Session:x}: {Why}",
+            connection.Remote, connection.SessionId, why);
 
-    private bool TakePlace(IPAddress address)
+    private bool TryAcquireSlot(IPAddress address)
     {
         lock (_perAddress)
         {
@@ -254,7 +256,7 @@ public sealed class ClientPort : IDisposable
         }
     }
 
-    private void GivePlace(IPAddress address)
+    private void ReleaseSlot(IPAddress address)
     {
         lock (_perAddress)
         {

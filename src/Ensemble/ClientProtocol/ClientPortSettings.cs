@@ -21,9 +21,9 @@ public sealed record ClientPortSettings
 
     /// <summary>Before the server closes a connection, it gives the client this many milliseconds to read the last
     /// replies.</summary>
-    public int LastWordsMs { get; init; } = 5000;
+    public int CloseTimeoutMs { get; init; } = 5000;
 
     /// <summary>The time in milliseconds that a new client has to send its connect request. ZooKeeper calls this limit
     /// <c>nio.sessionlessCnxnTimeout</c>.</summary>
-    public int FirstWordsMs { get; init; } = 10_000;
+    public int ConnectTimeoutMs { get; init; } = 10_000;
 }

@@ -2,7 +2,7 @@ namespace Reference.Ensemble.ClientProtocol;
 
 /// <summary>Statistics about one or more client connections, for the four-letter commands <c>cons</c> and <c>srvr</c>.
 /// No lock protects the numbers, so they can come from slightly different moments.</summary>
-public sealed class ConnectionFigures
+public sealed class ConnectionStats
 {
     private readonly (long Count, long SumMs)[] _byType = new (long, long)[RequestType.All.Count];
     private long _received, _sent, _replies, _latencyMs;
@@ -13,11 +13,12 @@ public sealed class ConnectionFigures
     /// <summary>The number of replies and watch events that the server has sent.</summary>
     public long Sent => Volatile.Read(ref _sent);
 
-    /// <summary>The shortest latency of a request, in milliseconds.</summary>
-    public long LeastMs { get; private set; } = long.MaxValue;
+    /// <summary>The shortest latency of a request in milliseconds, or <c>long.MaxValue</c> before the first
+    /// reply.</summary>
+    public long MinMs { get; private set; } = long.MaxValue;
 
     /// <summary>The longest latency of a request, in milliseconds.</summary>
-    public long GreatestMs { get; private set; }
+    public long MaxMs { get; private set; }
 
     /// <summary>The latency of the latest request, in milliseconds.</summary>
     public long LastMs { get; private set; }
@@ -41,21 +42,21 @@ public sealed class ConnectionFigures
         _replies++;
         _latencyMs += latencyMs;
         LastMs = latencyMs;
-        if (latencyMs < LeastMs) LeastMs = latencyMs;
-        if (latencyMs > GreatestMs) GreatestMs = latencyMs;
+        if (latencyMs < MinMs) MinMs = latencyMs;
+        if (latencyMs > MaxMs) MaxMs = latencyMs;
         Last = (xid, zxid, type.ShortName, nowMs);
         Count(type, 1, latencyMs);
     }
 
     /// <summary>Adds the statistics about another connection to the totals in this object.</summary>
-    public void Add(ConnectionFigures other)
+    public void Add(ConnectionStats other)
     {
         _received += other.Received;
         _sent += other.Sent;
         _replies += other._replies;
         _latencyMs += other._latencyMs;
-        LeastMs = Math.Min(LeastMs, other.LeastMs);
-        GreatestMs = Math.Max(GreatestMs, other.GreatestMs);
+        MinMs = Math.Min(MinMs, other.MinMs);
+        MaxMs = Math.Max(MaxMs, other.MaxMs);
         foreach (var type in RequestType.All) Count(type, other.Of(type).Count, other.Of(type).SumMs);
     }
 
@@ -63,8 +64,8 @@ public sealed class ConnectionFigures
     public void Reset()
     {
         _received = _sent = _replies = _latencyMs = 0;
-        LeastMs = long.MaxValue;
-        GreatestMs = LastMs = 0;
+        MinMs = long.MaxValue;
+        MaxMs = LastMs = 0;
         Last = (0, 0, "NA", 0);
         Array.Clear(_byType);
     }

@@ -17,13 +17,13 @@ public sealed class FourLetterWords
     private readonly EnsembleSettings _settings;
     private readonly ClientPort _port;
     private readonly IClientPortBackend _backend;
-    private readonly FrozenDictionary<string, Action<StringBuilder, ServerStatus, ClientConnection>> _served;
+    private readonly FrozenDictionary<string, Action<StringBuilder, ServerStatus, ClientConnection>> _handlers;
     private readonly FrozenDictionary<int, string> _words;
 
     public FourLetterWords(EnsembleSettings settings, ClientPort port, IClientPortBackend backend)
     {
         (_settings, _port, _backend) = (settings, port, backend);
-        _served = new Dictionary<string, Action<StringBuilder, ServerStatus, ClientConnection>>
+        _handlers = new Dictionary<string, Action<StringBuilder, ServerStatus, ClientConnection>>
         {
             ["srvr"] = (text, status, _) => Srvr(text, status),
             ["stat"] = Stat,
@@ -39,7 +39,7 @@ public sealed class FourLetterWords
             ["srst"] = (text, _, _) => Srst(text),
         }.ToFrozenDictionary();
         string[] always = ["ruok", "envi", "isro"];
-        _words = _served.Keys.Concat(always)
+        _words = _handlers.Keys.Concat(always)
             .ToFrozenDictionary(word => BinaryPrimitives.ReadInt32BigEndian(Encoding.ASCII.GetBytes(word)));
     }
 
@@ -48,7 +48,7 @@ public sealed class FourLetterWords
     public string? Find(int firstBytes) => _words.GetValueOrDefault(firstBytes);
 
     /// <summary>Returns the server's response to a four-letter command, as plain text.</summary>
-    public byte[] Answer(string word, ClientConnection asking)
+    public byte[] Answer(string word, ClientConnection caller)
     {
         var text = new StringBuilder();
         var status = _backend.Status;
@@ -58,7 +58,7 @@ public sealed class FourLetterWords
         else if (word == "isro") text.Append(status.IsServing ? "rw" : "null");
         else if (word == "envi") Envi(text);
         else if (!status.IsServing) text.Append(NotServing);
-        else _served[word](text, status, asking);
+        else _handlers[word](text, status, caller);
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
@@ -83,23 +83,23 @@ public sealed class FourLetterWords
         Summary(text, status);
     }
 
-    private void Stat(StringBuilder text, ServerStatus status, ClientConnection asking)
+    private void Stat(StringBuilder text, ServerStatus status, ClientConnection caller)
     {
         Line(text, $"Zookeeper version: {Versions.Server}");
         Line(text, $"Clients:");
         foreach (var c in _port.Connections)
-            Line(text, $" /{c.Remote}[1](queued={c.Outstanding},recved={c.Figures.Received},sent={c.Figures.Sent})");
-        Line(text, $" /{asking.Remote}[0](queued=0,recved=1,sent=0)");
+            Line(text, $" /{c.Remote}[1](queued={c.Outstanding},recved={c.Stats.Received},sent={c.Stats.Sent})");
+        Line(text, $" /{caller.Remote}[0](queued=0,recved=1,sent=0)");
         text.Append('\n');
         Summary(text, status);
     }
 
     private void Summary(StringBuilder text, ServerStatus status)
     {
-        var figures = _port.Figures();
-        Line(text, $"Latency min/avg/max: {Least(figures)}/{figures.MeanMs:0.0###}/{figures.GreatestMs}");
-        Line(text, $"Received: {figures.Received}");
-        Line(text, $"Sent: {figures.Sent}");
+        var stats = _port.Stats();
+        Line(text, $"Latency min/avg/max: {MinMs(stats)}/{stats.MeanMs:0.0###}/{stats.MaxMs}");
+        Line(text, $"Received: {stats.Received}");
+        Line(text, $"Sent: {stats.Sent}");
         Line(text, $"Connections: {_port.Count}");
         Line(text, $"Outstanding: {Outstanding()}");
         Line(text, $"Zxid: {Hex(status.Service.LastZxid)}");
@@ -107,7 +107,7 @@ public sealed class FourLetterWords
         Line(text, $"Node count: {status.Service.Tree.Count}");
     }
 
-    private static long Least(ConnectionFigures figures) => figures.LeastMs == long.MaxValue ? 0 : figures.LeastMs;
+    private static long MinMs(ConnectionStats stats) => stats.MinMs == long.MaxValue ? 0 : stats.MinMs;
 
     private void Mntr(StringBuilder text, ServerStatus status)
     {
@@ -154,18 +154,19 @@ public sealed class FourLetterWords
         foreach (var (id, (host, port)) in _settings.Servers) Line(text, $"server.{id}={host}:{port}:participant");
     }
 
-    private void Cons(StringBuilder text, ServerStatus status, ClientConnection asking)
+    private void Cons(StringBuilder text, ServerStatus status, ClientConnection caller)
     {
         foreach (var c in _port.Connections)
         {
-            var f = c.Figures;
-            text.Append(string.Create(CultureInfo.InvariantCulture, $" /{c.Remote}[1](queued={c.Outstanding},"
-                + $"recved={f.Received},sent={f.Sent},sid={Hex(c.SessionId)},lop={f.Last.Operation},est={c.OpenedMs},"
-                + $"to={c.TimeoutMs},lcxid={Hex(f.Last.Xid)},lzxid={Hex(f.Last.Zxid)},lresp={f.Last.AtMs},"
-                + $"llat={f.LastMs},minlat={Least(f)},avglat={(long)f.MeanMs},maxlat={f.GreatestMs})\n"));
+            var stats = c.Stats;
+            text.Append(string.Create(CultureInfo.InvariantCulture,
+                $" /{c.Remote}[1](queued={c.Outstanding},recved={stats.Received},sent={stats.Sent},"
+                + $"sid={Hex(c.SessionId)},lop={stats.Last.Operation},est={c.OpenedMs},to={c.TimeoutMs},"
+                + $"lcxid={Hex(stats.Last.Xid)},lzxid={Hex(stats.Last.Zxid)},lresp={stats.Last.AtMs},"
+                + $"llat={stats.LastMs},minlat={MinMs(stats)},avglat={(long)stats.MeanMs},maxlat={stats.MaxMs})\n"));
         }
 
-        Line(text, $" /{asking.Remote}[0](queued=0,recved=1,sent=0)");
+        Line(text, $" /{caller.Remote}[0](queued=0,recved=1,sent=0)");
         text.Append('\n');
     }
 
@@ -229,13 +230,13 @@ public sealed class FourLetterWords
 
     private void Crst(StringBuilder text)
     {
-        foreach (var connection in _port.Connections) connection.Figures.Reset();
+        foreach (var connection in _port.Connections) connection.Stats.Reset();
         Line(text, $"Connection stats reset.");
     }
 
     private void Srst(StringBuilder text)
     {
-        _port.ResetFigures();
+        _port.ResetStats();
         Line(text, $"Server stats reset.");
     }
 

@@ -7,10 +7,10 @@ namespace Reference.Ensemble.ClientProtocol;
 /// big-endian int32.</summary>
 public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
 {
-    private const int Least = 4 * 1024, MostKept = 256 * 1024;
+    private const int MinCapacity = 4 * 1024, MaxKeptCapacity = 256 * 1024;
 
     private byte[] _bytes = [];
-    private int _begun;
+    private int _frameStart;
 
     /// <summary>The number of bytes in the buffer.</summary>
     public int Length { get; private set; }
@@ -25,13 +25,14 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Begins a frame.</summary>
     public void Begin()
     {
-        _begun = Length;
+        _frameStart = Length;
         GetSpan(sizeof(int));
         Advance(sizeof(int));
     }
 
     /// <summary>Completes the current frame by writing its length in front of its content.</summary>
-    public void End() => BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(_begun), Length - _begun - sizeof(int));
+    public void End() =>
+        BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(_frameStart), Length - _frameStart - sizeof(int));
 
     /// <inheritdoc/>
     public void Advance(int count) => Length += count;
@@ -55,7 +56,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
     public void Clear()
     {
         Length = 0;
-        if (_bytes.Length > MostKept) Dispose();
+        if (_bytes.Length > MaxKeptCapacity) Dispose();
     }
 
     /// <summary>Returns the buffer's memory to the memory pool.</summary>
@@ -69,8 +70,8 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
     private void Reserve(int count)
     {
         if (_bytes.Length - Length >= Math.Max(count, 1)) return;
-        var larger =
-            ArrayPool<byte>.Shared.Rent(Math.Max(Math.Max(Least, Length + Math.Max(count, 1)), _bytes.Length * 2));
+        var needed = Math.Max(MinCapacity, Length + Math.Max(count, 1));
+        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(needed, _bytes.Length * 2));
         _bytes.AsSpan(0, Length).CopyTo(larger);
         if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
         _bytes = larger;

@@ -50,7 +50,8 @@ public enum ServerMode
 /// <param name="Mode">The server's role in the ensemble.</param>
 /// <param name="Service">The service's committed state.</param>
 /// <param name="Watches">The paths that each connection watches.</param>
-/// <param name="DiskBytes">The sizes of the latest snapshot and of the current log file, in bytes.</param>
+/// <param name="DiskBytes">The size of the last snapshot that the server has taken since it started, and the size of
+/// the current log file, in bytes.</param>
 /// <param name="Followers">If this server leads, the number of its followers, and how many of them are up to
 /// date.</param>
 public sealed record ServerStatus(

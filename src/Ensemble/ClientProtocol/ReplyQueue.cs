@@ -47,7 +47,7 @@ public sealed class ReplyQueue(
     {
         lock (_gate)
         {
-            if (_busy) Note(_waiting.Count);
+            if (_busy) UpdateMemoryUse(_waiting.Count);
             if (_busy || _waiting.Count == 0) return;
             _busy = true;
         }
@@ -99,18 +99,18 @@ public sealed class ReplyQueue(
         }
         finally
         {
-            connection.Give(bytes);
+            connection.Release(bytes);
         }
         _frames.Clear();
     }
 
     /// <summary>Updates the amount of memory that a slow client's unsent replies use. This amount counts towards the
     /// memory limit of the process.</summary>
-    private void Note(int waiting)
+    private void UpdateMemoryUse(int waiting)
     {
         if (waiting == _counted) return;
         if (waiting > _counted) connection.Take((waiting - _counted) * (long)EffectBytes);
-        else connection.Give((_counted - waiting) * (long)EffectBytes);
+        else connection.Release((_counted - waiting) * (long)EffectBytes);
         _counted = waiting;
     }
 
@@ -120,7 +120,7 @@ public sealed class ReplyQueue(
         lock (_gate)
         {
             _encoding.Clear();
-            Note(0);
+            UpdateMemoryUse(0);
             if (_waiting.Count > 0)
             {
                 (_encoding, _waiting) = (_waiting, _encoding);
@@ -145,7 +145,7 @@ public sealed class ReplyQueue(
             (_broken, _busy) = (true, false);
             _waiting.Clear();
             _encoding.Clear();
-            Note(0);
+            UpdateMemoryUse(0);
             (drained, _drained) = (_drained, null);
         }
 

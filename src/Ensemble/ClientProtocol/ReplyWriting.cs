@@ -50,8 +50,9 @@ public static class ReplyWriting
             case CreatedResult r: Created(writer, r); break;
             case MultiResult r: Multi(writer, r, request as MultiRequest); break;
             case SyncResult r: writer.String(r.Path); break;
-            case AclResult r: writer.Write(new AclAndStat { Acl = AclRecord.Of(r.Acl), Stat = StatRecord.Of(r.Stat) });
-            break;
+            case AclResult r:
+                writer.Write(new AclAndStat { Acl = AclRecord.Of(r.Acl), Stat = StatRecord.Of(r.Stat) });
+                break;
             case PathsResult r: Paths(writer, r); break;
             case CountResult r: writer.Int(r.Count); break;
             case WatchAddedResult: writer.Int(0); break;
@@ -101,7 +102,7 @@ public static class ReplyWriting
         writer.Write(MultiHeader.End);
     }
 
-    private static void Item(JuteWriter writer, Result result, bool checks)
+    private static void Item(JuteWriter writer, Result result, bool isCheck)
     {
         switch (result)
         {
@@ -126,7 +127,7 @@ public static class ReplyWriting
                 Children(writer, r);
                 break;
             case DoneResult:
-                Header(writer, checks ? Opcode.Check : Opcode.Delete);
+                Header(writer, isCheck ? Opcode.Check : Opcode.Delete);
                 break;
             default: throw new InvalidOperationException($"{result} can't be a result of a multi");
         }

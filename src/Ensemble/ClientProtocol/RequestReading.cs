@@ -23,22 +23,22 @@ public static class RequestReading
         switch (opcode)
         {
             case Opcode.Ping: return Ping;
-            case Opcode.GetData or Opcode.Exists or Opcode.GetChildren or Opcode.GetChildren2: return Read(
-                reader.Read<ReadRecord>(), opcode);
-            case Opcode.Create or Opcode.Create2 or Opcode.CreateContainer: return Create(reader.Read<CreateRecord>(),
-                opcode);
+            case Opcode.GetData or Opcode.Exists or Opcode.GetChildren or Opcode.GetChildren2:
+                return Read(reader.Read<ReadRecord>(), opcode);
+            case Opcode.Create or Opcode.Create2 or Opcode.CreateContainer:
+                return Create(reader.Read<CreateRecord>(), opcode);
             case Opcode.SetData: return SetData(reader.Read<SetDataRecord>());
-            case Opcode.Delete or Opcode.Check: return Versioned(reader.Read<PathAndNumber>(), opcode);
+            case Opcode.Delete or Opcode.Check: return DeleteOrCheck(reader.Read<PathAndNumber>(), opcode);
             case Opcode.Multi: return Multi(reader.Read<MultiRecord>());
             case Opcode.MultiRead: return MultiRead(reader.Read<MultiRecord>());
-            case Opcode.Sync or Opcode.GetAcl or Opcode.GetAllChildrenNumber: return Named(reader.Read<PathRecord>(),
-                opcode);
+            case Opcode.Sync or Opcode.GetAcl or Opcode.GetAllChildrenNumber:
+                return PathRequest(reader.Read<PathRecord>(), opcode);
             case Opcode.GetEphemerals: return new GetEphemeralsRequest(reader.Read<PathRecord>().Path);
             case Opcode.SetAcl: return SetAcl(reader.Read<SetAclRecord>());
-            case Opcode.AddWatch: return WithNumber(reader.Read<PathAndNumber>(), opcode);
-            case Opcode.CheckWatches or Opcode.RemoveWatches: return WithNumber(reader.Read<PathAndNumber>(), opcode);
-            case Opcode.SetWatches: return SetWatches(
-                new SetWatches2Record { OneShot = reader.Read<SetWatchesRecord>() });
+            case Opcode.AddWatch: return WatchRequest(reader.Read<PathAndNumber>(), opcode);
+            case Opcode.CheckWatches or Opcode.RemoveWatches: return WatchRequest(reader.Read<PathAndNumber>(), opcode);
+            case Opcode.SetWatches:
+                return SetWatches(new SetWatches2Record { OneShot = reader.Read<SetWatchesRecord>() });
             case Opcode.SetWatches2: return SetWatches(reader.Read<SetWatches2Record>());
             case Opcode.Auth: return Auth(reader.Read<AuthPacket>());
             case Opcode.WhoAmI: return WhoAmI;
@@ -58,7 +58,7 @@ public static class RequestReading
 
     private static RefusedRequest BadArguments(Opcode opcode) => new((int)opcode, ErrorCode.BadArguments);
 
-    private static Request Named(in PathRecord r, Opcode opcode) => (r.Path, opcode) switch
+    private static Request PathRequest(in PathRecord r, Opcode opcode) => (r.Path, opcode) switch
     {
         (null, _) => BadArguments(opcode),
         (_, Opcode.Sync) => new SyncRequest(r.Path),
@@ -89,14 +89,14 @@ public static class RequestReading
     private static Request SetAcl(in SetAclRecord r) =>
         r.Path is null ? BadArguments(Opcode.SetAcl) : new SetAclRequest(r.Path, AclRecord.ToList(r.Acl), r.Version);
 
-    private static Request Versioned(in PathAndNumber r, Opcode opcode) => (r.Path, opcode) switch
+    private static Request DeleteOrCheck(in PathAndNumber r, Opcode opcode) => (r.Path, opcode) switch
     {
         (null, _) => BadArguments(opcode),
         (_, Opcode.Delete) => new DeleteRequest(r.Path, r.Number),
         _ => new CheckRequest(r.Path, r.Number),
     };
 
-    private static Request WithNumber(in PathAndNumber r, Opcode opcode) => (r.Path, opcode) switch
+    private static Request WatchRequest(in PathAndNumber r, Opcode opcode) => (r.Path, opcode) switch
     {
         (null, _) => BadArguments(opcode),
         (_, Opcode.AddWatch) => new AddWatchRequest(r.Path, (WatchMode)r.Number),
@@ -134,7 +134,7 @@ public static class RequestReading
         var opcode = (Opcode)item.Header.Type;
         return opcode switch
         {
-            Opcode.Delete or Opcode.Check => Versioned(item.Versioned, opcode),
+            Opcode.Delete or Opcode.Check => DeleteOrCheck(item.Versioned, opcode),
             Opcode.SetData => SetData(item.SetData),
             Opcode.GetData or Opcode.GetChildren => Read(item.Read, opcode),
             _ => Create(item.Create, opcode),
@@ -143,7 +143,7 @@ public static class RequestReading
 
     private static SetWatchesRequest SetWatches(in SetWatches2Record r) => new(
         r.OneShot.LastZxidSeen, Paths(r.OneShot.Data), Paths(r.OneShot.Exist), Paths(r.OneShot.Child),
-            Paths(r.Persistent), Paths(r.Recursive));
+        Paths(r.Persistent), Paths(r.Recursive));
 
     private static ImmutableArray<string> Paths(string?[]? paths)
     {

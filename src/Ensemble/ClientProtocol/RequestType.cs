@@ -7,23 +7,24 @@ namespace Reference.Ensemble.ClientProtocol;
 /// <param name="Index">The position of this type in <see cref="All"/>.</param>
 /// <param name="Name">The name in metrics.</param>
 /// <param name="ShortName">The name that the four-letter command <c>cons</c> shows.</param>
-/// <param name="Writes">Whether the leader makes a transaction for such a request.</param>
-public sealed record RequestType(int Index, string Name, string ShortName, bool Writes)
+/// <param name="IsWrite">Whether the latency metrics count such a request as a write. They count <c>sync</c> as a
+/// read.</param>
+public sealed record RequestType(int Index, string Name, string ShortName, bool IsWrite)
 {
     private static readonly List<RequestType> Types = [];
     private static readonly RequestType
-        Create = Add("create", "CREA", writes: true),
-        Delete = Add("delete", "DELE", writes: true),
-        DeleteContainer = Add("deleteContainer", "DELC", writes: true),
+        Create = Add("create", "CREA", isWrite: true),
+        Delete = Add("delete", "DELE", isWrite: true),
+        DeleteContainer = Add("deleteContainer", "DELC", isWrite: true),
         Exists = Add("exists", "EXIS"),
         GetData = Add("getData", "GETD"),
-        SetData = Add("setData", "SETD", writes: true),
+        SetData = Add("setData", "SETD", isWrite: true),
         GetAcl = Add("getACL", "GETA"),
-        SetAcl = Add("setACL", "SETA", writes: true),
+        SetAcl = Add("setACL", "SETA", isWrite: true),
         GetChildren = Add("getChildren", "GETC"),
         Sync = Add("sync", "SYNC"),
-        Check = Add("check", "CHEC", writes: true),
-        Multi = Add("multi", "MULT", writes: true),
+        Check = Add("check", "CHEC", isWrite: true),
+        Multi = Add("multi", "MULT", isWrite: true),
         MultiRead = Add("multiRead", "MLTR"),
         AddWatch = Add("addWatch", "ADDW"),
         CheckWatches = Add("checkWatches", "CHKW"),
@@ -31,7 +32,7 @@ public sealed record RequestType(int Index, string Name, string ShortName, bool 
         GetEphemerals = Add("getEphemerals", "GETE"),
         GetAllChildrenNumber = Add("getAllChildrenNumber", "GETACN"),
         WhoAmI = Add("whoAmI", "HOMI"),
-        CloseSession = Add("closeSession", "CLOS", writes: true),
+        CloseSession = Add("closeSession", "CLOS", isWrite: true),
         Unknown = Add("unknown", "UNKNOWN"),
         Ping = Add("ping", "PING"),
         Auth = Add("auth", "AUTH"),
@@ -71,9 +72,9 @@ public sealed record RequestType(int Index, string Name, string ShortName, bool 
         null => Session,
     };
 
-    private static RequestType Add(string name, string shortName, bool writes = false)
+    private static RequestType Add(string name, string shortName, bool isWrite = false)
     {
-        Types.Add(new(Types.Count, name, shortName, writes));
+        Types.Add(new(Types.Count, name, shortName, isWrite));
         return Types[^1];
     }
 }

@@ -9,12 +9,12 @@ namespace Reference.Ensemble.Peers;
 /// doesn't blame the candidate.</remarks>
 internal sealed class CandidateWatch(AlarmTimes times)
 {
-    private readonly long _mostRepetitions = times.Of(Alarm.LeaderSilent) / times.Of(Alarm.ElectionResend);
+    private readonly long _maxRepetitions = times.Of(Alarm.LeaderSilent) / times.Of(Alarm.ElectionResend);
     private (NodeId Candidate, int Round) _watched;
     private long _repetitions;
 
     /// <summary>Notes that a message from another server has arrived.</summary>
-    public void Heard(NodeId peer)
+    public void OnReceived(NodeId peer)
     {
         if (peer == _watched.Candidate) _repetitions = 0;
     }
@@ -28,6 +28,6 @@ internal sealed class CandidateWatch(AlarmTimes times)
         var candidate = s.Vote.Candidate;
         if (s.Phase != Phase.Election || !s.Connected.Contains(candidate)) return null;
         if (_watched != (candidate, s.Round)) (_watched, _repetitions) = ((candidate, s.Round), 0);
-        return ++_repetitions > _mostRepetitions ? candidate : null;
+        return ++_repetitions > _maxRepetitions ? candidate : null;
     }
 }

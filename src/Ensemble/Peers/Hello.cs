@@ -41,9 +41,8 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
                 throw new MalformedFrameException("the other side isn't an ensemble server");
             var version = reader.ReadInt32();
             if (version != Version)
-                throw new MalformedFrameException(
-                    $"the other server speaks version {version} of the protocol, but this server speaks version "
-                        + $"{Version}");
+                throw new MalformedFrameException($"the other server speaks version {version} of the protocol, "
+                    + $"but this server speaks version {Version}");
             var (from, to, incarnation) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64());
             var members = new NodeId[reader.ReadArrayHeader()];
             for (var i = 0; i < members.Length; i++) members[i] = new(reader.ReadInt32());

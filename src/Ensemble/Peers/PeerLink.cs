@@ -29,18 +29,17 @@ public interface ILinkEvents
 
 /// <summary>A connection to another server of the ensemble. It carries the messages of ZAB and of the coordination
 /// service in the order in which they were sent. A snapshot is sent in several frames.</summary>
-/// <remarks>Only the server's loop sends messages, so that they leave in the order of its steps. The first byte of each
-/// frame is its kind: 1 for a message of ZAB, 2 for a message of the service, 3 for a part of a snapshot, 4 for its
-/// end. The end contains the snapshot's zxid.</remarks>
-public sealed class PeerLink(NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events,
-    ILogger logger)
+/// <remarks>Only the server's event loop sends messages, so they leave in the order in which the protocol created them.
+/// The first byte of each frame is its kind: 1 for a message of ZAB, 2 for a message of the service, 3 for a part of a
+/// snapshot, 4 for the end of a snapshot. A frame of kind 4 contains the snapshot's zxid.</remarks>
+public sealed class PeerLink(
+    NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
 {
-    /// <summary>The largest snapshot that a server accepts, in bytes.</summary>
-    private const int LongestSnapshot = 1 << 30;
+    private const int MaxSnapshotBytes = 1 << 30;
 
     /// <summary>The limit on the number of bytes that are queued for sending to another server. If the queue exceeds
     /// the limit, this server closes the connection.</summary>
-    private const long MostWaiting = 256L << 20;
+    private const long MaxQueuedBytes = 256L << 20;
 
     private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4;
 
@@ -48,7 +47,7 @@ public sealed class PeerLink(NodeId peer, IConnection connection, FrameReader re
     private readonly ArrayBufferWriter<byte> _snapshot = new();
     private FrameWriter? _writer;
     private List<object>? _behindSnapshot;
-    private string? _why;
+    private string? _closeReason;
 
     public NodeId Peer { get; } = peer;
 
@@ -88,14 +87,15 @@ public sealed class PeerLink(NodeId peer, IConnection connection, FrameReader re
             if (_behindSnapshot is not null) return;
             Writer.Flush();
         }
-        if (Writer.Waiting > MostWaiting) Close($"{Writer.Waiting} bytes wait for the other server to read them");
+        if (Writer.UnsentBytes > MaxQueuedBytes)
+            Close($"{Writer.UnsentBytes} bytes wait for the other server to read them");
     }
 
     /// <summary>Closes the connection to the other server. If this method is called several times, only the first
     /// reason is reported.</summary>
     public void Close(string why)
     {
-        Interlocked.CompareExchange(ref _why, why, null);
+        Interlocked.CompareExchange(ref _closeReason, why, null);
         connection.Abort();
     }
 
@@ -127,7 +127,7 @@ public sealed class PeerLink(NodeId peer, IConnection connection, FrameReader re
             Close(e.Message);
         }
         reader.Dispose();
-        events.Ended(this, _why!);
+        events.Ended(this, _closeReason!);
     }
 
     private void Take(ReadOnlyMemory<byte> frame)
@@ -144,8 +144,8 @@ public sealed class PeerLink(NodeId peer, IConnection connection, FrameReader re
                 events.Received(this, ServiceMessageCodec.Read(ref content));
                 break;
             case SnapshotChunk:
-                if (_snapshot.WrittenCount + frame.Length > LongestSnapshot)
-                    throw new MalformedFrameException($"the snapshot has more than {LongestSnapshot} bytes");
+                if (_snapshot.WrittenCount + frame.Length > MaxSnapshotBytes)
+                    throw new MalformedFrameException($"the snapshot has more than {MaxSnapshotBytes} bytes");
                 _snapshot.Write(frame.Span[1..]);
                 break;
             case SnapshotEnd:
@@ -160,7 +160,7 @@ public sealed class PeerLink(NodeId peer, IConnection connection, FrameReader re
     private void Encode(object message)
     {
         Writer.Begin();
-        Writer.Raw([message is Message ? Broadcast : Service]);
+        Writer.WriteRaw([message is Message ? Broadcast : Service]);
         var content = new MessagePackWriter(Writer);
         if (message is Message broadcast) ZabCodec.Write(ref content, broadcast);
         else ServiceMessageCodec.Write(ref content, (Coordination.Message)message);
@@ -175,20 +175,20 @@ public sealed class PeerLink(NodeId peer, IConnection connection, FrameReader re
             lock (_gate)
             {
                 Writer.Begin();
-                Writer.Raw([SnapshotChunk]);
-                Writer.Raw(part.Span);
+                Writer.WriteRaw([SnapshotChunk]);
+                Writer.WriteRaw(part.Span);
                 Writer.End();
                 Writer.Flush();
             }
             await Task.Yield();
             await Writer.DrainedAsync().ConfigureAwait(false);
-            if (_why is not null) return;
+            if (_closeReason is not null) return;
         }
 
         lock (_gate)
         {
             Writer.Begin();
-            Writer.Raw([SnapshotEnd]);
+            Writer.WriteRaw([SnapshotEnd]);
             var content = new MessagePackWriter(Writer);
             content.Write(zxid);
             content.Flush();

@@ -10,7 +10,7 @@ namespace Reference.Ensemble.Peers;
 /// higher id opens the connection, and opens a new connection if the old one is lost.</summary>
 public sealed class PeerPort : IDisposable
 {
-    private const long FirstPauseMs = 10, LongestPauseMs = 100;
+    private const long FirstPauseMs = 10, MaxPauseMs = 100;
     private const int ReadAhead = 64 * 1024;
     private const int ProbeSeconds = 2;
 
@@ -50,8 +50,8 @@ public sealed class PeerPort : IDisposable
         var dials = _members.Where(m => m < _self).Select(DialAsync).ToArray();
         if (_listener is not null)
         {
-            var door = new Door(_listener, _clock, _logger);
-            while (await door.AcceptAsync().ConfigureAwait(false) is { } connection) _ = AnswerAsync(connection);
+            var acceptor = new Acceptor(_listener, _clock, _logger);
+            while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } connection) _ = AnswerAsync(connection);
         }
         await Task.WhenAll(dials).ConfigureAwait(false);
     }
@@ -75,15 +75,15 @@ public sealed class PeerPort : IDisposable
         var pause = FirstPauseMs;
         while (!_ended.IsCancellationRequested)
         {
-            var stood = false;
+            var wasOpened = false;
             try
             {
                 using var connection = await ConnectAsync(host, port).ConfigureAwait(false);
                 connection.KeepAlive(ProbeSeconds);     // detects a dead peer on an idle link between two followers
-                using var end = EndWithPort(connection);
-                var link = await GreetAsync(peer, connection).ConfigureAwait(false);
+                using var end = AbortWhenPortCloses(connection);
+                var link = await StartHandshakeAsync(peer, connection).ConfigureAwait(false);
                 _opened(link);
-                stood = true;
+                wasOpened = true;
                 await link.RunAsync().ConfigureAwait(false);
             }
             catch (MalformedFrameException e)
@@ -94,7 +94,7 @@ public sealed class PeerPort : IDisposable
             {
                 _logger.LogDebug("no link to server {Peer} at {Host}:{Port}: {Reason}", peer, host, port, e.Message);
             }
-            pause = stood ? FirstPauseMs : Math.Min(pause * 2, LongestPauseMs);
+            pause = wasOpened ? FirstPauseMs : Math.Min(pause * 2, MaxPauseMs);
             await PauseAsync(pause).ConfigureAwait(false);
         }
     }
@@ -106,10 +106,10 @@ public sealed class PeerPort : IDisposable
         return await _network.ConnectAsync(host, port, tooLong.Token).ConfigureAwait(false);
     }
 
-    private async Task<PeerLink> GreetAsync(NodeId peer, IConnection connection)
+    private async Task<PeerLink> StartHandshakeAsync(NodeId peer, IConnection connection)
     {
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, connection.Abort);
-        await SendAsync(connection, peer).ConfigureAwait(false);
+        await SendHelloAsync(connection, peer).ConfigureAwait(false);
         var reader = NewReader(connection);
         if (!await reader.ReadAsync().ConfigureAwait(false) || !reader.TryRead(out var frame))
             throw new MalformedFrameException("the other server refused the link: its log says why");
@@ -122,10 +122,10 @@ public sealed class PeerPort : IDisposable
     private async Task AnswerAsync(IConnection connection)
     {
         using var _ = connection;
-        using var end = EndWithPort(connection);
+        using var end = AbortWhenPortCloses(connection);
         try
         {
-            var link = await MeetAsync(connection).ConfigureAwait(false);
+            var link = await AcceptHandshakeAsync(connection).ConfigureAwait(false);
             _opened(link);
             await link.RunAsync().ConfigureAwait(false);
         }
@@ -141,9 +141,10 @@ public sealed class PeerPort : IDisposable
 
     /// <summary>Makes sure that a connection is closed when the port is disposed. Otherwise a connection that opens
     /// while the server is stopping would stay open, and the server would never stop.</summary>
-    private EndingWithPort EndWithPort(IConnection connection) => new(_ended.Token.Register(connection.Abort));
+    private AbortRegistration AbortWhenPortCloses(IConnection connection) =>
+        new(_ended.Token.Register(connection.Abort));
 
-    private async Task<PeerLink> MeetAsync(IConnection connection)
+    private async Task<PeerLink> AcceptHandshakeAsync(IConnection connection)
     {
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, connection.Abort);
         var reader = NewReader(connection);
@@ -154,11 +155,11 @@ public sealed class PeerPort : IDisposable
         if (hello.From < _self)
             throw new MalformedFrameException($"server {hello.From} tries to connect to server {_self}, but only the "
                 + $"server with the higher id may connect");
-        await SendAsync(connection, hello.From).ConfigureAwait(false);
+        await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
         return new(hello.From, connection, reader, _events, _logger);
     }
 
-    private async Task SendAsync(IConnection connection, NodeId to)
+    private async Task SendHelloAsync(IConnection connection, NodeId to)
     {
         IOException? broken = null;
         var writer = new FrameWriter(connection, e => broken = e);
@@ -175,7 +176,7 @@ public sealed class PeerPort : IDisposable
 
     /// <summary>Holds a callback that closes a connection when the server stops listening. <c>Dispose</c> unregisters
     /// the callback, and returns immediately even if the callback is running.</summary>
-    private readonly struct EndingWithPort(CancellationTokenRegistration registration) : IDisposable
+    private readonly struct AbortRegistration(CancellationTokenRegistration registration) : IDisposable
     {
         public void Dispose() => registration.Unregister();
     }

@@ -78,7 +78,7 @@ public sealed record EnsembleSettings
 
     /// <summary>Settings in the configuration file that this server ignores. The server logs their names when it
     /// starts.</summary>
-    public IReadOnlyList<string> WithoutEffect { get; init; } = [];
+    public IReadOnlyList<string> IgnoredKeys { get; init; } = [];
 
     /// <summary>Reads the settings from <c>zoo.cfg</c>. If <paramref name="id"/> is null, the file <c>myid</c> in the
     /// data folder contains the server's id.</summary>
@@ -91,22 +91,23 @@ public sealed record EnsembleSettings
         var port = p.Int("clientPort", 0, 1, 65535);
         if (port == 0) p.Required("clientPort", "the port where clients connect, such as 2181");
         var address = p.Text("clientPortAddress", "127.0.0.1");
-        if (!IPAddress.TryParse(address, out var ip)) throw p.Wrong("clientPortAddress", address, "an IP address");
+        if (!IPAddress.TryParse(address, out var ip)) throw p.Invalid("clientPortAddress", address, "an IP address");
 
         var servers = ImmutableSortedDictionary.CreateBuilder<int, (string, int)>();
         foreach (var (rest, value) in p.WithPrefix("server."))
         {
             if (!int.TryParse(rest, NumberStyles.None, CultureInfo.InvariantCulture, out var server)
-                || server is < 1 or > 255) throw p.Wrong("server." + rest, value,
-                "named server.N with N from 1 to 255");
+                || server is < 1 or > 255)
+                throw p.Invalid("server." + rest, value, "named server.N with N from 1 to 255");
             var parts = value.Split(';')[0].Split(':');
             if (parts.Length is < 2 or > 4
                 || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var peerPort)
                 || peerPort is < 1 or > 65535)
-                throw p.Wrong("server." + rest, value,
+                throw p.Invalid("server." + rest, value,
                     "host:port, or host:port:electionport as ZooKeeper has it (the first port serves both here)");
             if (parts.Length == 4 && parts[3] != "participant")
-                throw p.Wrong("server." + rest, value, "a participant, because this server doesn't support observers");
+                throw p.Invalid("server." + rest, value,
+                    "a participant, because this server doesn't support observers");
             servers[server] = (parts[0], peerPort);
         }
 
@@ -138,7 +139,7 @@ public sealed record EnsembleSettings
             Whitelist = [.. p.List("4lw.commands.whitelist", "srvr")],
             AdminAddress = AdminSettings.Read(p),
         };
-        return settings with { WithoutEffect = p.RefuseTheRest(Ignored) };
+        return settings with { IgnoredKeys = p.RefuseUnknownKeys(Ignored) };
     }
 
     private static int ReadMyId(string dataDir)
@@ -148,15 +149,15 @@ public sealed record EnsembleSettings
             throw new UserError($"{path} is missing: write this server's id (1 to 255) into it, or give --id");
         var text = File.ReadAllText(path).Trim();
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id is >= 1 and <= 255
-            ? id : throw new UserError($"{path}: '{text}' isn't a server id: write a number from 1 to 255");
+            ? id
+            : throw new UserError($"{path}: '{text}' isn't a server id: write a number from 1 to 255");
     }
 
     /// <summary>ZooKeeper settings that the server accepts in its configuration file, but ignores.</summary>
     private static readonly ImmutableSortedSet<string> Ignored =
     [
         "admin.commandURL", "autopurge.purgeInterval", "dataLogDir", "electionAlg", "forceSync",
-        "globalOutstandingLimit",
-        "leaderServes", "maxCnxns", "preAllocSize", "quorumListenOnAllIPs", "reconfigEnabled", "standaloneEnabled",
-            "syncEnabled", "cnxTimeout", "localSessionsEnabled",
+        "globalOutstandingLimit", "leaderServes", "maxCnxns", "preAllocSize", "quorumListenOnAllIPs",
+        "reconfigEnabled", "standaloneEnabled", "syncEnabled", "cnxTimeout", "localSessionsEnabled",
     ];
 }

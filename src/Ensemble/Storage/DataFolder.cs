@@ -12,11 +12,11 @@ public static class DataFolder
     /// the returned object.</summary>
     /// <exception cref="UserError">Another process uses the folder, or its data belongs to another server or
     /// ensemble.</exception>
-    public static IDisposable Claim(IDisk disk, int myId, IEnumerable<int> members)
+    public static IDisposable Lock(IDisk disk, int myId, IEnumerable<int> members)
     {
         disk.CreateFolder(StorageNames.Folder);
-        var claim = disk.TryLock(StorageNames.Lock);
-        if (claim is null)
+        var folderLock = disk.TryLock(StorageNames.Lock);
+        if (folderLock is null)
         {
             var holder = disk.LockedBy(StorageNames.Lock) is { } pid ? $"process {pid}" : "another process";
             throw new UserError(
@@ -27,11 +27,11 @@ public static class DataFolder
         {
             Check(disk, StorageNames.MyId, myId.ToString(CultureInfo.InvariantCulture), "server");
             Check(disk, StorageNames.Members, string.Join(",", members), "the ensemble of servers");
-            return claim;
+            return folderLock;
         }
         catch (UserError)
         {
-            claim.Dispose();
+            folderLock.Dispose();
             throw;
         }
     }

@@ -66,11 +66,11 @@ public sealed class EnsembleStorage : IDisposable
                     Syncs.Record(startUs, _clock.NowUs);
                     PublishSize();
                     _persisted(records);
-                    _log.NoteEnd();
+                    _log.SaveEnd();
                 }
                 else if (batch[i] is { } write)
                 {
-                    await MakeAsync(write).ConfigureAwait(false);
+                    await PersistAsync(write).ConfigureAwait(false);
                     PublishSize();
                     _persisted(1);
                 }
@@ -85,7 +85,7 @@ public sealed class EnsembleStorage : IDisposable
 
         _log.Add(LogRecordKind.Seal, _last, []);
         await _log.SyncAsync().ConfigureAwait(false);
-        _log.NoteEnd();
+        _log.SaveEnd();
     }
 
     /// <summary>Writes a snapshot of the server's state to disk, while other writes continue. Afterwards, the storage
@@ -133,7 +133,7 @@ public sealed class EnsembleStorage : IDisposable
         return i - from;
     }
 
-    private Task MakeAsync(Write write) => write switch
+    private Task PersistAsync(Write write) => write switch
     {
         AcceptEpoch w => EpochFile.WriteAsync(_disk, StorageNames.AcceptedEpoch, _acceptedEpoch = w.Epoch, _hasVote),
         GainVote => GainVoteAsync(),
@@ -184,7 +184,7 @@ public sealed class EnsembleStorage : IDisposable
         var kept = snapshots[^_retain];
         foreach (var zxid in snapshots.SkipLast(_retain)) _disk.Delete(SnapshotFile.NameOf(zxid));
         var files = Recovery.LogFiles(_disk);
-        foreach (var (name, _, _) in files.Take(Recovery.Needless(files, kept))) _disk.Delete(name);
+        foreach (var (name, _, _) in files.Take(Recovery.CountObsolete(files, kept))) _disk.Delete(name);
         _disk.FlushFolder(StorageNames.Folder);
         _logger.LogInformation("deleted snapshots before {Kept}, and the log files that only they need", kept);
     }

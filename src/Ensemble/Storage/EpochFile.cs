@@ -27,8 +27,8 @@ public static class EpochFile
         if (lines.Length != 3 || lines[1] != ChecksumOf(lines[0]))
             throw LogContent.Corrupt(disk, path, 0, "the epoch fails its checksum");
         var hasVote = !lines[0].EndsWith(NoVote, StringComparison.Ordinal);
-        return (int.Parse(hasVote ? lines[0]
-            : lines[0][..^NoVote.Length], NumberStyles.None, CultureInfo.InvariantCulture), hasVote);
+        var epoch = hasVote ? lines[0] : lines[0][..^NoVote.Length];
+        return (int.Parse(epoch, NumberStyles.None, CultureInfo.InvariantCulture), hasVote);
     }
 
     /// <summary>Overwrites a file with the given epoch, and waits until the epoch is on disk.</summary>

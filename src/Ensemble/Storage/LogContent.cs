@@ -20,7 +20,7 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
 
     /// <summary>The length of the incomplete write at the end of the file, in bytes. A crash can leave such a
     /// write.</summary>
-    public long Torn => Used - End;
+    public long TornBytes => Used - End;
 
     /// <summary>Reads the number and the first zxid of a log file from the file's header.</summary>
     public static (long Sequence, Zxid First) HeaderOf(IDisk disk, string name)
@@ -59,7 +59,7 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
             records.Add((record, at));
         }
 
-        if (at < used && (!isLast || IsVouchedFor(bytes, at, used)))
+        if (at < used && (!isLast || HasLaterSync(bytes, at, used)))
             throw Corrupt(disk, name, at, "a record fails its checksum");
         return new(name, sequence, first, records, at, Math.Max(used, at));
     }
@@ -70,7 +70,7 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
 
     /// <summary>Returns whether invalid bytes in a log file are corruption, rather than a write that a crash
     /// interrupted. They are corruption if a later flush has written a valid record after them.</summary>
-    private static bool IsVouchedFor(byte[] bytes, int at, int used)
+    private static bool HasLaterSync(byte[] bytes, int at, int used)
     {
         for (var offset = at + LogFormat.Alignment; offset < used; offset += LogFormat.Alignment)
             if (LogFormat.TryReadRecord(bytes, offset, out _, out var groupStart, out _) && groupStart > at)

@@ -17,7 +17,7 @@ public sealed class LogEnd(IDisk disk) : IDisposable
 
     /// <summary>Saves the position up to which the log is on disk. A position consists of the number of a log file and
     /// an offset in this file.</summary>
-    public void Note(long sequence, long offset)
+    public void Save(long sequence, long offset)
     {
         BinaryPrimitives.WriteInt64BigEndian(_bytes, sequence);
         BinaryPrimitives.WriteInt64BigEndian(_bytes.AsSpan(8), offset);
@@ -25,8 +25,8 @@ public sealed class LogEnd(IDisk disk) : IDisposable
         _file.Write(0, _bytes);
     }
 
-    /// <summary>Flushes the file <c>logEnd</c>, which records how much of the transaction log is on disk. The server
-    /// calls this method only when it is about to truncate the log.</summary>
+    /// <summary>Flushes the file <c>logEnd</c>, which records how much of the transaction log is on disk. Only recovery
+    /// calls this method, before it removes an unfinished write from the end of the log.</summary>
     public void Flush() => _file.Flush();
 
     /// <summary>Reads the file <c>logEnd</c>, and returns the position up to which the transaction log is on disk.
@@ -36,9 +36,9 @@ public sealed class LogEnd(IDisk disk) : IDisposable
         if (!disk.Exists(StorageNames.LogEnd)) return null;
         using var file = disk.Open(StorageNames.LogEnd, create: false);
         var bytes = new byte[Length];
-        if (file.Read(0, bytes) < Length
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(Numbers)) != Crc32C.Of(
-                bytes.AsSpan(0, Numbers))) return null;
+        if (file.Read(0, bytes) < Length) return null;
+        var checksum = BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(Numbers));
+        if (checksum != Crc32C.Of(bytes.AsSpan(0, Numbers))) return null;
         return (BinaryPrimitives.ReadInt64BigEndian(bytes), BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(8)));
     }
 

@@ -65,7 +65,7 @@ public sealed class LogFile : IDisposable
         var synced = new LogEnd(disk);
         if (end < content.Used)
         {
-            synced.Note(content.Sequence, end);
+            synced.Save(content.Sequence, end);
             synced.Flush();
             file.SetLength(end);
             file.Preallocate(content.Used);
@@ -95,7 +95,7 @@ public sealed class LogFile : IDisposable
 
     /// <summary>Records the position up to which the log is on disk. The position goes into a separate file, which the
     /// server doesn't sync.</summary>
-    public void NoteEnd() => _synced.Note(Sequence, _end);
+    public void SaveEnd() => _synced.Save(Sequence, _end);
 
     /// <inheritdoc/>
     public void Dispose()

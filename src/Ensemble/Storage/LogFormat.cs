@@ -15,9 +15,9 @@ public enum LogRecordKind
     Truncate = 2,
 
     /// <summary>A log record that replaces all earlier transactions with a snapshot. The record's zxid identifies the
-    /// snapshot. If the snapshot file doesn't exist, the record is ignored.</summary>
-    /// <remarks>The snapshot gets its final name only after the record is written. So it is missing if the server
-    /// crashed between these two steps.</remarks>
+    /// snapshot. Recovery ignores the record if it ends the log and the snapshot file doesn't exist.</summary>
+    /// <remarks>The snapshot file gets its final name only after the log record is written. A crash in between leaves a
+    /// record without a snapshot.</remarks>
     InstallSnapshot = 3,
 
     /// <summary>A log record that changes no data. Its presence proves that all earlier records are on disk.</summary>

@@ -19,9 +19,9 @@ public static class Recovery
     [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
     public static Recovered Run(IDisk disk, ILogger log)
     {
-        foreach (var name in disk.List(StorageNames.Folder)
-            .Where(n => n.EndsWith(StorageNames.Temporary, StringComparison.Ordinal))) disk.Delete(
-            $"{StorageNames.Folder}/{name}");
+        var temporaries = disk.List(StorageNames.Folder)
+            .Where(n => n.EndsWith(StorageNames.Temporary, StringComparison.Ordinal));
+        foreach (var name in temporaries) disk.Delete($"{StorageNames.Folder}/{name}");
         try
         {
             return Read(disk, log);
@@ -30,7 +30,8 @@ public static class Recovery
         {
             var suffix = SetAside(disk);
             log.LogError("data is missing in {Folder}: {What}. This server has no vote until it has copied everything "
-                + "from its leader. The remaining files were renamed to *{Suffix}", disk.Root, e.Message, suffix);
+                + "from its leader. The remaining files were renamed to *{Suffix}",
+                disk.Root, e.Message, suffix);
             return Read(disk, log);
         }
     }
@@ -38,13 +39,13 @@ public static class Recovery
     private static Recovered Read(IDisk disk, ILogger log)
     {
         var snapshots = Zxids(disk, "snapshot.");
-        var based = snapshots.Count == 0 ? Zxid.Zero : snapshots[^1];
-        var snapshot = snapshots.Count == 0 ? (ReadOnlyMemory<byte>?)null : SnapshotFile.Read(disk, based);
+        var baseZxid = snapshots.Count == 0 ? Zxid.Zero : snapshots[^1];
+        var snapshot = snapshots.Count == 0 ? (ReadOnlyMemory<byte>?)null : SnapshotFile.Read(disk, baseZxid);
         var accepted = EpochFile.Read(disk, StorageNames.AcceptedEpoch);
         var current = EpochFile.Read(disk, StorageNames.CurrentEpoch);
         if (accepted is { Epoch: > 0, HasVote: true } && Zxids(disk, "log.").Count == 0)
             throw new MissingDataException("there is no log");
-        var (history, last) = ReadLog(disk, based, snapshots, log);
+        var (history, last) = ReadLog(disk, baseZxid, snapshots, log);
         var durable = DurableOf(disk, accepted, current?.Epoch, history);
         disk.FlushFolder(StorageNames.Folder);
 
@@ -54,7 +55,7 @@ public static class Recovery
                 disk.Root);
         log.LogInformation("recovered: accepted epoch {Accepted}, current epoch {Current}, history to {Last}, {Count} "
             + "transactions after the snapshot of {Base}",
-            durable.AcceptedEpoch, durable.CurrentEpoch, history.Last, history.Entries.Count, based);
+            durable.AcceptedEpoch, durable.CurrentEpoch, history.Last, history.Entries.Count, baseZxid);
         return new(durable, snapshot, last);
     }
 
@@ -83,30 +84,31 @@ public static class Recovery
 
     /// <summary>Returns how many of the oldest log files are no longer needed, because a snapshot contains all their
     /// transactions.</summary>
-    public static int Needless(List<(string Name, long Sequence, Zxid First)> files, Zxid snapshot)
+    public static int CountObsolete(List<(string Name, long Sequence, Zxid First)> files, Zxid snapshot)
     {
         var count = 0;
         while (count + 1 < files.Count && files[count + 1].First.Value <= snapshot.Value + 1) count++;
         return count;
     }
 
-    private static (History, LogFile) ReadLog(IDisk disk, Zxid based, List<Zxid> snapshots, ILogger log)
+    private static (History, LogFile) ReadLog(IDisk disk, Zxid baseZxid, List<Zxid> snapshots, ILogger log)
     {
         var files = LogFiles(disk);
-        if (files.Count == 0) return (new(based, []), LogFile.Create(disk, 1, new(based.Value + 1)));
+        if (files.Count == 0) return (new(baseZxid, []), LogFile.Create(disk, 1, new(baseZxid.Value + 1)));
 
-        var needless = Needless(files, based);
-        if (needless == 0 && files[0].First.Value > based.Value + 1)
-            throw new MissingDataException($"the log from {new Zxid(based.Value + 1)} to {files[0].Name} is missing");
+        var obsolete = CountObsolete(files, baseZxid);
+        if (obsolete == 0 && files[0].First.Value > baseZxid.Value + 1)
+            throw new MissingDataException(
+                $"the log from {new Zxid(baseZxid.Value + 1)} to {files[0].Name} is missing");
         List<Entry> entries = [];
         LogFile? last = null;
-        foreach (var (name, _, _) in files.Skip(needless))
+        foreach (var (name, _, _) in files.Skip(obsolete))
         {
             var isLast = name == files[^1].Name;
             var content = LogContent.Read(disk, name, isLast);
             var (records, end) = (content.Records, content.End);
-            if (isLast && LogEnd.Read(disk) is var (sequence, synced) && (sequence, synced)
-                .CompareTo((content.Sequence, content.End)) > 0)
+            if (isLast && LogEnd.Read(disk) is var (sequence, synced)
+                && (sequence, synced).CompareTo((content.Sequence, content.End)) > 0)
                 throw new MissingDataException($"the log was synced up to byte {synced} of file number {sequence}, but "
                     + $"ends at byte {content.End} of file number {content.Sequence}, {name}");
             if (isLast && records.Count > 0 && records[^1].Record is { Kind: LogRecordKind.InstallSnapshot } install
@@ -116,22 +118,22 @@ public static class Recovery
                 records = [.. records.SkipLast(1)];
                 end = records.Count == 0 ? LogFormat.FileHeader : records[^1].End;
             }
-            if (content.Torn > 0)
+            if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "
                     + "never acknowledged",
-                    Path.Combine(disk.Root, name), content.Torn, content.End);
-            foreach (var (record, after) in records) Apply(disk, name, entries, record, after, based);
+                    Path.Combine(disk.Root, name), content.TornBytes, content.End);
+            foreach (var (record, after) in records) Apply(disk, name, entries, record, after, baseZxid);
             if (isLast) last = LogFile.Continue(disk, content, end);
         }
 
-        return (new(based, [.. entries]), last!);
+        return (new(baseZxid, [.. entries]), last!);
     }
 
-    private static void Apply(IDisk disk, string name, List<Entry> entries, LogRecord record, long after, Zxid based)
+    private static void Apply(IDisk disk, string name, List<Entry> entries, LogRecord record, long after, Zxid baseZxid)
     {
         switch (record.Kind)
         {
-            case LogRecordKind.Append when record.Zxid > based:
+            case LogRecordKind.Append when record.Zxid > baseZxid:
                 if (entries.Count > 0 && entries[^1].Zxid >= record.Zxid)
                     throw LogContent.Corrupt(disk, name, after, $"{record.Zxid} comes after {entries[^1].Zxid}");
                 entries.Add(new(record.Zxid, new(record.Payload.ToArray())));
@@ -149,14 +151,14 @@ public static class Recovery
     /// starts as a non-voter unless the ensemble is new. A file named <c>initialize</c> marks a new ensemble.</summary>
     private static Durable DurableOf(IDisk disk, (int Epoch, bool HasVote)? accepted, int? current, History history)
     {
-        var isToBegin = disk.Exists(StorageNames.Initialize);
+        var isNewEnsemble = disk.Exists(StorageNames.Initialize);
         disk.Delete(StorageNames.Initialize);
         if (accepted is not { } found)
         {
             // A current epoch of 0 proves nothing: the server may have crashed while it was gaining its first vote.
             if (history.Last > Zxid.Zero || current > 0)
                 throw new MissingDataException($"{StorageNames.AcceptedEpoch} is missing");
-            if (!isToBegin) return Durable.Empty;
+            if (!isNewEnsemble) return Durable.Empty;
             EpochFile.Write(disk, StorageNames.CurrentEpoch, 0);
             EpochFile.Write(disk, StorageNames.AcceptedEpoch, 0);
             return Durable.New;
@@ -171,8 +173,8 @@ public static class Recovery
 
     /// <summary>Renames the remaining files in a data folder that has lost data. The server then starts empty, without
     /// the right to vote. Deleting the files instead could destroy the last copy of some data.</summary>
-    /// <remarks>The folder still contains an accepted epoch, which is above 0. Otherwise the other servers would take
-    /// this server for a new one.</remarks>
+    /// <remarks>The method leaves an accepted epoch above 0 in the folder, so that other servers don't mistake this
+    /// server for a new one. It returns the suffix of the renamed files.</remarks>
     private static string SetAside(IDisk disk)
     {
         var names = disk.List(StorageNames.Folder).Select(name => $"{StorageNames.Folder}/{name}")

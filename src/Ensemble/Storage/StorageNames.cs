@@ -13,8 +13,12 @@ public static class StorageNames
     public const string MyId = "myid", Members = Folder + "/members", Lock = "lock";
 
     /// <summary>Returns the zxid in the name of a log file or snapshot, or null if the name has another form.</summary>
-    public static Zxid? ZxidOf(string name, string prefix) =>
-        name.StartsWith(prefix, StringComparison.Ordinal)
-            && long.TryParse(name.AsSpan(prefix.Length), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture,
-                out var zxid) ? new Zxid(zxid) : null;
+    public static Zxid? ZxidOf(string name, string prefix)
+    {
+        if (!name.StartsWith(prefix, StringComparison.Ordinal)) return null;
+        var digits = name.AsSpan(prefix.Length);
+        return long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var zxid)
+            ? new Zxid(zxid)
+            : null;
+    }
 }

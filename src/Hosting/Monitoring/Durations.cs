@@ -51,19 +51,20 @@ public sealed class Durations
 /// <summary>Says how many operations have ended, and how long they took.</summary>
 /// <param name="Count">The number of operations.</param>
 /// <param name="SumMs">The time of all operations together.</param>
-/// <param name="QuantileMs">Returns the time within which a share of the recent operations ended, such as 0.99.</param>
+/// <param name="QuantileMs">Returns the duration of recent operations at a given quantile, such as 0.99.</param>
 public sealed record DurationSummary(long Count, double SumMs, Func<double, double> QuantileMs)
 {
     /// <summary>Returns three metrics for the recorded durations: their quantiles, their count and their sum.</summary>
     /// <param name="name">The name of the quantiles. The other two names end with <c>_count</c> and
     /// <c>_sum</c>.</param>
-    /// <param name="what">The operations in words, such as "requests".</param>
+    /// <param name="what">The name of the operations in the help text, such as "requests".</param>
     /// <param name="median">The label of the median. Kafka's exporter writes 0.50, and ZooKeeper writes 0.5.</param>
     /// <param name="labels">The labels of all three metrics.</param>
     public Metric[] ToMetrics(string name, string what, string median, params (string, object)[] labels) =>
     [
-        new(name, $"How long recent {what} took, in milliseconds.", new[] { median, "0.95", "0.99", "0.999" }
-            .Select(q => new Sample(QuantileMs(double.Parse(q)), [.. labels, ("quantile", q)]))),
+        new(name, $"How long recent {what} took, in milliseconds.",
+            new[] { median, "0.95", "0.99", "0.999" }
+                .Select(q => new Sample(QuantileMs(double.Parse(q)), [.. labels, ("quantile", q)]))),
         .. Metric.CountAndSum(name, what, Count, SumMs, labels),
     ];
 }

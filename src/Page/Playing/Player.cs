@@ -17,7 +17,7 @@ public sealed class Player
     /// disappear from the run. If the user switches back, they are restored from this backup.</summary>
     private ImmutableArray<Move> _intended = [];
 
-    public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.Start.Bug);
+    public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.OnHomePage.Bug);
 
     public PlayedRun Run { get; private set; } = null!;
 
@@ -53,14 +53,14 @@ public sealed class Player
     /// <exception cref="InvalidDataException">The URL doesn't describe a valid run.</exception>
     public void OpenRun(string text)
     {
-        var start = new Address(Scenario.OfBug(Lessons.Start.Bug).World, Lessons.Start.Bug,
-            MoveText.Write(Lessons.Start.Moves));
+        var start = new Address(Scenario.OfBug(Lessons.OnHomePage.Bug).World, Lessons.OnHomePage.Bug,
+            MoveText.Write(Lessons.OnHomePage.Moves));
         var namesRun = text.Contains('?', StringComparison.Ordinal);
         var address = namesRun ? Address.Parse(text) : start;
         var (last, differsAt) = address.Replay(Enter(new(address.World, address.Off)));
         Show(new(last));
-        IsStartRun = address with { Step = null, Check = "" } == start;
-        At = differsAt ?? (namesRun ? address.Step ?? last.Number : Run.Climax);
+        IsStartRun = address with { Step = null, Checksums = "" } == start;
+        At = differsAt ?? (namesRun ? address.Step ?? last.Number : Run.DecisiveStep);
         Note = differsAt is null ? Address.Parameters(text).GetValueOrDefault("note")
             : $"This run differs from the shared run at step {differsAt}. The code has changed, or the address has.";
     }
@@ -108,7 +108,7 @@ public sealed class Player
         try
         {
             // Several bugs can disable the same rule. Prefer a bug that the user has already seen in this simulation.
-            var next = Scenario.Switch(rule);
+            var next = Scenario.Toggle(rule);
             next = _starts.Keys.LastOrDefault(s => s.World == next.World && s.RulesOff.SequenceEqual(next.RulesOff))
                 ?? next;
             Show(new(Enter(next).After(intended)));
@@ -118,7 +118,7 @@ public sealed class Player
             Note = $"{Words.Capital(e.Message)}.";
             return null;
         }
-        (_intended, ShownRules, At) = (intended, [.. shown.Union(ShownRules)], Run.Climax);
+        (_intended, ShownRules, At) = (intended, [.. shown.Union(ShownRules)], Run.DecisiveStep);
         if (intended.Length - Run.Last.Number is > 0 and var skipped)
             Note = $"The same events happened again, except for {skipped} that the changed rule prevents.";
         return Run.Findings.Count == 0 && Scenario.RulesOff.Contains(rule) ? HarmWithout(rule) : null;

@@ -21,9 +21,9 @@ public static partial class Jobs
     {
         var (scenario, conditions, _) = Query.Parse(query);
         var result = RunSearch.Find(scenario, conditions, progress);
-        if (result.Moves is not { } moves) return result.Says;
+        if (result.Moves is not { } moves) return result.Explanation;
         var run = new Address(scenario.World, scenario.Off, MoveText.Write(moves));
-        return $"{run}&note={Uri.EscapeDataString(result.Says)}";
+        return $"{run}&note={Uri.EscapeDataString(result.Explanation)}";
     }
 
     /// <summary>Starts estimating how likely each step of a simulated run is to lead to an invariant violation. The

@@ -12,10 +12,10 @@ namespace Reference.Admin;
 /// <remarks>If new connections were refused instead, idle clients could make the health checks fail.</remarks>
 internal sealed class AdminConnections(IConnectionListenerFactory sockets) : IConnectionListenerFactory
 {
-    public const int Most = 64;
+    public const int MaxConnections = 64;
 
     /// <summary>The connection limit of the admin port when the process has almost no file descriptors left.</summary>
-    private const int MostWhenScarce = 2;
+    private const int MaxWhenScarce = 2;
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) =>
         new Listener(await sockets.BindAsync(endpoint, cancellationToken));
@@ -30,9 +30,9 @@ internal sealed class AdminConnections(IConnectionListenerFactory sockets) : ICo
         {
             if (await inner.AcceptAsync(cancellationToken) is not { } connection) return null;
             var socket = connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket.SafeHandle;
-            var most = Descriptors.IsForClients(socket.DangerousGetHandle()) ? Most : MostWhenScarce;
+            var max = Descriptors.IsForClients(socket.DangerousGetHandle()) ? MaxConnections : MaxWhenScarce;
             _open.RemoveAll(open => open.Socket.IsClosed);
-            for (; _open.Count >= most; _open.RemoveAt(0)) _open[0].Connection.Abort();
+            for (; _open.Count >= max; _open.RemoveAt(0)) _open[0].Connection.Abort();
             _open.Add((connection, socket));
             return connection;
         }

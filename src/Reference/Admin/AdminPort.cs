@@ -59,11 +59,11 @@ public sealed class AdminPort : HttpPort
         }
         catch (TimeoutException)
         {
-            await Text(context, 503, $"this server hasn't responded for {Patience.TotalSeconds} s");
+            await SendText(context, 503, $"this server hasn't responded for {RequestTimeout.TotalSeconds} s");
         }
         catch (OperationCanceledException)
         {
-            if (!context.Response.HasStarted) await Text(context, 503, "this server is stopping");
+            if (!context.Response.HasStarted) await SendText(context, 503, "this server is stopping");
         }
     }
 
@@ -77,36 +77,36 @@ public sealed class AdminPort : HttpPort
     {
         _ when context.Request.Method is not ("GET" or "HEAD") => RefuseMethod(context),
         "/health" => Health(context, server),
-        "/ready" => server.WhyNotReady is { } why ? Text(context, 503, why) : Text(context, 200, "ready"),
-        "/metrics" => LargePage(context, server.MetricsAsync, PrometheusPage.WriteAsync),
-        "/state" => LargePage(context, server.StateAsync, WriteJson),
-        "/" => Text(context, 200, Index),
-        _ => Text(context, 404, $"this page doesn't exist, but these do:\n{Index}"),
+        "/ready" => server.WhyNotReady is { } why ? SendText(context, 503, why) : SendText(context, 200, "ready"),
+        "/metrics" => SendLargePage(context, server.MetricsAsync, PrometheusPage.WriteAsync),
+        "/state" => SendLargePage(context, server.StateAsync, WriteJson),
+        "/" => SendText(context, 200, Index),
+        _ => SendText(context, 404, $"this page doesn't exist, but these do:\n{Index}"),
     };
 
     private static Task RefuseMethod(HttpContext context)
     {
         context.Response.Headers.Allow = "GET, HEAD";
-        return Text(context, 405, "the admin port never changes anything: use GET");
+        return SendText(context, 405, "the admin port never changes anything: use GET");
     }
 
     private static async Task Health(HttpContext context, IMonitored server)
     {
-        await server.PingAsync().WaitAsync(Patience);
-        await Text(context, 200, "ok");
+        await server.PingAsync().WaitAsync(RequestTimeout);
+        await SendText(context, 200, "ok");
     }
 
     /// <summary>Sends an HTTP response that can be many megabytes long. To limit memory use, the server handles at most
     /// two large responses at a time.</summary>
-    private async Task LargePage<T>(HttpContext context, Func<Task<T>> read, Func<HttpContext, T, Task> write)
+    private async Task SendLargePage<T>(HttpContext context, Func<Task<T>> read, Func<HttpContext, T, Task> write)
     {
-        if (!await _largePages.WaitAsync(Patience, context.RequestAborted)) throw new TimeoutException();
+        if (!await _largePages.WaitAsync(RequestTimeout, context.RequestAborted)) throw new TimeoutException();
         try
         {
             // A client that doesn't read its page must not keep other clients waiting.
-            using var late = new CancellationTokenSource(2 * Patience);
-            await using var abort = late.Token.Register(context.Abort);
-            await write(context, await read().WaitAsync(Patience));
+            using var timeout = new CancellationTokenSource(2 * RequestTimeout);
+            await using var abort = timeout.Token.Register(context.Abort);
+            await write(context, await read().WaitAsync(RequestTimeout));
         }
         finally
         {

@@ -10,10 +10,10 @@ using Microsoft.Extensions.Options;
 
 namespace Reference.Admin;
 
-/// <summary>A small HTTP server that limits the number of connections, and rejects requests that have a body.</summary>
+/// <summary>A small HTTP server that limits the number of connections, and reads no request bodies.</summary>
 public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
 {
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly KestrelServer _kestrel;
 
@@ -21,7 +21,7 @@ public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
     {
         var options = new KestrelServerOptions { AddServerHeader = false };
         options.Limits.MaxRequestBodySize = 0;
-        options.Limits.RequestHeadersTimeout = Patience;
+        options.Limits.RequestHeadersTimeout = RequestTimeout;
         options.Listen(address, listen => listen.Protocols = HttpProtocols.Http1);
         var sockets = new SocketTransportFactory(
             Options.Create(new SocketTransportOptions { MaxReadBufferSize = 64 * 1024 }), NullLoggerFactory.Instance);
@@ -32,7 +32,7 @@ public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
     public string Url => _kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single();
 
     /// <summary>Sends a response that consists of a status code and a plain text.</summary>
-    protected static Task Text(HttpContext context, int status, string text)
+    protected static Task SendText(HttpContext context, int status, string text)
     {
         (context.Response.StatusCode, context.Response.ContentType) = (status, "text/plain; charset=utf-8");
         return context.Response.WriteAsync(text + "\n");

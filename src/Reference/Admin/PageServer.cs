@@ -5,12 +5,12 @@ using Reference.Hosting;
 
 namespace Reference.Admin;
 
-/// <summary>Serves the web page to browsers on this machine.</summary>
+/// <summary>Serves this project's interactive web page to browsers on this machine.</summary>
 public sealed class PageServer : HttpPort
 {
     /// <summary>The HTTP ETag of all files. It changes only with a new build, so browsers can cache the
     /// files.</summary>
-    private static readonly string Tag = $"W/\"{typeof(PageServer).Module.ModuleVersionId:N}\"";
+    private static readonly string ETag = $"W/\"{typeof(PageServer).Module.ModuleVersionId:N}\"";
 
     private readonly Func<HttpContext, Task>? _live;
 
@@ -38,9 +38,11 @@ public sealed class PageServer : HttpPort
     {
         var (request, path) = (context.Request, context.Request.Path.Value ?? "");
         // Checking the Host header stops other web sites from reading our responses through DNS rebinding.
-        if (request.Host.Host is not ("127.0.0.1" or "localhost")) return Text(context, 403, $"use the address {Url}");
+        if (request.Host.Host is not ("127.0.0.1" or "localhost"))
+            return SendText(context, 403, $"use the address {Url}");
         if (_live is not null && path.StartsWith("/live/", StringComparison.Ordinal)) return _live(context);
-        if (request.Method is not ("GET" or "HEAD")) return Text(context, 405, "these files can only be read: use GET");
+        if (request.Method is not ("GET" or "HEAD"))
+            return SendText(context, 405, "these files can only be read: use GET");
         return SendFile(context, (path.EndsWith('/') ? path + "index.html" : path).TrimStart('/'));
     }
 
@@ -52,12 +54,13 @@ public sealed class PageServer : HttpPort
 
     private static Task SendFile(HttpContext context, string name)
     {
-        var (asked, response) = (context.Request.Headers, context.Response);
-        var takesBrotli = $"{asked.AcceptEncoding}".Split(',', StringSplitOptions.TrimEntries).Contains("br");
+        var (headers, response) = (context.Request.Headers, context.Response);
+        var takesBrotli = $"{headers.AcceptEncoding}".Split(',', StringSplitOptions.TrimEntries).Contains("br");
         var packed = takesBrotli ? SiteFiles.Compressed(name) : null;
-        if ((packed ?? SiteFiles.Plain(name)) is not { } bytes) return Text(context, 404, "this page doesn't exist");
-        (response.Headers.ETag, response.Headers.CacheControl) = (Tag, "no-cache");
-        if (asked.IfNoneMatch == Tag)
+        if ((packed ?? SiteFiles.Plain(name)) is not { } bytes)
+            return SendText(context, 404, "this page doesn't exist");
+        (response.Headers.ETag, response.Headers.CacheControl) = (ETag, "no-cache");
+        if (headers.IfNoneMatch == ETag)
         {
             response.StatusCode = StatusCodes.Status304NotModified;
             return Task.CompletedTask;

@@ -11,8 +11,8 @@ namespace Reference.Admin;
 
 /// <summary>Sends metrics to Prometheus with the exporter of OpenTelemetry.</summary>
 /// <remarks>Each request gets its own meter and provider. A provider reserves memory for a fixed number of label
-/// combinations, but partitions and groups come and go. A lasting provider would waste memory in a small cluster, and
-/// drop values in a large one.</remarks>
+/// combinations, but partitions and groups come and go. A provider that all requests share would waste memory in a
+/// small cluster, and drop values in a large one.</remarks>
 public static class PrometheusPage
 {
     private static readonly IServiceProvider NoServices = new ServiceCollection().BuildServiceProvider();

@@ -18,8 +18,12 @@ public static class BreakCommand
             Description = "A rule of the specification, such as ZAB-SYNC-9. For an area such as ZAB, the command "
                 + "breaks all rules of the area, and prints one line for each.",
         };
-        rule.AcceptOnlyFromAmong([.. RuleBreaking.Breakable, .. RuleBreaking.Areas,
-            .. EmbeddedSpec.Gaps().Keys.Except(RuleBreaking.Breakable)]);
+        rule.AcceptOnlyFromAmong(
+        [
+            .. RuleBreaking.Breakable,
+            .. RuleBreaking.Areas,
+            .. EmbeddedSpec.Gaps().Keys.Except(RuleBreaking.Breakable),
+        ]);
         var seed = new Option<ulong>("--seed")
         {
             Description = "The seed of the random choices.",
@@ -54,23 +58,23 @@ public static class BreakCommand
         {
             var id = parsed.GetValue(rule)!;
             if (RuleBreaking.Areas.Contains(id))
-                return Sweep(id, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
+                return BreakArea(id, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             var entry = EmbeddedSpec.Rules()[id];
             Console.Out.WriteLine($"{id}  {entry.Text}\n  {entry.Why}\n");
-            var noticed =
-                RuleBreaking.Hunt(id, entry.Why, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
+            var noticed = RuleBreaking.Search(
+                id, entry.Why, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             string? file = null;
-            if (noticed?.Kept is { } kept)
+            if (noticed?.Counterexample is { } kept)
             {
                 file = Path.Combine(parsed.GetValue(folder)!, $"{id}.json");
                 kept.Save(file);
-                Console.Out.WriteLine($"Broken by: {noticed.Broken}\n");
+                Console.Out.WriteLine($"Broken by: {noticed.Bug}\n");
                 if (parsed.GetValue(mermaid)) Console.Out.Write(Diagram.Mermaid(kept));
                 else Diagram.Write(kept, Console.Out, colours: !Console.IsOutputRedirected);
                 Console.Out.WriteLine($"\nThe run is saved in {file}. To repeat it step by step: replay {file} --step");
             }
             else if (noticed is not null)
-                Console.Out.WriteLine($"Broken by: {noticed.Broken}. All invariants hold, but no run of "
+                Console.Out.WriteLine($"Broken by: {noticed.Bug}. All invariants hold, but no run of "
                     + $"{noticed.World} reaches the goal '{noticed.LostGoal}' any more.");
             else
             {
@@ -83,11 +87,11 @@ public static class BreakCommand
                 {
                     ["rule"] = id,
                     ["noticed"] = noticed is not null,
-                    ["by"] = noticed?.Broken,
+                    ["by"] = noticed?.Bug,
                     ["world"] = noticed?.World,
-                    ["invariant"] = noticed?.Kept?.Invariant,
+                    ["invariant"] = noticed?.Counterexample?.Invariant,
                     ["goal"] = noticed?.LostGoal,
-                    ["events"] = noticed?.Kept?.Moves.Length,
+                    ["events"] = noticed?.Counterexample?.Moves.Length,
                     ["file"] = file,
                 }.ToJsonString());
             return noticed is null ? 0 : 1;
@@ -95,20 +99,20 @@ public static class BreakCommand
         return command;
     }
 
-    private static int Sweep(string area, ulong seed, long runs, bool bugs)
+    private static int BreakArea(string area, ulong seed, long runs, bool useZooBugs)
     {
         var index = EmbeddedSpec.Rules();
         var reasons = EmbeddedSpec.Gaps();
         var any = false;
         foreach (var id in RuleBreaking.Breakable.Where(r => r.StartsWith(area + "-", StringComparison.Ordinal)))
         {
-            var noticed = RuleBreaking.Hunt(id, index[id].Why, seed, runs, bugs);
+            var noticed = RuleBreaking.Search(id, index[id].Why, seed, runs, useZooBugs);
             any |= noticed is not null;
             Console.Out.WriteLine($"{id,-15} {noticed switch
             {
-                { Kept: { } kept } =>
-                    $"{kept.Invariant,-12} {kept.Moves.Length,3} moves in {noticed.World,-10} {noticed.Broken}",
-                { LostGoal: { } goal } => $"goal '{goal}' in {noticed.World}: {noticed.Broken}",
+                { Counterexample: { } kept } =>
+                    $"{kept.Invariant,-12} {kept.Moves.Length,3} moves in {noticed.World,-10} {noticed.Bug}",
+                { LostGoal: { } goal } => $"goal '{goal}' in {noticed.World}: {noticed.Bug}",
                 _ => $"GAP{(reasons.ContainsKey(id) ? ", explained in spec/gaps.md" : "")}",
             }}");
         }

@@ -9,8 +9,8 @@ namespace Reference.Commands;
 /// checks that no acknowledged data is lost, and replays the traces of all processes.</summary>
 public static class ChaosCommand
 {
-    private const double LeastMinutes = 0.1, MostMinutes = 24 * 60;
-    private const int MostPerSecond = 20_000;
+    private const double MinMinutes = 0.1, MaxMinutes = 24 * 60;
+    private const int MaxPerSecond = 20_000;
 
     public static Command Make()
     {
@@ -52,29 +52,34 @@ public static class ChaosCommand
         {
             minutes, seed, rate, acks, lose, dir,
         };
-        minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, LeastMinutes, MostMinutes);
+        minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, MinMinutes, MaxMinutes);
         seed.CustomParser = argument => NumberRange.Read(argument, seed.Name, 0, int.MaxValue);
-        rate.CustomParser = argument => NumberRange.Read(argument, rate.Name, 100, MostPerSecond);
-        command.SetAction((parsed, _) => RunAsync(
-            new(parsed.GetValue(seed) ?? Random.Shared.Next(100_000), TimeSpan.FromMinutes(parsed.GetValue(minutes)),
-                parsed.GetValue(rate), parsed.GetValue(acks) == "all" ? (short)-1
-                : (short)1, parsed.GetValue(lose)),
-            parsed.GetValue(dir)));
+        rate.CustomParser = argument => NumberRange.Read(argument, rate.Name, 100, MaxPerSecond);
+        command.SetAction((parsed, _) =>
+        {
+            var options = new ChaosOptions(
+                parsed.GetValue(seed) ?? Random.Shared.Next(100_000),
+                TimeSpan.FromMinutes(parsed.GetValue(minutes)),
+                parsed.GetValue(rate),
+                parsed.GetValue(acks) == "all" ? (short)-1 : (short)1,
+                parsed.GetValue(lose));
+            return RunAsync(options, parsed.GetValue(dir));
+        });
         return command;
     }
 
     private static async Task<int> RunAsync(ChaosOptions options, string? dir)
     {
         if (OperatingSystem.IsWindows())
-            throw new UserError("chaos pauses processes with SIGSTOP, which Windows doesn't have: run it on Linux or "
-                + "macOS");
+            throw new UserError(
+                "chaos pauses processes with SIGSTOP, which Windows doesn't have: run it on Linux or macOS");
         if (dir is not null && Directory.Exists(dir) && Directory.EnumerateFileSystemEntries(dir).Any())
             throw new UserError($"--dir {dir}: the folder isn't empty: give a new folder");
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-chaos-").FullName;
-        using var ending = new Ending(untilStdinEnds: false);
+        using var stop = new StopSignal(untilStdinEnds: false);
         await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
         Screen.Line($"seed {options.Seed}: the same seed gives the same faults again", "bold");
-        var run = new ChaosRun(cluster, options, ending.Token);
+        var run = new ChaosRun(cluster, options, stop.Token);
         try
         {
             if (await run.RunAsync())
@@ -83,7 +88,7 @@ public static class ChaosCommand
                 return 0;
             }
         }
-        catch (OperationCanceledException) when (ending.Token.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             Screen.Error("the run was interrupted, so nothing was checked");
         }
@@ -93,11 +98,11 @@ public static class ChaosCommand
             await cluster.StopAsync();
             run.ReplayTraces();
         }
-        Explain(cluster);
+        PrintHowToInspect(cluster);
         return 1;
     }
 
-    private static void Explain(LocalCluster cluster)
+    private static void PrintHowToInspect(LocalCluster cluster)
     {
         var data = Path.Combine(cluster.Brokers.First().Folder, "data", "keyed-0", "00000000000000000000.log");
         Screen.Line($"Everything is kept in {cluster.Folder}: the log, the data and the traces of each process. "

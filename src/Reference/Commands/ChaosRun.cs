@@ -11,49 +11,49 @@ namespace Reference.Commands;
 
 /// <summary>The options of the command <c>chaos</c>.</summary>
 /// <param name="Seed">The seed of the random faults.</param>
-/// <param name="Lasts">How long the faults go on.</param>
+/// <param name="Duration">How long the faults go on.</param>
 /// <param name="PerSecond">How many records all producers together send in a second.</param>
 /// <param name="Acks">Which replicas producers wait for: −1 for all in-sync replicas, 1 for the leader only.</param>
-/// <param name="Loses">Whether the run deletes acknowledged records on purpose.</param>
-public sealed record ChaosOptions(int Seed, TimeSpan Lasts, int PerSecond, short Acks, bool Loses);
+/// <param name="LosesRecords">Whether the run deletes acknowledged records on purpose.</param>
+public sealed record ChaosOptions(int Seed, TimeSpan Duration, int PerSecond, short Acks, bool LosesRecords);
 
 /// <summary>Runs the command <c>chaos</c>. Clients write while processes are killed and paused. After the cluster has
 /// recovered, all data is read back and checked, and all traces are replayed.</summary>
 public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, CancellationToken cancellation)
 {
-    private static readonly TimeSpan BetweenReports = TimeSpan.FromSeconds(15), Healing = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(15), HealTimeout = TimeSpan.FromSeconds(90);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly Judge _judge = new(Workload.Producers(options.Acks));
+    private readonly Checker _checker = new(Workload.Producers(options.Acks));
     private int _attacks;
     private volatile bool _shouldServe = true;
 
     /// <summary>Runs the cluster, its clients and the faults. Returns true if the checks found no problem.</summary>
     public async Task<bool> RunAsync()
     {
-        var injector = new FaultInjector(cluster, _judge, what => Say(what, "yellow"));
+        var injector = new FaultInjector(cluster, _checker, what => Print(what, "yellow"));
         try
         {
-            Say("starting three ensemble servers and three brokers, each in its own process");
+            Print("starting three ensemble servers and three brokers, each in its own process");
             injector.StartAll();
             await ClusterProbe.WaitUntilServing(cluster, cancellation);
             using var memberTrace = StartMemberTrace();
             var access = Access with { MemberTrace = memberTrace };
-            await using (var work = new Workload(access, options.Acks, new(options.PerSecond), options.Seed, _judge))
+            await using (var work = new Workload(access, options.Acks, new(options.PerSecond), options.Seed, _checker))
             {
                 await work.StartAsync();
-                Say($"five producers, three ZooKeeper clients, a consumer group of two and an administrator are "
-                    + $"running: the faults now go on for {options.Lasts.TotalMinutes:0.#} minutes");
+                Print($"five producers, three ZooKeeper clients, a consumer group of two and an administrator are "
+                    + $"running: the faults now go on for {options.Duration.TotalMinutes:0.#} minutes");
                 await Attack(injector, work);
                 if (await Heal(injector, work)) await ReadBack(work);
             }
             injector.End();
-            Say("stopping all processes, to check the brokers' files");
+            Print("stopping all processes, to check the brokers' files");
             await cluster.StopAsync();
             foreach (var broker in cluster.Brokers)
             {
                 using var disk = new FileDisk(Path.Combine(broker.Folder, "data"));
-                new Readback(Access, _judge).Files(broker.Name, disk);
+                new Readback(Access, _checker).CheckFiles(broker.Name, disk);
             }
         }
         finally
@@ -61,23 +61,23 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             injector.End();
         }
         var conforms = ReplayTraces();
-        Tell();
+        PrintVerdict();
         if (!conforms) Screen.Line("the run has failed, because the replay of its traces failed", "bold red");
-        return _judge.IsSatisfied && conforms;
+        return _checker.IsClean && conforms;
     }
 
     /// <summary>Replays the traces of all servers, including killed ones, and of all consumer group members. Returns
     /// true if the replay finds no problem.</summary>
     public bool ReplayTraces()
     {
-        Say("replaying the traces of all servers and group members");
+        Print("replaying the traces of all servers and group members");
         try
         {
-            return TraceCheck.Run(cluster.Folder, Say);
+            return TraceCheck.Run(cluster.Folder, Print);
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {
-            Say($"the traces can't be replayed: {e.Message}", "red");
+            Print($"the traces can't be replayed: {e.Message}", "red");
             return false;
         }
     }
@@ -85,82 +85,83 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     private TraceWriter StartMemberTrace()
     {
         var folder = Directory.CreateDirectory(Path.Combine(cluster.Folder, "consumers"));
-        return TraceWriter.At(Path.Combine(folder.FullName, "trace.1"));
+        return TraceWriter.Create(Path.Combine(folder.FullName, "trace.1"));
     }
 
     private async Task Attack(FaultInjector injector, Workload work)
     {
-        await work.AllGetOnAsync(Healing, cancellation);
-        var end = _clock.Elapsed + options.Lasts;
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var reports = Task.WhenAll(Report(over.Token), Listen(over.Token));
+        await work.AwaitProgress(HealTimeout, cancellation);
+        var end = _clock.Elapsed + options.Duration;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var reports = Task.WhenAll(ReportProgress(stop.Token), MeasureOutages(stop.Token));
         foreach (var attack in FaultPlan.Draw(options.Seed))
         {
             if (_clock.Elapsed >= end) break;
             _shouldServe = attack.IsSurvivable;
             if (!attack.IsSurvivable)
-                Say("the next faults hit a majority: the service may stop, but must lose nothing", "yellow");
+                Print("the next faults hit a majority: the service may stop, but must lose nothing", "yellow");
             await injector.RunAsync(attack, cancellation);
             _attacks++;
             _shouldServe = true;
             await Task.Delay(attack.RestMs, cancellation);
         }
-        await over.CancelAsync();
+        await stop.CancelAsync();
         await reports;
     }
 
-    private async Task Report(CancellationToken over)
+    private async Task ReportProgress(CancellationToken stop)
     {
-        while (!over.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
-            await Task.Delay(BetweenReports, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Say($"{_attacks} attacks so far; acknowledged: {_judge.Records.Acknowledged} records, "
-                + $"{_judge.Znodes.Acknowledged} znode changes and {_judge.Offsets.Commits} offset commits",
+            await Task.Delay(ReportInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Print($"{_attacks} attacks so far; acknowledged: {_checker.Records.Acknowledged} records, "
+                + $"{_checker.Znodes.Acknowledged} znode changes and {_checker.Offsets.Commits} offset commits",
                 "grey");
         }
     }
 
     /// <summary>Measures and prints the longest period without an acknowledged write. The measurement pauses while more
     /// than one ensemble server or more than one broker is down. The result never fails the test.</summary>
-    private async Task Listen(CancellationToken over)
+    private async Task MeasureOutages(CancellationToken stop)
     {
-        var (records, znodes) =
-            (new Silence(() => _judge.Records.Acknowledged), new Silence(() => _judge.Znodes.Acknowledged));
-        while (!over.IsCancellationRequested)
+        var records = new OutageMeter(() => _checker.Records.Acknowledged);
+        var znodes = new OutageMeter(() => _checker.Znodes.Acknowledged);
+        while (!stop.IsCancellationRequested)
         {
-            foreach (var silence in new[] { records, znodes }) silence.Look(_clock.Elapsed, _shouldServe);
-            await Task.Delay(50, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (var meter in new[] { records, znodes }) meter.Sample(_clock.Elapsed, _shouldServe);
+            await Task.Delay(50, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        Say($"longest time without an acknowledgement while at most one server and one broker were down: "
+        Print($"longest time without an acknowledgement while at most one server and one broker were down: "
             + $"{records.Longest.TotalSeconds:F1} s for records, {znodes.Longest.TotalSeconds:F1} s for znodes");
     }
 
-    /// <summary>Restarts the processes that aren't running, and waits until the whole cluster works again.</summary>
+    /// <summary>Restarts the processes that aren't running, and waits until the whole cluster works again. Returns
+    /// false if the servers and replicas don't recover in time.</summary>
     private async Task<bool> Heal(FaultInjector injector, Workload work)
     {
-        Say("the faults are over: waiting until all replicas are in sync and all writers get responses");
+        Print("the faults are over: waiting until all replicas are in sync and all writers get responses");
         var began = _clock.Elapsed;
         injector.StartAll();
-        while (await OutOfSync() is { Count: > 0 } troubled)
+        while (await FindProblems() is { Count: > 0 } problems)
         {
-            if (_clock.Elapsed - began > Healing)
+            if (_clock.Elapsed - began > HealTimeout)
             {
-                _judge.NotHealed(
-                    $"{Healing.TotalSeconds} s after the last fault: {string.Join("; ", troubled.Take(5))}");
+                _checker.NotHealed(
+                    $"{HealTimeout.TotalSeconds} s after the last fault: {string.Join("; ", problems.Take(5))}");
                 return false;
             }
             await Task.Delay(100, cancellation);
         }
-        foreach (var writer in await work.AllGetOnAsync(Healing, cancellation))
-            _judge.NotHealed(
-                $"{writer} got no acknowledgement for {Healing.TotalSeconds} s, although all processes run");
-        Say($"the cluster recovered after {(_clock.Elapsed - began).TotalSeconds:F1} s");
+        foreach (var writer in await work.AwaitProgress(HealTimeout, cancellation))
+            _checker.NotHealed(
+                $"{writer} got no acknowledgement for {HealTimeout.TotalSeconds} s, although all processes run");
+        Print($"the cluster recovered after {(_clock.Elapsed - began).TotalSeconds:F1} s");
         return true;
     }
 
     /// <summary>Returns the reasons why the cluster hasn't recovered yet, such as replicas that aren't in
     /// sync.</summary>
-    private async Task<IReadOnlyList<string>> OutOfSync()
+    private async Task<IReadOnlyList<string>> FindProblems()
     {
         foreach (var server in cluster.Ensemble)
             if (await ClusterProbe.ModeOf("127.0.0.1", server.Port, cancellation) is not ("leader" or "follower"))
@@ -176,40 +177,42 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
 
     private async Task ReadBack(Workload work)
     {
-        foreach (var writer in await work.StopAsync(Healing))
-            _judge.NotHealed($"{writer} still waits for a response, {Healing.TotalSeconds} s after it stopped");
-        using var client = Access.ToBrokers();
-        if (options.Loses) await Lose(client);
-        Say($"reading everything back: {_judge.Records.Acknowledged} records and {_judge.Znodes.Written.Count} znodes");
-        await new Readback(Access, _judge).AllAsync(work);
+        foreach (var writer in await work.StopAsync(HealTimeout))
+            _checker.NotHealed($"{writer} still waits for a response, {HealTimeout.TotalSeconds} s after it stopped");
+        using var client = Access.NewKafkaClient();
+        if (options.LosesRecords) await LoseRecords(client);
+        Print($"reading everything back: {_checker.Records.Acknowledged} records "
+            + $"and {_checker.Znodes.Written.Count} znodes");
+        await new Readback(Access, _checker).CheckAllAsync(work);
     }
 
     /// <summary>Deliberately deletes the older half of one partition's records, to prove that the chaos test detects
     /// lost records.</summary>
-    private async Task Lose(ClusterClient client)
+    private async Task LoseRecords(ClusterClient client)
     {
         var half = await new AdminClient(client).OffsetAsync(Workload.Plain, 0, -1) / 2;
         var leader = await client.ConnectionTo(client.LeaderOf(Workload.Plain, 0));
-        var request =
-            new DeleteRecordsRequest { TimeoutMs = 10_000,
-                Topics = [new() { Name = Workload.Plain, Partitions = [new() { Index = 0, Offset = half }] }] };
+        var request = new DeleteRecordsRequest
+        {
+            TimeoutMs = 10_000,
+            Topics = [new() { Name = Workload.Plain, Partitions = [new() { Index = 0, Offset = half }] }],
+        };
         var deleted = (await leader.Send(Apis.DeleteRecords, request)).Topics[0].Partitions[0];
         if (deleted.Error != ErrorCode.None)
             throw new KafkaException(deleted.Error, $"deleting records of {Workload.Plain}-0");
-        Say($"--lose: deleted the first {half} records of {Workload.Plain}-0; the check must notice this", "yellow");
+        Print($"--lose: deleted the first {half} records of {Workload.Plain}-0; the check must notice this", "yellow");
     }
 
-    private void Tell()
+    private void PrintVerdict()
     {
-        foreach (var finding in _judge.Findings) Screen.Line($"  {finding}", "red");
-        Screen.Line(_judge.Summary, _judge.IsSatisfied ? "bold green" : "bold red");
+        foreach (var finding in _checker.Findings) Screen.Line($"  {finding}", "red");
+        Screen.Line(_checker.Summary, _checker.IsClean ? "bold green" : "bold red");
     }
 
     private ClusterAccess Access => new(TcpNetwork.Instance, SystemClock.Instance,
         [.. cluster.Ensemble.Select(server => (server.Name, server.Address))],
         ClusterProbe.ParseAddresses(cluster.Bootstrap, "the brokers"));
 
-    private void Say(string text, string style = "default") =>
-        Screen.Line(string.Create(CultureInfo.InvariantCulture, $"{_clock.Elapsed.TotalSeconds,7:F1} s  {text}"),
-            style);
+    private void Print(string text, string style = "default") => Screen.Line(
+        string.Create(CultureInfo.InvariantCulture, $"{_clock.Elapsed.TotalSeconds,7:F1} s  {text}"), style);
 }

@@ -12,13 +12,13 @@ namespace Reference.Commands;
 /// <summary>The commands <c>topics</c> and <c>produce</c>, with the options of Kafka's own tools.</summary>
 public static class ClientCommands
 {
-    internal static Option<string> Bootstrap() => new("--bootstrap-server")
+    internal static Option<string> BootstrapOption() => new("--bootstrap-server")
     {
         Description = "The addresses of some brokers: host:port,host:port.",
         DefaultValueFactory = _ => "127.0.0.1:19092",
     };
 
-    internal static Option<string> Acks() => new Option<string>("--acks")
+    internal static Option<string> AcksOption() => new Option<string>("--acks")
     {
         Description = "Which replicas to wait for: 0 for none, 1 for the leader, or all for all in-sync replicas.",
         DefaultValueFactory = _ => "all",
@@ -27,7 +27,7 @@ public static class ClientCommands
     internal static short AcksOf(string text) =>
         text == "all" ? (short)-1 : short.Parse(text, CultureInfo.InvariantCulture);
 
-    internal static Option<string> Codec(string name) => new Option<string>(name)
+    internal static Option<string> CodecOption(string name) => new Option<string>(name)
     {
         Description = "The compression: none, gzip, snappy, lz4 or zstd.",
         DefaultValueFactory = _ => "none",
@@ -35,7 +35,7 @@ public static class ClientCommands
 
     public static Command MakeTopics()
     {
-        var bootstrap = Bootstrap();
+        var bootstrap = BootstrapOption();
         var create = new Option<bool>("--create") { Description = "Create a topic." };
         var list = new Option<bool>("--list") { Description = "List the topics." };
         var describe = new Option<bool>("--describe")
@@ -61,8 +61,8 @@ public static class ClientCommands
         {
             Description = "With --create: do nothing if the topic already exists.",
         };
-        var command = new Command("topics", "Create, list, describe, extend and delete topics. Example: topics "
-            + "--create --topic orders --partitions 3")
+        var command = new Command("topics",
+            "Create, list, describe, extend and delete topics. Example: topics --create --topic orders --partitions 3")
         {
             bootstrap, create, list, describe, alter, delete, topic, partitions, factor, config, ifNotExists,
         };
@@ -76,25 +76,25 @@ public static class ClientCommands
                 case (true, false, false, false, false):
                     var wanted = new CreatableTopic
                     {
-                        Name = Required(name), PartitionCount = parsed.GetValue(partitions)
-                            ?? -1, ReplicationFactor = parsed.GetValue(factor) ?? -1,
+                        Name = Required(name),
+                        PartitionCount = parsed.GetValue(partitions) ?? -1,
+                        ReplicationFactor = parsed.GetValue(factor) ?? -1,
                         Configs = [.. (parsed.GetValue(config) ?? []).Select(Setting)],
                     };
                     var created = (await admin.CreateTopicsAsync(wanted))[0];
                     if (created.Error == ErrorCode.TopicAlreadyExists && parsed.GetValue(ifNotExists)) return 0;
                     return Report(created.Error, created.ErrorMessage, $"created topic {created.Name}");
                 case (false, true, false, false, false):
-                    foreach (var each in (await admin.MetadataAsync()).Topics.OrderBy(t => t.Name,
-                        StringComparer.Ordinal)) Screen.Line(each.Name);
+                    var topics = (await admin.MetadataAsync()).Topics;
+                    foreach (var each in topics.OrderBy(t => t.Name, StringComparer.Ordinal)) Screen.Line(each.Name);
                     return 0;
                 case (false, false, true, false, false):
                     return Describe(await admin.MetadataAsync(name is null ? null : [name]));
                 case (false, false, false, true, false):
                     var count = parsed.GetValue(partitions)
                         ?? throw new UserError("--alter needs --partitions with the new number of partitions");
-                    var grown =
-                        (await admin.CreatePartitionsAsync(
-                            new CreatePartitionsTopic { Name = Required(name), Count = count }))[0];
+                    var growth = new CreatePartitionsTopic { Name = Required(name), Count = count };
+                    var grown = (await admin.CreatePartitionsAsync(growth))[0];
                     return Report(grown.Error, grown.ErrorMessage, $"topic {grown.Name} has {count} partitions");
                 case (false, false, false, false, true):
                     var deleted = (await admin.DeleteTopicsAsync(Required(name)))[0];
@@ -108,19 +108,19 @@ public static class ClientCommands
 
     public static Command MakeProduce()
     {
-        var bootstrap = Bootstrap();
+        var bootstrap = BootstrapOption();
         var topic = new Option<string>("--topic") { Description = "The name of the topic.", Required = true };
         var separator = new Option<string?>("--key-separator")
         {
             Description = "The text between key and value in a line. Without this option, records have no key.",
         };
-        var (acks, codec) = (Acks(), Codec("--compression-codec"));
+        var (acks, codec) = (AcksOption(), CodecOption("--compression-codec"));
         var idempotence = new Option<bool?>("--enable-idempotence")
         {
             Description = "Make sure that no record is stored twice. This needs --acks all, and is then the default.",
         };
-        var command = new Command("produce", "Send each line of standard input as a record. Example: produce --topic "
-            + "orders < orders.txt")
+        var command = new Command("produce",
+            "Send each line of standard input as a record. Example: produce --topic orders < orders.txt")
         {
             bootstrap, topic, separator, acks, codec, idempotence,
         };
@@ -175,8 +175,8 @@ public static class ClientCommands
         }
         catch (IOException e)
         {
-            Screen.Error($"{e.Message}. Check that the cluster is running, and that --bootstrap-server {bootstrap} is "
-                + "right");
+            Screen.Error(
+                $"{e.Message}. Check that the cluster is running, and that --bootstrap-server {bootstrap} is right");
             return 1;
         }
         catch (OperationCanceledException)
@@ -189,12 +189,15 @@ public static class ClientCommands
     {
         var wrong = metadata.Topics.FirstOrDefault(t => t.Error != ErrorCode.None);
         if (wrong is not null) return Report(wrong.Error, $"topic {wrong.Name}", "");
-        Screen.Table(["topic", "partition", "leader", "epoch", "replicas", "isr"],
-            [.. from topic in metadata.Topics.OrderBy(t => t.Name, StringComparer.Ordinal)
-                from partition in topic.Partitions.OrderBy(p => p.Index)
-                select new[] { topic.Name, $"{partition.Index}", partition.LeaderId < 0 ? "none"
-                    : $"{partition.LeaderId}", $"{partition.LeaderEpoch}", string.Join(',', partition.Replicas),
-                    string.Join(',', partition.Isr) }]);
+        var rows =
+            from topic in metadata.Topics.OrderBy(t => t.Name, StringComparer.Ordinal)
+            from partition in topic.Partitions.OrderBy(p => p.Index)
+            select new[]
+            {
+                topic.Name, $"{partition.Index}", partition.LeaderId < 0 ? "none" : $"{partition.LeaderId}",
+                $"{partition.LeaderEpoch}", string.Join(',', partition.Replicas), string.Join(',', partition.Isr),
+            };
+        Screen.Table(["topic", "partition", "leader", "epoch", "replicas", "isr"], [.. rows]);
         return 0;
     }
 
@@ -210,7 +213,8 @@ public static class ClientCommands
     private static TopicSetting Setting(string assignment)
     {
         var at = assignment.IndexOf('=', StringComparison.Ordinal);
-        return at > 0 ? new() { Name = assignment[..at], Value = assignment[(at + 1)..] }
+        return at > 0
+            ? new() { Name = assignment[..at], Value = assignment[(at + 1)..] }
             : throw new UserError($"--config {assignment}: must be name=value");
     }
 }

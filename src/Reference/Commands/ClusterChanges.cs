@@ -2,7 +2,7 @@ using Reference.Wire.Messages;
 
 namespace Reference.Commands;
 
-/// <summary>Says in words what has happened between two snapshots of a cluster.</summary>
+/// <summary>Describes what has changed between two snapshots of a cluster.</summary>
 public static class ClusterChanges
 {
     /// <summary>Describes each difference between two snapshots of a cluster in one sentence. The most important
@@ -18,11 +18,12 @@ public static class ClusterChanges
             (null, _) => ["the brokers respond again"],
             var (old, current) => OfBrokers(old, current).Concat(OfPartitions(before, now)),
         },
-        .. before.Groups is null || now.Groups is null ? []
-            : now.Groups.Select(InWords).Except(before.Groups.Select(InWords)),
+        .. before.Groups is null || now.Groups is null
+            ? []
+            : now.Groups.Select(Describe).Except(before.Groups.Select(Describe)),
     ];
 
-    private static string InWords(GroupReport g) =>
+    private static string Describe(GroupReport g) =>
         $"group {g.Name} is now {g.Group.State} (members: {g.Group.Members.Length})";
 
     private static IEnumerable<string> OfBrokers(MetadataResponse before, MetadataResponse now)
@@ -31,7 +32,8 @@ public static class ClusterChanges
         foreach (var id in were.Except(are)) yield return $"broker {id} has left the cluster";
         foreach (var id in are.Except(were)) yield return $"broker {id} has joined the cluster";
         if (now.ControllerId != before.ControllerId)
-            yield return now.ControllerId < 0 ? "no broker is the controller"
+            yield return now.ControllerId < 0
+                ? "no broker is the controller"
                 : $"broker {now.ControllerId} is now the controller";
         var (old, current) = (before.Topics.Select(t => t.Name), now.Topics.Select(t => t.Name));
         foreach (var name in current.Except(old)) yield return $"topic {name} was created";

@@ -34,8 +34,8 @@ public static class ClusterCommand
         {
             Description = "Check all invariants after every step. A process stops if an invariant is broken.",
         };
-        var command = new Command("cluster", "Run three ensemble servers and three brokers on this machine until "
-            + "Ctrl-C. Example: cluster --dir data")
+        var command = new Command("cluster",
+            "Run three ensemble servers and three brokers on this machine until Ctrl-C. Example: cluster --dir data")
         {
             dir, ports, ensemblePorts, trace, check,
         };
@@ -48,7 +48,7 @@ public static class ClusterCommand
 
     private static async Task<int> RunAsync(string? dir, int ports, int ensemblePorts, bool trace, bool check)
     {
-        using var ending = new Ending(untilStdinEnds: false);
+        using var stop = new StopSignal(untilStdinEnds: false);
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-").FullName;
         try
         {
@@ -59,7 +59,7 @@ public static class ClusterCommand
             using var page = await PageServer.OpenAsync(0, live.RespondAsync);
             try
             {
-                await ClusterProbe.WaitUntilServing(cluster, ending.Token);
+                await ClusterProbe.WaitUntilServing(cluster, stop.Token);
             }
             catch (OperationCanceledException)
             {
@@ -67,8 +67,8 @@ public static class ClusterCommand
                 return 1;
             }
             Describe(cluster, $"{page.Url}/{live.Fragment}");
-            await ending.Wait(Task.WhenAll(deaths));
-            if (!ending.Token.IsCancellationRequested)
+            await stop.Wait(Task.WhenAll(deaths));
+            if (!stop.Token.IsCancellationRequested)
             {
                 Screen.Error($"all six processes have ended; their logs are in {cluster.Folder}");
                 return 1;
@@ -80,9 +80,10 @@ public static class ClusterCommand
             async Task ReportEnd(ClusterProcess process)
             {
                 var code = await process.Ended;
-                if (ending.Token.IsCancellationRequested) return;
-                Screen.Line($"{process.Name} (pid {process.Pid}) has ended with exit code {code}; its log is "
-                    + $"{process.LogFile}", "yellow");
+                if (stop.Token.IsCancellationRequested) return;
+                Screen.Line(
+                    $"{process.Name} (pid {process.Pid}) has ended with exit code {code}; its log is {process.LogFile}",
+                    "yellow");
                 if (code is not 137) foreach (var line in process.LastLines(3)) Screen.Line("  " + line, "grey");
                 Screen.Line($"to restart it: {process.CommandLine}", "grey");
             }

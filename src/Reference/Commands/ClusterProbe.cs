@@ -10,22 +10,22 @@ namespace Reference.Commands;
 /// <summary>Asks running servers for their state, as a client does.</summary>
 public static class ClusterProbe
 {
-    private const int BetweenLooksMs = 20;
+    private const int PollIntervalMs = 20;
 
     /// <summary>Sends a four-letter command to an ensemble server and returns the response. Returns null if the server
     /// doesn't respond.</summary>
     public static async Task<string?> FourLetterWord(string host, int port, string word,
         CancellationToken cancellation = default)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(TimeSpan.FromSeconds(2));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(TimeSpan.FromSeconds(2));
         try
         {
             using var client = new TcpClient();
-            await client.ConnectAsync(host, port, patience.Token);
-            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), patience.Token);
+            await client.ConnectAsync(host, port, timeout.Token);
+            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token);
             using var reader = new StreamReader(client.GetStream(), Encoding.UTF8);
-            return await reader.ReadToEndAsync(patience.Token);
+            return await reader.ReadToEndAsync(timeout.Token);
         }
         catch (Exception e) when (e is SocketException or IOException
             || e is OperationCanceledException && !cancellation.IsCancellationRequested)
@@ -37,13 +37,15 @@ public static class ClusterProbe
     /// <summary>Returns the role of an ensemble server, such as <c>leader</c> or <c>follower</c>. Returns null if the
     /// server doesn't serve clients.</summary>
     public static async Task<string?> ModeOf(string host, int port, CancellationToken cancellation = default) =>
-        Line(await FourLetterWord(host, port, "srvr", cancellation), "Mode: ");
+        ValueOf(await FourLetterWord(host, port, "srvr", cancellation), "Mode: ");
 
-    /// <summary>Finds a line such as <c>Mode: leader</c> in the response to a four-letter command. Returns the text
-    /// after the given name, such as <c>leader</c>.</summary>
-    public static string? Line(string? answer, string name) =>
-        answer?.Split('\n').FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal))?[name.Length..]
-            .Trim();
+    /// <summary>Finds a line such as <c>Mode: leader</c> in the response to a four-letter command. Returns the rest of
+    /// the line after <paramref name="name"/>, or null if there is no such line.</summary>
+    public static string? ValueOf(string? answer, string name)
+    {
+        var found = answer?.Split('\n').FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal));
+        return found?[name.Length..].Trim();
+    }
 
     /// <summary>Waits until the ensemble has a leader and two followers, and each broker knows all brokers and the
     /// controller.</summary>
@@ -54,13 +56,13 @@ public static class ClusterProbe
         while (!await EnsembleServes(cluster, cancellation) || !await BrokersServe(cluster, cancellation))
         {
             foreach (var process in cluster.Processes)
-                if (!process.Runs && await process.Ended is var code)
+                if (!process.IsRunning && await process.Ended is var code)
                     throw new UserError($"{process.Name} ended with exit code {code}: "
                         + (process.LastLines(1).FirstOrDefault() ?? "it logged nothing")
-                            + $" (its log: {process.LogFile})");
+                        + $" (its log: {process.LogFile})");
             if (clock.Elapsed > TimeSpan.FromSeconds(60))
                 throw new UserError($"the cluster isn't ready after 60 s: look at the logs in {cluster.Folder}");
-            await Task.Delay(BetweenLooksMs, cancellation);
+            await Task.Delay(PollIntervalMs, cancellation);
         }
     }
 
@@ -69,7 +71,7 @@ public static class ClusterProbe
         CancellationToken cancellation = default)
     {
         foreach (var server in cluster.Ensemble)
-            if (server.Runs && await ModeOf("127.0.0.1", server.Port, cancellation) == "leader") return server;
+            if (server.IsRunning && await ModeOf("127.0.0.1", server.Port, cancellation) == "leader") return server;
         return null;
     }
 
@@ -113,15 +115,18 @@ public static class ClusterProbe
         CancellationToken cancellation)
     {
         var (host, port) = ParseAddresses(address, "address")[0];
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(TimeSpan.FromSeconds(2));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(TimeSpan.FromSeconds(2));
         try
         {
             using var connection =
-                await KafkaConnection.ConnectAsync(TcpNetwork.Instance, host, port, "probe", patience.Token);
-            return await connection.Send(Apis.Metadata,
-                new() { Topics = topics?.Select(t => new MetadataTopicName { Name = t })
-                    .ToArray(), AllowAutoTopicCreation = false }).WaitAsync(patience.Token);
+                await KafkaConnection.ConnectAsync(TcpNetwork.Instance, host, port, "probe", timeout.Token);
+            var request = new MetadataRequest
+            {
+                Topics = topics?.Select(t => new MetadataTopicName { Name = t }).ToArray(),
+                AllowAutoTopicCreation = false,
+            };
+            return await connection.Send(Apis.Metadata, request).WaitAsync(timeout.Token);
         }
         catch (Exception e) when (e is SocketException or IOException
             || e is OperationCanceledException && !cancellation.IsCancellationRequested)

@@ -12,7 +12,7 @@ public sealed record ServerSnapshot(string Address, string? Response)
 {
     public static readonly string[] Headings = ["ensemble server", "mode", "zxid", "connections", "znodes"];
 
-    public string Mode => Response is null ? "down" : ClusterProbe.Line(Response, "Mode: ") ?? "not serving";
+    public string Mode => Response is null ? "down" : ClusterProbe.ValueOf(Response, "Mode: ") ?? "not serving";
 
     public string[] Row => [Address, Mode, Cell("Zxid: "), Cell("Connections: "), Cell("Node count: ")];
 
@@ -20,7 +20,7 @@ public sealed record ServerSnapshot(string Address, string? Response)
         Task.WhenAll(ClusterProbe.ParseAddresses(ensemble, "--ensemble").Select(async a =>
             new ServerSnapshot($"{a.Host}:{a.Port}", await ClusterProbe.FourLetterWord(a.Host, a.Port, "srvr"))));
 
-    private string Cell(string name) => ClusterProbe.Line(Response, name) ?? "–";
+    private string Cell(string name) => ClusterProbe.ValueOf(Response, name) ?? "–";
 }
 
 /// <summary>The state of a partition at one moment.</summary>
@@ -29,7 +29,7 @@ public sealed record ServerSnapshot(string Address, string? Response)
 /// <param name="Lag">How many records the slowest follower lacks, or null if a replica doesn't respond.</param>
 public sealed record PartitionSnapshot(MetadataPartition Metadata, long? End, long? Lag)
 {
-    public bool IsTroubled => Metadata.LeaderId < 0 || Metadata.Isr.Length < Metadata.Replicas.Length;
+    public bool IsUnhealthy => Metadata.LeaderId < 0 || Metadata.Isr.Length < Metadata.Replicas.Length;
 
     public string Isr => string.Join(',', Metadata.Isr.Order());
 }
@@ -38,7 +38,7 @@ public sealed record PartitionSnapshot(MetadataPartition Metadata, long? End, lo
 /// <param name="Servers">The servers of the ensemble.</param>
 /// <param name="Metadata">The brokers and the controller, or null if no broker responds.</param>
 /// <param name="Partitions">The partitions of all topics.</param>
-/// <param name="Groups">The consumer groups, or null if a coordinator doesn't respond.</param>
+/// <param name="Groups">The consumer groups, or null if they couldn't be listed.</param>
 /// <param name="Timestamp">When the offsets were requested, on the clock of <see cref="Stopwatch"/>.</param>
 public sealed record ClusterSnapshot(ServerSnapshot[] Servers, MetadataResponse? Metadata,
     Dictionary<TopicPartition, PartitionSnapshot> Partitions, GroupReport[]? Groups, long Timestamp)
@@ -54,10 +54,12 @@ public sealed record ClusterSnapshot(ServerSnapshot[] Servers, MetadataResponse?
         return new(await servers, metadata, partitions, await OrNull(GroupsAsync(cluster)), now);
     }
 
-    /// <summary>Returns how many records per second a partition has received since an earlier snapshot.</summary>
+    /// <summary>Returns how many records per second a partition has received since an earlier snapshot, or null if the
+    /// rate is unknown.</summary>
     public double? RateOf(TopicPartition id, ClusterSnapshot before) =>
         Partitions[id].End - before.Partitions.GetValueOrDefault(id)?.End is >= 0 and var records && before != this
-            ? records / Stopwatch.GetElapsedTime(before.Timestamp, Timestamp).TotalSeconds : null;
+            ? records / Stopwatch.GetElapsedTime(before.Timestamp, Timestamp).TotalSeconds
+            : null;
 
     private static async Task<GroupReport[]> GroupsAsync(ClusterClient cluster) =>
         await GroupReport.ReadAsync(cluster, await new AdminClient(cluster, TimeoutMs).ListGroupsAsync(), TimeoutMs);
@@ -67,10 +69,13 @@ public sealed record ClusterSnapshot(ServerSnapshot[] Servers, MetadataResponse?
     {
         var all = metadata.Topics.SelectMany(t => t.Partitions, (t, p) => (new TopicPartition(t.Name, p.Index), p))
             .ToDictionary();
-        var ends = (await Task.WhenAll(metadata.Brokers.Select(async broker => (broker.NodeId,
-            await EndOffsets.AskAsync(cluster, broker.NodeId,
-                all.Keys.Where(id => all[id].Replicas.Contains(broker.NodeId)), EndOffsets.Appended, TimeoutMs)))))
-            .ToDictionary();
+        var asked = metadata.Brokers.Select(async broker =>
+        {
+            var held = all.Keys.Where(id => all[id].Replicas.Contains(broker.NodeId));
+            var offsets = EndOffsets.AskAsync(cluster, broker.NodeId, held, EndOffsets.DebuggingReplicaId, TimeoutMs);
+            return (broker.NodeId, await offsets);
+        });
+        var ends = (await Task.WhenAll(asked)).ToDictionary();
         return all.ToDictionary(p => p.Key, p =>
         {
             var end = EndAt(p.Value.LeaderId, p.Key);

@@ -15,7 +15,7 @@ namespace Reference.Commands;
 /// partitions, or its share as a member of a consumer group.</summary>
 public static class ConsumeCommand
 {
-    private static readonly Option<string> Bootstrap = ClientCommands.Bootstrap();
+    private static readonly Option<string> Bootstrap = ClientCommands.BootstrapOption();
     private static readonly Option<string> Topic = new("--topic")
     {
         Description = "The name of the topic.",
@@ -31,7 +31,7 @@ public static class ConsumeCommand
         Description = "Start with the oldest record. Without this option, wait for new records. A group that has "
             + "committed an offset continues from this offset.",
     };
-    private static readonly Option<long?> Most = new("--max-messages")
+    private static readonly Option<long?> MaxMessages = new("--max-messages")
     {
         Description = "Stop after this number of records.",
     };
@@ -54,8 +54,7 @@ public static class ConsumeCommand
     private static readonly Option<string[]> Property = new("--consumer-property")
     {
         Description = "With --group: the settings of the group member, as name=value. The names are "
-            + string.Join(", ", GroupProperties.Names)
-            + ".",
+            + string.Join(", ", GroupProperties.Names) + ".",
         AllowMultipleArgumentsPerToken = true,
     };
     private static readonly Option<int> Processing = new("--processing-time-ms")
@@ -70,19 +69,21 @@ public static class ConsumeCommand
 
     public static Command Make()
     {
-        var command = new Command("consume", "Write the records of a topic to standard output. Example: consume "
-            + "--topic orders --from-beginning")
+        var command = new Command("consume",
+            "Write the records of a topic to standard output. Example: consume --topic orders --from-beginning")
         {
-            Bootstrap, Topic, Partition, Offset, Beginning, Most, ToEnd, PrintKey, PrintOffset, Group, Property,
+            Bootstrap, Topic, Partition, Offset, Beginning, MaxMessages, ToEnd, PrintKey, PrintOffset, Group, Property,
             Processing, Trace,
         };
         command.SetAction((parsed, cancellation) => ClientCommands.WithCluster(parsed.GetValue(Bootstrap)!, cluster =>
-            parsed.GetValue(Group) is { } group ? AsMember(parsed, cluster, group, cancellation)
-                : ByChoice(parsed, cluster, cancellation)));
+            parsed.GetValue(Group) is { } group
+                ? ConsumeInGroup(parsed, cluster, group, cancellation)
+                : ConsumeWithoutGroup(parsed, cluster, cancellation)));
         return command;
     }
 
-    private static async Task<int> ByChoice(ParseResult parsed, ClusterClient cluster, CancellationToken cancellation)
+    private static async Task<int> ConsumeWithoutGroup(ParseResult parsed, ClusterClient cluster,
+        CancellationToken cancellation)
     {
         var name = parsed.GetValue(Topic)!;
         if (parsed.GetValue(Offset) is not null && parsed.GetValue(Partition) is null)
@@ -93,12 +94,14 @@ public static class ConsumeCommand
         if (metadata.Error != ErrorCode.None) throw new KafkaException(metadata.Error, $"topic {name}");
         var consumer = new Consumer(cluster, new());
         var ends = new Dictionary<int, long>();
-        foreach (var index in metadata.Partitions.Select(p => p.Index)
-            .Where(i => parsed.GetValue(Partition) is not { } one || one == i).Order())
+        var chosen = metadata.Partitions.Select(p => p.Index)
+            .Where(i => parsed.GetValue(Partition) is not { } one || one == i);
+        foreach (var index in chosen.Order())
         {
             ends[index] = await admin.OffsetAsync(name, index, -1);
-            consumer.Assign(name, index, parsed.GetValue(Offset)
-                ?? (parsed.GetValue(Beginning) ? await admin.OffsetAsync(name, index, -2) : ends[index]));
+            var start = parsed.GetValue(Offset)
+                ?? (parsed.GetValue(Beginning) ? await admin.OffsetAsync(name, index, -2) : ends[index]);
+            consumer.Assign(name, index, start);
         }
         if (ends.Count == 0)
             throw new UserError($"topic {name} has no partition {parsed.GetValue(Partition)}: its partitions are 0 to "
@@ -112,14 +115,14 @@ public static class ConsumeCommand
             {
                 if (parsed.GetValue(ToEnd) && record.Offset >= ends[record.Partition]) continue;
                 Write(parsed, output, record);
-                if (++seen == parsed.GetValue(Most)) return 0;
+                if (++seen == parsed.GetValue(MaxMessages)) return 0;
             }
             await output.FlushAsync(CancellationToken.None);
         }
         return 0;
     }
 
-    private static async Task<int> AsMember(ParseResult parsed, ClusterClient cluster, string group,
+    private static async Task<int> ConsumeInGroup(ParseResult parsed, ClusterClient cluster, string group,
         CancellationToken cancellation)
     {
         if (parsed.GetValue(Partition) is not null || parsed.GetValue(ToEnd))
@@ -130,19 +133,19 @@ public static class ConsumeCommand
         if (metadata.Error != ErrorCode.None) throw new KafkaException(metadata.Error, $"topic {topic}");
         var (membership, settings) =
             GroupProperties.Read(topic, parsed.GetValue(Property) ?? [], parsed.GetValue(Beginning));
-        using var trace = parsed.GetValue(Trace) is { } path ? TraceWriter.At(path) : null;
+        using var trace = parsed.GetValue(Trace) is { } path ? TraceWriter.Create(path) : null;
         await using var reader = new GroupReader(cluster, ClusterProbe.Client(parsed.GetValue(Bootstrap)!), group,
             membership, settings with { Trace = trace }, what => Screen.Error($"group {group}: {what}"));
         await using var output = Output();
         long seen = 0;
-        while (!cancellation.IsCancellationRequested && seen != parsed.GetValue(Most))
+        while (!cancellation.IsCancellationRequested && seen != parsed.GetValue(MaxMessages))
         {
             foreach (var record in await reader.PollAsync())
             {
                 Write(parsed, output, record);
                 await output.FlushAsync(CancellationToken.None);
                 if (parsed.GetValue(Processing) is > 0 and var ms) await Task.Delay(ms, CancellationToken.None);
-                if (++seen == parsed.GetValue(Most) || cancellation.IsCancellationRequested) break;
+                if (++seen == parsed.GetValue(MaxMessages) || cancellation.IsCancellationRequested) break;
             }
         }
         await reader.CloseAsync();

@@ -12,7 +12,7 @@ internal static class CostSweep
     /// <summary>Measures open files, latency and other costs for each partition count in <c>counts</c>. After a failure
     /// or Ctrl-C, returns the results so far.</summary>
     public static async Task<List<PartitionCosts>> RunAsync(IEnumerable<int> counts, PlannedLoad load,
-        CancellationToken ending)
+        CancellationToken stop)
     {
         load = load with { ReplicationFactor = Math.Min(load.ReplicationFactor, (short)LocalCluster.Size) };
         List<PartitionCosts> rows = [];
@@ -22,11 +22,11 @@ internal static class CostSweep
             folder = Directory.CreateTempSubdirectory("reference-plan-");
             await using var cluster = LocalCluster.OnFreePorts(folder.FullName);
             cluster.Start();
-            await ClusterProbe.WaitUntilServing(cluster, ending);
+            await ClusterProbe.WaitUntilServing(cluster, stop);
             foreach (var partitions in counts.Order())
             {
-                Screen.Error($"measuring the costs of {PartitionPlan.Count(partitions)} in a temporary cluster");
-                rows.Add(await MeasureAsync(cluster, load, partitions, ending));
+                Screen.Error($"measuring the costs of {PartitionPlan.CountText(partitions)} in a temporary cluster");
+                rows.Add(await MeasureAsync(cluster, load, partitions, stop));
             }
         }
         catch (Exception e) when (e is KafkaException or IOException or UnauthorizedAccessException or UserError
@@ -42,15 +42,15 @@ internal static class CostSweep
     }
 
     private static async Task<PartitionCosts> MeasureAsync(LocalCluster cluster, PlannedLoad load, int partitions,
-        CancellationToken ending)
+        CancellationToken stop)
     {
         await using var topic =
-            await TrialTopic.CreateAsync(() => ClusterProbe.Client(cluster.Bootstrap), load, partitions, ending);
+            await TrialTopic.CreateAsync(() => ClusterProbe.Client(cluster.Bootstrap), load, partitions, stop);
         var (latency, memory) = (await topic.LatencyAsync(), await topic.ProducerMemoryAsync());
         var files = cluster.Brokers.Max(broker => ProcessMetrics.OpenFiles(broker.Pid));
 
-        // A controller's crash takes longer. To keep the rows comparable, the controller is spared if possible.
-        var victim = cluster.Brokers.Single(broker => broker.Id == topic.AnOrdinaryLeader());
+        // Failover takes longer if the controller crashes. To keep results comparable, prefer another broker.
+        var victim = cluster.Brokers.Single(broker => broker.Id == topic.ChooseLeader());
         var unavailable = Stopwatch.StartNew();
         victim.Kill();
         await victim.Ended;
@@ -63,7 +63,7 @@ internal static class CostSweep
         }
         finally
         {
-            if (!victim.Runs) victim.Start();
+            if (!victim.IsRunning) victim.Start();
             await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
         }
     }

@@ -43,20 +43,22 @@ public static class DemoCommand
         var lines = DemoInput.Lines(input, records);
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-demo-").FullName;
         await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
-        using var ending = new Ending(untilStdinEnds: false);
+        using var stop = new StopSignal(untilStdinEnds: false);
         var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: false);
         using var page = await PageServer.OpenAsync(0, live.RespondAsync);
         Screen.Line($"live view: {page.Url}/{live.Fragment}", "bold");
         try
         {
-            var verdict = await new DemoStory(cluster, lines, ending.Token).RunAsync();
-            if (live.WasWatched) await KeepLiveViewOpen(ending.Token);
-            if (dir is null && verdict) Directory.Delete(folder, recursive: true);
-            else Screen.Line($"everything is kept in {folder}: the log, the data and the traces of each process",
-                "grey");
+            var verdict = await new DemoStory(cluster, lines, stop.Token).RunAsync();
+            if (live.WasWatched) await KeepLiveViewOpen(stop.Token);
+            if (dir is null && verdict)
+                Directory.Delete(folder, recursive: true);
+            else
+                Screen.Line($"everything is kept in {folder}: the log, the data and the traces of each process",
+                    "grey");
             return verdict ? 0 : 1;
         }
-        catch (OperationCanceledException) when (ending.Token.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             Screen.Error($"the demo was interrupted: its files are in {folder}");
             return 1;
@@ -65,10 +67,10 @@ public static class DemoCommand
 
     /// <summary>Waits for Ctrl-C, so that the user can still inspect the cluster's history in the browser after the
     /// demo has ended.</summary>
-    private static async Task KeepLiveViewOpen(CancellationToken ending)
+    private static async Task KeepLiveViewOpen(CancellationToken stop)
     {
         Screen.Line("a browser has opened the live view, so it stays open until Ctrl-C", "grey");
-        await Task.Delay(Timeout.Infinite, ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }
 
@@ -77,14 +79,14 @@ public static class DemoInput
     /// <summary>Returns the lines that the demo sends as records. The lines come from a file, or from the copy of the
     /// specification in this program.</summary>
     /// <param name="file">The path of the file, or null for the specification.</param>
-    /// <param name="least">The smallest number of lines. If the input is shorter, it is repeated.</param>
+    /// <param name="minLines">The smallest number of lines. If the input is shorter, it is repeated.</param>
     /// <exception cref="UserError">The file can't be read, or is empty.</exception>
-    public static IReadOnlyList<string> Lines(string? file, int least)
+    public static IReadOnlyList<string> Lines(string? file, int minLines)
     {
         var once = file is null ? EmbeddedSpec.Pages().SelectMany(page => page.Lines).ToList() : Read(file);
         if (once.Count == 0) throw new UserError($"--input {file}: the file is empty: give a file with text");
         var lines = new List<string>();
-        while (lines.Count < least) lines.AddRange(once);
+        while (lines.Count < minLines) lines.AddRange(once);
         return lines;
     }
 

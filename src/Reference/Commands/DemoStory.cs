@@ -19,38 +19,43 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
     private readonly Stopwatch _clock = new();
     private readonly int[] _partitionOf = new int[lines.Count];
     private readonly bool[] _acknowledged = new bool[lines.Count];
-    private int _settled, _failed;
+    private int _completed, _failed;
     private int _firstAfterKill = int.MaxValue;
     private double _killedAt;
-    private readonly double[] _backAt = new double[Partitions];
+    private readonly double[] _recoveredAt = new double[Partitions];
 
-    /// <summary>Runs the demo. Returns true if no acknowledged record was lost, and all records are in order.</summary>
+    /// <summary>Runs the demo. Returns true if every record was acknowledged and read back unchanged and in order, and
+    /// the replay of the traces found no problem.</summary>
     public async Task<bool> RunAsync()
     {
         _clock.Start();
-        Say("starting three ensemble servers and three brokers, each in its own process");
+        Print("starting three ensemble servers and three brokers, each in its own process");
         cluster.Start();
         await ClusterProbe.WaitUntilServing(cluster, cancellation);
-        Say($"the cluster is ready: brokers {cluster.Bootstrap}, ensemble {cluster.EnsembleAddresses}");
+        Print($"the cluster is ready: brokers {cluster.Bootstrap}, ensemble {cluster.EnsembleAddresses}");
 
         using var client = ClusterProbe.Client(cluster.Bootstrap, "demo");
         var admin = new AdminClient(client);
-        var created =
-            (await admin.CreateTopicsAsync(new CreatableTopic { Name = Topic, PartitionCount = Partitions,
-                ReplicationFactor = LocalCluster.Size }))[0];
+        var topic = new CreatableTopic
+        {
+            Name = Topic,
+            PartitionCount = Partitions,
+            ReplicationFactor = LocalCluster.Size,
+        };
+        var created = (await admin.CreateTopicsAsync(topic))[0];
         if (created.Error != ErrorCode.None) throw new KafkaException(created.Error, $"creating topic {Topic}");
-        Say($"topic {Topic}: {Partitions} partitions, {LocalCluster.Size} replicas each");
-        await WhoLeads(admin);
+        Print($"topic {Topic}: {Partitions} partitions, {LocalCluster.Size} replicas each");
+        await PrintLeaders(admin);
 
         using (var producer = new Producer(client, new() { Acks = -1, LingerMs = 2, BatchBytes = 2048 }))
             await WithProgress(progress => ProduceAll(producer, admin, progress));
-        Takeovers();
-        await WhoLeads(admin);
+        PrintFailoverTimes();
+        await PrintLeaders(admin);
 
         var verdict = await ReadBack(admin, client);
-        Say("stopping the remaining processes");
+        Print("stopping the remaining processes");
         await cluster.StopAsync();
-        var conforms = TraceCheck.Run(cluster.Folder, Say);
+        var conforms = TraceCheck.Run(cluster.Folder, Print);
         Screen.Line(verdict.Line, verdict.Holds ? "bold green" : "bold red");
         return verdict.Holds && conforms;
     }
@@ -62,16 +67,16 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
         {
             if (n == half)
             {
-                await Settled(half / 2, progress);
+                await WaitForCompleted(half / 2, progress);
                 await KillLeaders(admin, n);
             }
             await Post(producer, n);
-            progress((double)Volatile.Read(ref _settled) / lines.Count);
+            progress((double)Volatile.Read(ref _completed) / lines.Count);
         }
         await producer.FlushAsync();
         progress(1);
         var failed = _failed > 0 ? $", {_failed} failed" : "";
-        Say($"{lines.Count} lines sent, {_acknowledged.Count(a => a)} acknowledged{failed}");
+        Print($"{lines.Count} lines sent, {_acknowledged.Count(a => a)} acknowledged{failed}");
     }
 
     private async Task Post(Producer producer, int n) =>
@@ -82,20 +87,21 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
                 _partitionOf[n] = delivery.Partition;
                 _acknowledged[n] = true;
                 if (n >= Volatile.Read(ref _firstAfterKill))
-                    Interlocked.CompareExchange(ref _backAt[delivery.Partition], _clock.Elapsed.TotalMilliseconds, 0);
+                    Interlocked.CompareExchange(
+                        ref _recoveredAt[delivery.Partition], _clock.Elapsed.TotalMilliseconds, 0);
             }
             else Interlocked.Increment(ref _failed);
-            Interlocked.Increment(ref _settled);
+            Interlocked.Increment(ref _completed);
         });
 
     /// <summary>Waits until the producer knows the result, success or failure, for the given number of
     /// records.</summary>
-    private async Task Settled(int count, Action<double> progress)
+    private async Task WaitForCompleted(int count, Action<double> progress)
     {
-        while (Volatile.Read(ref _settled) < count)
+        while (Volatile.Read(ref _completed) < count)
         {
             await Task.Delay(1, cancellation);
-            progress((double)_settled / lines.Count);
+            progress((double)_completed / lines.Count);
         }
     }
 
@@ -109,30 +115,34 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
         broker.Kill();
         server.Kill();
         Volatile.Write(ref _firstAfterKill, next);
-        Say($"kill -9 {broker.Pid}: {broker.Name}, leader of {Topic}-0", "red");
-        Say($"kill -9 {server.Pid}: {server.Name}, leader of the ensemble", "red");
+        Print($"kill -9 {broker.Pid}: {broker.Name}, leader of {Topic}-0", "red");
+        Print($"kill -9 {server.Pid}: {server.Name}, leader of the ensemble", "red");
         while (await ClusterProbe.EnsembleLeader(cluster, cancellation) is null) await Task.Delay(1, cancellation);
-        _ensembleBackMs = _clock.Elapsed.TotalMilliseconds - _killedAt;
+        _electionMs = _clock.Elapsed.TotalMilliseconds - _killedAt;
     }
 
-    private double _ensembleBackMs;
+    private double _electionMs;
 
-    private void Takeovers()
+    private void PrintFailoverTimes()
     {
-        Say(string.Create(CultureInfo.InvariantCulture,
-            $"the ensemble had a new leader after {_ensembleBackMs:F0} ms"), "yellow");
+        Print(string.Create(CultureInfo.InvariantCulture, $"the ensemble had a new leader after {_electionMs:F0} ms"),
+            "yellow");
         for (var p = 0; p < Partitions; p++)
-            Say(string.Create(CultureInfo.InvariantCulture, $"{Topic}-{p}: the first record sent after the kill was "
-                + $"acknowledged {(_backAt[p] == 0 ? "never" : $"after {_backAt[p] - _killedAt:F0} ms")}"), "yellow");
+        {
+            var delay = _recoveredAt[p] == 0 ? "never" : $"after {_recoveredAt[p] - _killedAt:F0} ms";
+            var line = string.Create(CultureInfo.InvariantCulture,
+                $"{Topic}-{p}: the first record sent after the kill was acknowledged {delay}");
+            Print(line, "yellow");
+        }
     }
 
-    private async Task WhoLeads(AdminClient admin)
+    private async Task PrintLeaders(AdminClient admin)
     {
         var leader = await ClusterProbe.EnsembleLeader(cluster, cancellation);
         var metadata = await admin.MetadataAsync([Topic]);
         var partitions = metadata.Topics[0].Partitions.OrderBy(p => p.Index).Select(p =>
             $"{Topic}-{p.Index} broker-{p.LeaderId} (epoch {p.LeaderEpoch}, isr {string.Join(',', p.Isr)})");
-        Say($"leaders: ensemble {leader?.Name ?? "none"}; controller broker-{metadata.ControllerId}; "
+        Print($"leaders: ensemble {leader?.Name ?? "none"}; controller broker-{metadata.ControllerId}; "
             + string.Join("; ", partitions));
     }
 
@@ -145,23 +155,24 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
             ends[p] = await admin.OffsetAsync(Topic, p, -1);
             consumer.Assign(Topic, p, 0);
         }
-        Say($"reading {ends.Sum()} records back");
+        Print($"reading {ends.Sum()} records back");
 
         var seen = new bool[lines.Count];
         var lastOfKey = Enumerable.Repeat(-1, Keys).ToArray();
-        int outOfOrder = 0, wrong = 0, again = 0;
+        int outOfOrder = 0, wrong = 0, duplicates = 0;
         while (Enumerable.Range(0, Partitions).Any(p => consumer.Positions[(Topic, p)] < ends[p]))
             foreach (var record in await consumer.PollAsync())
             {
                 var text = Encoding.UTF8.GetString(record.Value!);
-                var n = int.Parse(text.AsSpan(0, text.IndexOf(' ', StringComparison.Ordinal)),
-                    CultureInfo.InvariantCulture);
+                var space = text.IndexOf(' ', StringComparison.Ordinal);
+                var n = int.Parse(text.AsSpan(0, space), CultureInfo.InvariantCulture);
                 if (!record.Value.AsSpan().SequenceEqual(Value(n))
                     || Encoding.UTF8.GetString(record.Key!) != $"key-{n % Keys}"
-                    || _acknowledged[n] && _partitionOf[n] != record.Partition) wrong++;
+                    || _acknowledged[n] && _partitionOf[n] != record.Partition)
+                    wrong++;
                 if (seen[n])
                 {
-                    again++;
+                    duplicates++;
                     continue;
                 }
                 seen[n] = true;
@@ -171,13 +182,13 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
 
         var acknowledged = _acknowledged.Count(a => a);
         var back = Enumerable.Range(0, lines.Count).Count(n => _acknowledged[n] && seen[n]);
-        if (again > 0)
-            Say($"{again} records are stored twice: the response was lost with the leader, so the producer sent them "
-                + $"again (at least once)", "grey");
-        if (wrong > 0) Say($"{wrong} records differ from what was sent", "red");
+        if (duplicates > 0)
+            Print($"{duplicates} records are stored twice: the response was lost with the leader, "
+                + $"so the producer sent them again (at least once)", "grey");
+        if (wrong > 0) Print($"{wrong} records differ from what was sent", "red");
         var lost = acknowledged - back;
-        return (lost == 0 && outOfOrder == 0 && wrong == 0
-            && _failed == 0, $"acknowledged {acknowledged}, read back {back}, lost {lost}, out of order {outOfOrder}");
+        var holds = lost == 0 && outOfOrder == 0 && wrong == 0 && _failed == 0;
+        return (holds, $"acknowledged {acknowledged}, read back {back}, lost {lost}, out of order {outOfOrder}");
     }
 
     private byte[] Value(int n) =>
@@ -197,7 +208,6 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
         });
     }
 
-    private void Say(string text, string style = "default") =>
-        Screen.Line(string.Create(CultureInfo.InvariantCulture, $"{_clock.Elapsed.TotalSeconds,7:F2} s  {text}"),
-            style);
+    private void Print(string text, string style = "default") => Screen.Line(
+        string.Create(CultureInfo.InvariantCulture, $"{_clock.Elapsed.TotalSeconds,7:F2} s  {text}"), style);
 }

@@ -24,9 +24,9 @@ public static class DumpLogCommand
         {
             Description = "Decode the keys and values of the topic __consumer_offsets.",
         };
-        var command = new Command("dump-log", "Show the batches, records and index entries in the files of a "
-            + "partition, and report errors in them. Example: dump-log --print-data-log --files "
-            + "00000000000000000000.log")
+        var command = new Command("dump-log",
+            "Show the batches, records and index entries in the files of a partition, and report errors in them. "
+            + "Example: dump-log --print-data-log --files 00000000000000000000.log")
         {
             files, deep, contents, offsets,
         };
@@ -35,12 +35,13 @@ public static class DumpLogCommand
             var decodes = parsed.GetValue(offsets);
             using var output = new StreamWriter(Console.OpenStandardOutput());
             var dump = new LogDump(output, new(parsed.GetValue(deep), parsed.GetValue(contents) || decodes, decodes));
-            foreach (var file in parsed.GetValue(files)!.Split(',',
-                StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+            var paths = parsed.GetValue(files)!
+                .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+            foreach (var file in paths)
             {
                 if (!File.Exists(file))
-                    throw new UserError($"{file} doesn't exist: give files of a partition's folder, such as "
-                        + $"00000000000000000000.log");
+                    throw new UserError(
+                        $"{file} doesn't exist: give files of a partition's folder, such as 00000000000000000000.log");
                 try
                 {
                     dump.Dump(file);
@@ -50,7 +51,7 @@ public static class DumpLogCommand
                     throw new UserError($"{file} can't be read ({e.Message})");
                 }
             }
-            return dump.IsSound ? 0 : 1;
+            return dump.IsIntact ? 0 : 1;
         });
         return command;
     }

@@ -6,12 +6,12 @@ namespace Reference.Commands;
 /// <summary>Kills, pauses and restarts the processes of a cluster. It also reports each process that ended although
 /// nobody killed it.</summary>
 /// <param name="cluster">The cluster. <see cref="Fault.Process"/> is an index in its list of processes.</param>
-/// <param name="judge">Receives the processes that end by themselves.</param>
-/// <param name="say">Receives a message about each fault.</param>
-public sealed class FaultInjector(LocalCluster cluster, Judge judge, Action<string> say)
+/// <param name="checker">Records each process that ends unexpectedly.</param>
+/// <param name="log">Receives a message about each fault.</param>
+public sealed class FaultInjector(LocalCluster cluster, Checker checker, Action<string> log)
 {
     private const int KilledExitCode = 128 + 9;
-    private const int LastWords = 8;
+    private const int ReportedLogLines = 8;
 
     private readonly ConcurrentDictionary<int, bool> _killed = new();
     private volatile bool _ending;
@@ -20,7 +20,7 @@ public sealed class FaultInjector(LocalCluster cluster, Judge judge, Action<stri
     public void StartAll()
     {
         foreach (var process in cluster.Processes)
-            if (!process.Runs) Start(process);
+            if (!process.IsRunning) Start(process);
     }
 
     /// <summary>Kills and pauses processes as planned. Completes when all these processes are running again.</summary>
@@ -43,7 +43,7 @@ public sealed class FaultInjector(LocalCluster cluster, Judge judge, Action<stri
         await Task.Delay(fault.AfterMs, cancellation);
         if (fault.Kind == FaultKind.Kill)
         {
-            say($"kill -9 {process.Name}, restart after {fault.LastsMs / 1000.0:F1} s");
+            log($"kill -9 {process.Name}, restart after {fault.LastsMs / 1000.0:F1} s");
             _killed[process.Pid] = true;
             process.Kill();
             await process.Ended;
@@ -52,7 +52,7 @@ public sealed class FaultInjector(LocalCluster cluster, Judge judge, Action<stri
         }
         else
         {
-            say($"SIGSTOP {process.Name}, SIGCONT after {fault.LastsMs / 1000.0:F1} s");
+            log($"SIGSTOP {process.Name}, SIGCONT after {fault.LastsMs / 1000.0:F1} s");
             process.Pause();
             await Task.Delay(fault.LastsMs, cancellation);
             process.Resume();
@@ -69,7 +69,7 @@ public sealed class FaultInjector(LocalCluster cluster, Judge judge, Action<stri
     {
         var exitCode = await process.Ended;
         if (_ending || (exitCode == KilledExitCode && _killed.ContainsKey(pid))) return;
-        say($"{process.Name} (pid {pid}) has ended by itself with exit code {exitCode}; its log is {process.LogFile}");
-        judge.EndedByItself(process.Name, exitCode, process.LastLines(LastWords));
+        log($"{process.Name} (pid {pid}) has ended by itself with exit code {exitCode}; its log is {process.LogFile}");
+        checker.EndedByItself(process.Name, exitCode, process.LastLines(ReportedLogLines));
     }
 }

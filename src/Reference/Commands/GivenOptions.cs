@@ -12,6 +12,8 @@ internal static class GivenOptions
     /// <summary>Returns the option that the user has chosen from several alternatives.</summary>
     /// <exception cref="UserError">The user has chosen none, or more than one.</exception>
     public static Option OneOf(this ParseResult parsed, params Option[] options) =>
-        options.Where(parsed.Has).ToArray() is [var only] ? only : throw new UserError(
-            $"give exactly one of {string.Join(", ", options[..^1].Select(o => o.Name))} and {options[^1].Name}");
+        options.Where(parsed.Has).ToArray() is [var only]
+            ? only
+            : throw new UserError(
+                $"give exactly one of {string.Join(", ", options[..^1].Select(o => o.Name))} and {options[^1].Name}");
 }

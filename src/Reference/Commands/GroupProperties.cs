@@ -12,7 +12,7 @@ public static class GroupProperties
     private const string Session = "session.timeout.ms", Heartbeat = "heartbeat.interval.ms",
         MaxPoll = "max.poll.interval.ms", MaxRecords = "max.poll.records", Strategy = "partition.assignment.strategy",
         Reset = "auto.offset.reset", Instance = "group.instance.id", AutoCommit = "enable.auto.commit",
-            AutoCommitMs = "auto.commit.interval.ms";
+        AutoCommitMs = "auto.commit.interval.ms";
 
     /// <summary>The names of all settings that a group member accepts.</summary>
     public static readonly ImmutableArray<string> Names =
@@ -36,34 +36,38 @@ public static class GroupProperties
         var session = Number(Session, 10_000);
         var heartbeat = Number(Heartbeat, Math.Min(3_000, Math.Max(1, session / 6)));
         if (heartbeat >= session)
-            throw new UserError($"{Heartbeat}={heartbeat} must be less than {Session}={session}: a third of that or "
-                + $"less is usual");
+            throw new UserError(
+                $"{Heartbeat}={heartbeat} must be less than {Session}={session}: a third of that or less is usual");
         var strategy = Text(Strategy, Assignor.Range)
             .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (strategy.Length == 0 || strategy.Any(s => !Assignor.All.Contains(s))
             || (strategy.Length > 1 && strategy.Contains(Assignor.CooperativeSticky)))
             throw new UserError($"{Strategy}={string.Join(',', strategy)}: must be some of {Assignor.Range} and "
                 + $"{Assignor.RoundRobin}, or only {Assignor.CooperativeSticky}");
-        return (
-            new([topic], [.. strategy], given.GetValueOrDefault(Instance), session, heartbeat,
-                Number(MaxPoll, 300_000)),
-            new()
-            {
-                MaxPollRecords = Number(MaxRecords, 500), FromEarliest =
-                    OneOf(Reset, fromBeginning ? "earliest" : "latest", "earliest", "latest") == "earliest",
-                AutoCommit = OneOf(AutoCommit, "true", "true", "false") == "true",
-                    AutoCommitMs = Number(AutoCommitMs, 5_000),
-            });
+        var membership = new ConsumerGroupSettings(
+            [topic], [.. strategy], given.GetValueOrDefault(Instance), session, heartbeat, Number(MaxPoll, 300_000));
+        var reading = new GroupReaderSettings
+        {
+            MaxPollRecords = Number(MaxRecords, 500),
+            FromEarliest = OneOf(Reset, fromBeginning ? "earliest" : "latest", "earliest", "latest") == "earliest",
+            AutoCommit = OneOf(AutoCommit, "true", "true", "false") == "true",
+            AutoCommitMs = Number(AutoCommitMs, 5_000),
+        };
+        return (membership, reading);
 
         string Text(string name, string otherwise) => given.GetValueOrDefault(name, otherwise);
 
-        int Number(string name, int otherwise) =>
-            int.TryParse(Text(name, otherwise.ToString(CultureInfo.InvariantCulture)), NumberStyles.None,
-                CultureInfo.InvariantCulture, out var number) && number > 0
-            ? number : throw new UserError($"{name}={given[name]}: must be a whole number above 0");
+        int Number(string name, int otherwise)
+        {
+            var text = Text(name, otherwise.ToString(CultureInfo.InvariantCulture));
+            return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
+                ? number
+                : throw new UserError($"{name}={given[name]}: must be a whole number above 0");
+        }
 
         string OneOf(string name, string otherwise, params string[] allowed) =>
-            Text(name, otherwise) is var value && allowed.Contains(value) ? value
+            Text(name, otherwise) is var value && allowed.Contains(value)
+                ? value
                 : throw new UserError($"{name}={value}: must be one of {string.Join(", ", allowed)}");
     }
 }

@@ -10,7 +10,8 @@ namespace Reference.Commands;
 /// <param name="Group">The group's state and members.</param>
 /// <param name="Coordinator">The address and the id of the group's coordinator.</param>
 /// <param name="Committed">The offsets that the group has committed.</param>
-/// <param name="Ends">The high watermarks of the group's partitions, as far as their leaders have responded.</param>
+/// <param name="Ends">The high watermarks of the group's partitions. A partition is missing if its leader didn't
+/// respond.</param>
 public sealed record GroupReport(DescribedGroup Group, string Coordinator, Dictionary<TopicPartition, long> Committed,
     Dictionary<TopicPartition, long> Ends)
 {
@@ -29,18 +30,17 @@ public sealed record GroupReport(DescribedGroup Group, string Coordinator, Dicti
 
     public bool IsKnown => Group.State is not ("Dead" or Unavailable);
 
-    /// <summary>The number of records beyond the group's committed offsets, summed over all partitions. Null if a
-    /// partition's leader doesn't respond.</summary>
+    /// <summary>The number of records beyond the group's committed offsets, summed over all partitions. Null if the
+    /// group doesn't exist, or if its coordinator or a partition's leader doesn't respond.</summary>
     public long? Lag =>
-        IsKnown && Committed.Keys.All(Ends.ContainsKey)
-            ? Committed.Sum(c => Math.Max(0, Ends[c.Key] - c.Value)) : null;
+        IsKnown && Committed.Keys.All(Ends.ContainsKey) ? Committed.Sum(c => Math.Max(0, Ends[c.Key] - c.Value)) : null;
 
-    /// <summary>Explains why the consumer group isn't consuming records. Null if the group is in the state
+    /// <summary>A warning for the user, for example that the group is rebalancing. Null if the group is in the state
     /// <c>Stable</c>.</summary>
     public string? Remark => Group.State switch
     {
         "Stable" => null,
-        "Dead" => Missing(Name),
+        "Dead" => NotFoundText(Name),
         Unavailable => $"the coordinator of group {Name} doesn't respond: the command status shows the brokers",
         "Empty" => $"group {Name} has no active members",
         _ => $"group {Name} is rebalancing",
@@ -48,9 +48,9 @@ public sealed record GroupReport(DescribedGroup Group, string Coordinator, Dicti
 
     private IEnumerable<TopicPartition> Partitions => Committed.Keys.Union(Group.Members.SelectMany(AssignmentOf));
 
-    public static string Missing(string name) => $"group {name} doesn't exist: groups --list shows all groups";
+    public static string NotFoundText(string name) => $"group {name} doesn't exist: groups --list shows all groups";
 
-    public static string InUse(string name) => $"group {name} has active members: stop its consumers first";
+    public static string InUseText(string name) => $"group {name} has active members: stop its consumers first";
 
     public static async Task<GroupReport[]> ReadAsync(ClusterClient cluster, string[] names, int timeoutMs)
     {
@@ -78,20 +78,25 @@ public sealed record GroupReport(DescribedGroup Group, string Coordinator, Dicti
     }
 
     public string[] StateRow() =>
-        [Name, Coordinator, Group.ProtocolData is "" ? None : Group.ProtocolData, Group.State,
-            $"{Group.Members.Length}"];
+    [
+        Name, Coordinator, Group.ProtocolData is "" ? None : Group.ProtocolData, Group.State, $"{Group.Members.Length}",
+    ];
 
-    /// <summary>Returns one row of a table for each partition that the group reads.</summary>
-    public IEnumerable<string[]> Offsets()
+    /// <summary>Returns one row of a table for each partition that is assigned to a member or has a committed
+    /// offset.</summary>
+    public IEnumerable<string[]> OffsetRows()
     {
         var owners = Group.Members.SelectMany(AssignmentOf, (member, partition) => (member, partition))
             .ToLookup(owned => owned.partition, owned => owned.member);
-        return Partitions.Order().Select(string[] (p) => [Name, p.Topic, $"{p.Partition}", Cell(Find(Committed, p)),
-            Cell(Find(Ends, p)), Cell(LagOf(p)), .. Cells(owners[p].FirstOrDefault())]);
+        return Partitions.Order().Select(string[] (p) =>
+        [
+            Name, p.Topic, $"{p.Partition}", Cell(Find(Committed, p)), Cell(Find(Ends, p)), Cell(LagOf(p)),
+            .. Cells(owners[p].FirstOrDefault()),
+        ]);
     }
 
     /// <summary>Returns one row of a table for each member of the group.</summary>
-    public IEnumerable<string[]> Members() => Group.Members.Select(string[] (member) =>
+    public IEnumerable<string[]> MemberRows() => Group.Members.Select(string[] (member) =>
     {
         var assigned = AssignmentOf(member);
         var topics = assigned.GroupBy(p => p.Topic, p => p.Partition).Select(t => $"{t.Key}({string.Join(',', t)})");

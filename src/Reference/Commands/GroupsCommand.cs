@@ -9,7 +9,7 @@ namespace Reference.Commands;
 /// <c>kafka-consumer-groups</c>.</summary>
 public sealed class GroupsCommand
 {
-    private readonly Option<string> _bootstrap = ClientCommands.Bootstrap();
+    private readonly Option<string> _bootstrap = ClientCommands.BootstrapOption();
     private readonly Option<bool> _list = new("--list") { Description = "List all groups." };
     private readonly Option<bool> _describe =
         new("--describe") { Description = "Show offsets and lag. Without --group, show all groups." };
@@ -82,13 +82,15 @@ public sealed class GroupsCommand
 
     private void Describe(IEnumerable<GroupReport> groups, Option view, bool verbose)
     {
-        if (view == _state) Screen.Columns(GroupReport.StateHeadings, [.. groups.Select(g => g.StateRow())]);
-        else if (view == _offsets) Screen.Columns(GroupReport.OffsetHeadings, [.. groups.SelectMany(g => g.Offsets())]);
+        if (view == _state)
+            Screen.Columns(GroupReport.StateHeadings, [.. groups.Select(g => g.StateRow())]);
+        else if (view == _offsets)
+            Screen.Columns(GroupReport.OffsetHeadings, [.. groups.SelectMany(g => g.OffsetRows())]);
         else
         {
             var shown = verbose ? .. : ..^1;
             Screen.Columns(GroupReport.MemberHeadings[shown],
-                [.. groups.SelectMany(g => g.Members()).Select(row => row[shown])]);
+                [.. groups.SelectMany(g => g.MemberRows()).Select(row => row[shown])]);
         }
     }
 
@@ -105,7 +107,8 @@ public sealed class GroupsCommand
             catch (KafkaException e) when (e.Error is ErrorCode.NonEmptyGroup or ErrorCode.GroupIdNotFound)
             {
                 failed = true;
-                Screen.Error(e.Error == ErrorCode.NonEmptyGroup ? GroupReport.InUse(name) : GroupReport.Missing(name));
+                Screen.Error(
+                    e.Error == ErrorCode.NonEmptyGroup ? GroupReport.InUseText(name) : GroupReport.NotFoundText(name));
             }
         }
         return failed ? 1 : 0;

@@ -17,15 +17,15 @@ public enum ServerKind
 
 /// <summary>Three ensemble servers and three brokers on this machine, each in its own process. One folder contains
 /// their configuration, data and logs.</summary>
-/// <remarks>The standard input of each process is a pipe from this process. When this process ends for any reason, the
-/// pipes close, and the other processes stop.</remarks>
+/// <remarks>The standard input of each server is a pipe from the parent process. When the parent ends for any reason,
+/// the pipes close, and the servers stop.</remarks>
 public sealed class LocalCluster : IAsyncDisposable
 {
     /// <summary>The number of ensemble servers, and also the number of brokers.</summary>
     public const int Size = 3;
 
     /// <summary>The difference between a server's admin port and its port for clients.</summary>
-    public const int AdminPortDistance = 50;
+    public const int AdminPortOffset = 50;
 
     private readonly List<ClusterProcess> _processes = [];
 
@@ -33,11 +33,11 @@ public sealed class LocalCluster : IAsyncDisposable
     {
         Folder = folder;
         for (var id = 1; id <= Size; id++)
-            _processes.Add(new(ServerKind.Ensemble, id, ensemblePort + id - 1, Path.Combine(folder, $"ensemble-{id}"),
-                trace, checkInvariants));
+            _processes.Add(new(ServerKind.Ensemble, id, ensemblePort + id - 1,
+                Path.Combine(folder, $"ensemble-{id}"), trace, checkInvariants));
         for (var id = 1; id <= Size; id++)
-            _processes.Add(new(ServerKind.Broker, id, brokerPort + id - 1, Path.Combine(folder, $"broker-{id}"), trace,
-                checkInvariants));
+            _processes.Add(new(ServerKind.Broker, id, brokerPort + id - 1,
+                Path.Combine(folder, $"broker-{id}"), trace, checkInvariants));
         foreach (var process in _processes) WriteConfiguration(process, ensemblePort);
     }
 
@@ -86,14 +86,14 @@ public sealed class LocalCluster : IAsyncDisposable
     /// ports.</summary>
     public static int FreePorts(int count)
     {
-        lock (Given)
+        lock (ReservedPorts)
         {
             for (var attempt = 0; attempt < 500; attempt++)
             {
                 // The system uses higher ports for outgoing connections.
                 var first = Random.Shared.Next(20_000, 32_000 - count);
-                if (Enumerable.Range(first, count).Any(Given.Contains) || !AreFree(first, count)) continue;
-                Given.UnionWith(Enumerable.Range(first, count));
+                if (Enumerable.Range(first, count).Any(ReservedPorts.Contains) || !AreFree(first, count)) continue;
+                ReservedPorts.UnionWith(Enumerable.Range(first, count));
                 return first;
             }
         }
@@ -101,7 +101,7 @@ public sealed class LocalCluster : IAsyncDisposable
             + "them, or choose other ports with --ports and --ensemble-ports");
     }
 
-    private static readonly SortedSet<int> Given = [];
+    private static readonly SortedSet<int> ReservedPorts = [];
 
     private static bool AreFree(int first, int count)
     {
@@ -191,8 +191,7 @@ public sealed class LocalCluster : IAsyncDisposable
                 .AppendLine(CultureInfo.InvariantCulture, $"listeners=PLAINTEXT://127.0.0.1:{process.Port}");
             text.AppendLine(CultureInfo.InvariantCulture, $"log.dirs={data}")
                 .AppendLine(CultureInfo.InvariantCulture, $"zookeeper.connect={EnsembleAddresses}");
-            // A broker that gave up on the ensemble would stay down, because nobody restarts it here. So it waits for
-            // long.
+            // The connection timeout is long, because nothing restarts a broker that gives up on the ensemble.
             text.AppendLine("zookeeper.connection.timeout.ms=600000").AppendLine("zookeeper.session.timeout.ms=1000")
                 .AppendLine("default.replication.factor=3").AppendLine("min.insync.replicas=2");
             text.AppendLine("group.initial.rebalance.delay.ms=0");
@@ -207,7 +206,7 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     : ILocalServer, IDisposable
 {
     private Process? _process;
-    private int _generation;
+    private int _startCount;
 
     /// <summary>The path of this program's executable file.</summary>
     /// <remarks>A native executable is the running process itself. Otherwise, the running process may be <c>dotnet</c>
@@ -228,7 +227,7 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     public int Port { get; } = port;
 
     /// <summary>The HTTP port for health checks and metrics.</summary>
-    public int AdminPort => Port + LocalCluster.AdminPortDistance;
+    public int AdminPort => Port + LocalCluster.AdminPortOffset;
 
     public string AdminUrl => $"http://127.0.0.1:{AdminPort}";
 
@@ -249,26 +248,31 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
 
     /// <summary>The paths of the trace files, with the oldest file first. Each start of the process creates a new
     /// file.</summary>
-    public IEnumerable<string> Traces => Enumerable.Range(1, _generation).Select(TraceFile).Where(File.Exists);
+    public IEnumerable<string> Traces => Enumerable.Range(1, _startCount).Select(TraceFile).Where(File.Exists);
 
     /// <summary>The process id, or 0 if the process was never started.</summary>
     public int Pid { get; private set; }
 
     /// <summary>Whether the process is running.</summary>
-    public bool Runs => _process is { HasExited: false };
+    public bool IsRunning => _process is { HasExited: false };
 
     /// <summary>Completes with the exit code when the process ends.</summary>
     public Task<int> Ended { get; private set; } = Task.FromResult(0);
 
-    /// <summary>The command that starts this process by hand.</summary>
+    /// <summary>The command-line arguments with which a user can start this server manually.</summary>
     public string CommandLine => $"{(Kind == ServerKind.Ensemble ? "ensemble" : "broker")} --config {Configuration}";
 
     /// <summary>Starts the process. Its output goes to <see cref="LogFile"/>.</summary>
     public void Start()
     {
-        _generation++;
-        var start = new ProcessStartInfo(Program) { RedirectStandardInput = true, RedirectStandardOutput = true,
-            RedirectStandardError = true, UseShellExecute = false };
+        _startCount++;
+        var start = new ProcessStartInfo(Program)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            UseShellExecute = false,
+        };
         start.ArgumentList.Add(Kind == ServerKind.Ensemble ? "ensemble" : "broker");
         start.ArgumentList.Add("--config");
         start.ArgumentList.Add(Configuration);
@@ -276,13 +280,12 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
         if (trace)
         {
             start.ArgumentList.Add("--trace");
-            start.ArgumentList.Add(TraceFile(_generation));
+            start.ArgumentList.Add(TraceFile(_startCount));
         }
         if (checkInvariants) start.ArgumentList.Add("--check-invariants");
 
-        var log =
-            new StreamWriter(new FileStream(LogFile, FileMode.Append, FileAccess.Write,
-                FileShare.ReadWrite)) { AutoFlush = true };
+        var logStream = new FileStream(LogFile, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
+        var log = new StreamWriter(logStream) { AutoFlush = true };
         var process = new Process { StartInfo = start };
         process.OutputDataReceived += Write;
         process.ErrorDataReceived += Write;
@@ -321,13 +324,13 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     /// <summary>Pauses the process with SIGSTOP. The process keeps its connections and its memory.</summary>
     public void Pause()
     {
-        if (Runs) Posix.Pause(Pid, paused: true);
+        if (IsRunning) Posix.Pause(Pid, paused: true);
     }
 
     /// <summary>Resumes the process with SIGCONT. Does nothing if the process isn't paused.</summary>
     public void Resume()
     {
-        if (Runs) Posix.Pause(Pid, paused: false);
+        if (IsRunning) Posix.Pause(Pid, paused: false);
     }
 
     /// <summary>Closes the standard input of the process, which then stops. If the process still runs after 20 seconds,
@@ -343,10 +346,10 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
         {
             // The process has just ended by itself.
         }
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -368,5 +371,5 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
         while (reader.ReadLine() is { } line) yield return line;
     }
 
-    private string TraceFile(int generation) => Path.Combine(Folder, $"trace.{generation}");
+    private string TraceFile(int number) => Path.Combine(Folder, $"trace.{number}");
 }

@@ -19,18 +19,21 @@ public static class MutateCommand
         }.AcceptOnlyFromAmong("all", "zab", "coordination", "replication", "replicas", "controllers", "groups");
         var seed = new Option<ulong>("--seed")
         {
-            Description = "The same seed chooses the same mutants.", DefaultValueFactory = _ => 1,
+            Description = "The same seed chooses the same mutants.",
+            DefaultValueFactory = _ => 1,
         };
         var count = new Option<int>("--count")
         {
-            Description = "The number of mutants for each protocol.", DefaultValueFactory = _ => 100,
-            CustomParser = given => NumberRange.Read(given, "--count", 1, 100_000),
+            Description = "The number of mutants for each protocol.",
+            DefaultValueFactory = _ => 100,
+            CustomParser = argument => NumberRange.Read(argument, "--count", 1, 100_000),
         };
         var seconds = new Option<double>("--seconds")
         {
             Description = "The CPU time for each mutant in each of three phases: comparisons with a specification, "
                 + "other simulations, and unit tests.",
-            DefaultValueFactory = _ => 2, CustomParser = given => NumberRange.Read(given, "--seconds", 0.1, 600),
+            DefaultValueFactory = _ => 2,
+            CustomParser = argument => NumberRange.Read(argument, "--seconds", 0.1, 600),
         };
         var only = new Option<string[]>("--only")
         {

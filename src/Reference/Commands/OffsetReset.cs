@@ -55,15 +55,18 @@ internal sealed class OffsetReset
         List<(string Group, Offsets Offsets)> plans = [];
         foreach (var group in groups)
         {
-            if ((await admin.DescribeGroupAsync(group)).Members.Length > 0) Screen.Error(GroupReport.InUse(group));
+            if ((await admin.DescribeGroupAsync(group)).Members.Length > 0) Screen.Error(GroupReport.InUseText(group));
             else plans.Add((group, await PlanAsync(parsed, admin, topics, group)));
         }
         if (plans.Count < groups.Length) return 1;
 
         if (!parsed.Has(_execute)) Screen.Error("no offset is changed: add --execute to commit these offsets");
         else foreach (var (group, offsets) in plans) await admin.CommitOffsetsAsync(group, offsets);
-        var rows = plans.SelectMany(plan => plan.Offsets.OrderBy(o => o.Key),
-            (plan, o) => new[] { plan.Group, o.Key.Topic, $"{o.Key.Partition}", $"{o.Value}" }).ToList();
+        var rows = plans
+            .SelectMany(
+                plan => plan.Offsets.OrderBy(o => o.Key),
+                (plan, o) => new[] { plan.Group, o.Key.Topic, $"{o.Key.Partition}", $"{o.Value}" })
+            .ToList();
         if (!parsed.Has(_export)) Screen.Columns(["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"], rows);
         else foreach (var row in rows) Console.Out.WriteLine(string.Join(',', groups.Length == 1 ? row[1..] : row));
         return 0;
@@ -73,7 +76,8 @@ internal sealed class OffsetReset
         Dictionary<string, MetadataTopic> topics, string group)
     {
         var given = parsed.GetValue(_file) is { } path ? Read(path, group) : await admin.CommittedOffsetsAsync(group);
-        var partitions = parsed.Has(_topic) ? parsed.GetValue(_topic)!.SelectMany(text => PartitionsIn(text, topics))
+        var partitions = parsed.Has(_topic)
+            ? parsed.GetValue(_topic)!.SelectMany(text => PartitionsIn(text, topics))
             : given.Keys.Where(p => parsed.Has(_file) || topics.ContainsKey(p.Topic));
         Offsets plan = [];
         foreach (var p in partitions)
@@ -112,12 +116,13 @@ internal sealed class OffsetReset
         try
         {
             if (duration is not null) return DateTimeOffset.UtcNow - XmlConvert.ToTimeSpan(duration);
-            return time is null ? null
-                : DateTimeOffset.Parse(time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
+            if (time is null) return null;
+            return DateTimeOffset.Parse(time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
         }
         catch (Exception e) when (e is FormatException or OverflowException or ArgumentOutOfRangeException)
         {
-            throw new UserError(time is null ? $"--by-duration {duration}: must be a duration such as P2D or PT1H30M"
+            throw new UserError(time is null
+                ? $"--by-duration {duration}: must be a duration such as P2D or PT1H30M"
                 : $"--to-datetime {time}: must be a time such as 2026-01-31T08:00:00.000");
         }
     }
@@ -130,7 +135,8 @@ internal sealed class OffsetReset
     {
         if (text.Split(':', 2) is not [var topic, var numbers])
             return Enumerable.Range(0, CountOf(text, topics)).Select(n => new TopicPartition(text, n));
-        return numbers.Split(',').Select(number => int.TryParse(number, out var n) ? new TopicPartition(topic, n)
+        return numbers.Split(',').Select(number => int.TryParse(number, out var n)
+            ? new TopicPartition(topic, n)
             : throw new UserError($"--topic {text}: partitions must be numbers, as in {topic}:0,1"));
     }
 
@@ -144,8 +150,8 @@ internal sealed class OffsetReset
         {
             if (line.Replace("\"", "").Split(',') is not [.. var name, var topic, var number, var position]
                 || !int.TryParse(number, out var partition) || !long.TryParse(position, out var offset))
-                throw new UserError($"{path}:{index + 1}: must be topic,partition,offset or "
-                    + "group,topic,partition,offset");
+                throw new UserError(
+                    $"{path}:{index + 1}: must be topic,partition,offset or group,topic,partition,offset");
             if (name is [] || string.Join(',', name) == group) offsets[new(topic.Trim(), partition)] = offset;
         }
         return offsets;

@@ -11,14 +11,14 @@ namespace Reference.Commands;
 /// <c>replay</c>.</summary>
 internal static class OurWorlds
 {
-    public static ImmutableArray<ExploredWorld> ToExplore() => ExploredWorlds.All.Add(ProgressChecks.Livelock);
+    public static ImmutableArray<ExploredWorld> ForExplorer() => ExploredWorlds.All.Add(ProgressChecks.Livelock);
 
-    public static ImmutableArray<Stage> ToWalk()
+    public static ImmutableArray<Stage> ForRandomRuns()
     {
         var worlds = WorldCatalog.All.AddRange(ProgressChecks.Recoveries);
         // The native executable leaves out the specifications, so that the file stays small.
         if (RuntimeFeature.IsDynamicCodeSupported) worlds = worlds.AddRange(SpecifiedWorlds.All);
-        return [.. worlds.Select(world => world.Make(Rules.True, [], null))];
+        return [.. worlds.Select(world => world.Make(Rules.Correct, [], null))];
     }
 
     /// <summary>Recreates the simulation in which a saved run happened, including any deliberate bug that the run
@@ -26,7 +26,9 @@ internal static class OurWorlds
     public static Stage StageOf(Counterexample run)
     {
         if (run.Mutant is not null) return run.Stage();
-        var stages = run.Engine == ExploreCommand.Engine ? ToExplore().Select(world => world.Make(true)) : ToWalk();
+        var stages = run.Engine == ExploreCommand.Engine
+            ? ForExplorer().Select(world => world.Make(true))
+            : ForRandomRuns();
         return stages.FirstOrDefault(stage => stage.World == run.World) ?? run.Stage();
     }
 }

@@ -9,13 +9,14 @@ public static class PageCommand
 {
     /// <summary>The default port of the web page. The port is fixed, so that bookmarks still work after a
     /// restart.</summary>
-    private const int UsualPort = 18080;
+    private const int DefaultPort = 18080;
 
     public static Command Make()
     {
         var port = new Option<int?>("--port")
         {
-            Description = $"The port on this machine. The default is {UsualPort}, or a free port if that one is taken.",
+            Description =
+                $"The port on this machine. The default is {DefaultPort}, or a free port if that one is taken.",
             CustomParser = argument => NumberRange.Read(argument, "--port", 0, 65535),
         };
         var export = new Option<string?>("--export")
@@ -44,18 +45,18 @@ public static class PageCommand
 
     private static async Task ServeAsync(int? port)
     {
-        using var ending = new Ending(untilStdinEnds: false);
+        using var stop = new StopSignal(untilStdinEnds: false);
         SiteFiles.Plain("index.html"); // unpacks the web site now, so that the first request is fast
         using var server = await OpenAsync(port);
         Screen.Line($"Open {server.Url}/ in a browser. Ctrl-C stops the page.");
-        await Task.Delay(Timeout.Infinite, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static async Task<PageServer> OpenAsync(int? port)
     {
         try
         {
-            return await PageServer.OpenAsync(port ?? UsualPort);
+            return await PageServer.OpenAsync(port ?? DefaultPort);
         }
         catch (UserError) when (port is null)
         {

@@ -10,26 +10,26 @@ namespace Reference.Commands;
 /// <summary>The command <c>plan</c> measures a cluster, and says how many partitions a topic needs.</summary>
 public sealed class PlanCommand
 {
-    private readonly Option<string> _bootstrap = ClientCommands.Bootstrap();
-    private readonly Option<string> _acks = ClientCommands.Acks();
-    private readonly Option<string> _codec = ClientCommands.Codec("--codec");
+    private readonly Option<string> _bootstrap = ClientCommands.BootstrapOption();
+    private readonly Option<string> _acks = ClientCommands.AcksOption();
+    private readonly Option<string> _codec = ClientCommands.CodecOption("--codec");
     private readonly Option<double> _throughput = new("--throughput")
     {
         Description = "How much data the topic must carry each second before compression, such as 200MB.",
         Required = true,
-        CustomParser = argument => Size(argument, "--throughput", "1KB", "1000TB"),
+        CustomParser = argument => ParseSize(argument, "--throughput", "1KB", "1000TB"),
     };
     private readonly Option<double> _recordSize = new("--record-size")
     {
         Description = "The size of a record, such as 100B or 1KB.",
         DefaultValueFactory = _ => 1000,
-        CustomParser = argument => Size(argument, "--record-size", "1B", "10MB"),
+        CustomParser = argument => ParseSize(argument, "--record-size", "1B", "10MB"),
     };
     private readonly Option<double> _batchSize = new("--batch-size")
     {
         Description = "The size of the producer's batches. Kafka's Java producer uses 16KiB, and librdkafka up to 1MB.",
         DefaultValueFactory = _ => 500_000,
-        CustomParser = argument => Size(argument, "--batch-size", "1KB", "1MiB"),
+        CustomParser = argument => ParseSize(argument, "--batch-size", "1KB", "1MiB"),
     };
     private readonly Option<short> _factor = new("--replication-factor")
     {
@@ -72,10 +72,13 @@ public sealed class PlanCommand
 
     private async Task<int> RunAsync(ParseResult parsed, ClusterClient cluster)
     {
-        using var ending = new Ending(untilStdinEnds: false);
-        var load = new PlannedLoad((int)parsed.GetValue(_recordSize), parsed.GetValue(_factor),
+        using var stop = new StopSignal(untilStdinEnds: false);
+        var load = new PlannedLoad(
+            (int)parsed.GetValue(_recordSize),
+            parsed.GetValue(_factor),
             ClientCommands.AcksOf(parsed.GetValue(_acks)!),
-            Enum.Parse<Compression>(parsed.GetValue(_codec)!, ignoreCase: true), (int)parsed.GetValue(_batchSize));
+            Enum.Parse<Compression>(parsed.GetValue(_codec)!, ignoreCase: true),
+            (int)parsed.GetValue(_batchSize));
         var (counts, svg) = (parsed.GetValue(_sweep)!, parsed.GetValue(_svg)!);
         if (parsed.GetResult(_sweep) is { Implicit: false, Tokens: [] }) counts = [];
         if (counts.Any(count => count is < 1 or > 10_000)) throw new UserError("--sweep: give numbers from 1 to 10000");
@@ -87,10 +90,9 @@ public sealed class PlanCommand
                 + $"{brokers}: choose a smaller --replication-factor");
 
         var plan = await PartitionPlan.FindAsync(parsed.GetValue(_throughput), brokers,
-            partitions => MeasureAsync(parsed, load, partitions, ending.Token));
+            partitions => MeasureAsync(parsed, load, partitions, stop.Token));
         var sentences = plan.Explain().ToArray();
-        if (counts.Length > 0 && await CostSweep.RunAsync(counts, load, ending.Token) is [_, ..] costs)
-            Show(costs, svg);
+        if (counts.Length > 0 && await CostSweep.RunAsync(counts, load, stop.Token) is [_, ..] costs) Show(costs, svg);
         Screen.Line("");
         Screen.Line($"The producer wrote log lines of {load.RecordBytes:N0} bytes, in batches of {load.BatchBytes:N0} "
             + "bytes (--batch-size).");
@@ -104,12 +106,12 @@ public sealed class PlanCommand
     }
 
     private async Task<Throughput> MeasureAsync(ParseResult parsed, PlannedLoad load, int partitions,
-        CancellationToken ending)
+        CancellationToken stop)
     {
-        Screen.Error($"measuring the throughput of {PartitionPlan.Count(partitions)}");
+        Screen.Error($"measuring the throughput of {PartitionPlan.CountText(partitions)}");
         var time = TimeSpan.FromSeconds(parsed.GetValue(_seconds));
         await using var topic = await TrialTopic.CreateAsync(
-            () => ClusterProbe.Client(parsed.GetValue(_bootstrap)!, "plan"), load, partitions, ending);
+            () => ClusterProbe.Client(parsed.GetValue(_bootstrap)!, "plan"), load, partitions, stop);
         // The first records are slow, because the clients and the brokers still allocate buffers and compile code.
         if (partitions == 1) await topic.ThroughputAsync(TimeSpan.FromSeconds(Math.Min(time.TotalSeconds, 1.5)));
         var trial = await topic.ThroughputAsync(time);
@@ -121,8 +123,9 @@ public sealed class PlanCommand
     {
         const string caption = "These costs were measured with three temporary brokers on the machine that ran plan.";
         Screen.Line("");
-        Screen.Table(["partitions", .. PartitionCosts.Kinds.Select(cost => cost.Name)], [.. costs.Select(
-            string[] (row) => [$"{row.Partitions:N0}", .. PartitionCosts.Kinds.Select(cost => cost.Text(row))])]);
+        var rows = costs.Select(string[] (row) =>
+            [$"{row.Partitions:N0}", .. PartitionCosts.Kinds.Select(cost => cost.Text(row))]);
+        Screen.Table(["partitions", .. PartitionCosts.Kinds.Select(cost => cost.Name)], [.. rows]);
         Screen.Line(caption);
         try
         {
@@ -135,12 +138,12 @@ public sealed class PlanCommand
         }
     }
 
-    private static double Size(ArgumentResult argument, string option, string least, string most)
+    private static double ParseSize(ArgumentResult argument, string option, string min, string max)
     {
         var text = argument.Tokens[0].Value;
-        if (ByteSize.Parse(text) is { } bytes && bytes >= ByteSize.Parse(least) && bytes <= ByteSize.Parse(most))
+        if (ByteSize.Parse(text) is { } bytes && bytes >= ByteSize.Parse(min) && bytes <= ByteSize.Parse(max))
             return bytes;
-        argument.AddError($"{option} {text}: must be a size from {least} to {most}.");
+        argument.AddError($"{option} {text}: must be a size from {min} to {max}.");
         return 0;
     }
 }

@@ -22,23 +22,21 @@ public static class ReplayCommand
         {
             files, runs.Step, runs.Mermaid,
         };
-        command.SetAction(parsed =>
-            parsed.GetValue(files)!.Max(file => Replayed(file, runs, parsed)));
+        command.SetAction(parsed => parsed.GetValue(files)!.Max(file => ReplayFile(file, runs, parsed)));
         return command;
     }
 
-    private static int Replayed(string file, RunReplay runs, ParseResult parsed)
+    private static int ReplayFile(string file, RunReplay runs, ParseResult parsed)
     {
         try
         {
-            if (RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && Deterministic.Report.IsIn(file))
+            if (RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && Deterministic.Report.IsReport(file))
                 return SimulationReplay.Run(file, parsed.GetValue(runs.Step), parsed.GetValue(runs.Mermaid));
-            if (!Directory.Exists(file) && CounterexampleFile.IsOne(file)) return runs.Repeat(file, parsed);
+            if (!Directory.Exists(file) && CounterexampleFile.IsCounterexample(file)) return runs.Repeat(file, parsed);
             return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;
         }
-        catch (Exception e) when (
-            e is IOException or InvalidDataException or UnauthorizedAccessException
-                    or ArgumentException { ParamName: "path" })
+        catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException
+            or ArgumentException { ParamName: "path" })
         {
             Console.Error.WriteLine($"{file}: can't be replayed ({e.Message}): give a saved run, or a file that a "
                 + "process wrote with --trace");

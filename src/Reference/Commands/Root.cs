@@ -6,7 +6,7 @@ using Reference.Hosting;
 namespace Reference.Commands;
 
 /// <summary>Runs the commands of this program. The exit code is 0 for success, 1 for a failure or lost data, and 2 for
-/// wrong usage or a wrong configuration.</summary>
+/// wrong usage or a wrong configuration. <see cref="ServerCommands"/> has further exit codes.</summary>
 public static class Root
 {
     private static readonly (string Name, Func<Command> Make)[] Commands =
@@ -24,8 +24,8 @@ public static class Root
         ("status", StatusCommand.Make),
         ("plan", PlanCommand.Make),
         ("dump-log", DumpLogCommand.Make),
-        ("explore", () => ExploreCommand.Make(OurWorlds.ToExplore(), example: "oracle-2")),
-        ("walk", () => WalkCommand.Make(OurWorlds.ToWalk())),
+        ("explore", () => ExploreCommand.Make(OurWorlds.ForExplorer(), example: "oracle-2")),
+        ("walk", () => WalkCommand.Make(OurWorlds.ForRandomRuns())),
         ("simulate", () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
         ("zoo", ZooCommand.Make),
         ("break", () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),
@@ -39,7 +39,7 @@ public static class Root
     {
         var root = new RootCommand("Run a cluster that ZooKeeper clients and Kafka clients can use, or check the "
             + "protocols behind it. Begin with the command demo, which takes a minute.");
-        // Some commands load all simulations and the whole specification. A server must not wait for that.
+        // Some commands load all simulations and the whole specification. So build only the command that will run.
         var named = Commands.Where(command => command.Name == arguments.FirstOrDefault()).ToArray();
         foreach (var (_, make) in named.Length > 0 ? named : Commands) root.Add(make());
         var parsed = root.Parse(arguments);
@@ -51,8 +51,8 @@ public static class Root
         }
         try
         {
-            return await parsed.InvokeAsync(new() { EnableDefaultExceptionHandler = false,
-                ProcessTerminationTimeout = null });
+            return await parsed.InvokeAsync(
+                new() { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
         }
         catch (UserError e)
         {

@@ -2,8 +2,8 @@ using Spectre.Console;
 
 namespace Reference.Commands;
 
-/// <summary>Prints the program's messages. On a terminal, they have colours and tables. In a file, they are plain
-/// text.</summary>
+/// <summary>Prints the program's messages. On a terminal, they have colours and tables. If the output is redirected,
+/// they are plain text.</summary>
 public static class Screen
 {
     /// <summary>Whether the output goes to a terminal that understands colours.</summary>

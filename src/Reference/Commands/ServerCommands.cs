@@ -50,21 +50,28 @@ public static class ServerCommands
         {
             Config, id, Override, Trace, CheckInvariants, UntilStdinEnds,
         };
-        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, ending) =>
+        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            var settings = EnsembleSettings.From(Read(parsed), parsed.GetValue(id))
-                with { Trace = parsed.GetValue(Trace), CheckInvariants = parsed.GetValue(CheckInvariants) };
-            Report(loggers, settings.WithoutEffect);
+            var settings = EnsembleSettings.From(Read(parsed), parsed.GetValue(id)) with
+            {
+                Trace = parsed.GetValue(Trace),
+                CheckInvariants = parsed.GetValue(CheckInvariants),
+            };
+            LogIgnoredKeys(loggers, settings.IgnoredKeys);
             TcpNetwork.CompleteInline();
-            using var server = EnsembleServer.Open(settings, TcpNetwork.Instance, new FileDisk(settings.DataDir),
-                new SystemClock(), loggers);
+            using var server = EnsembleServer.Open(
+                settings, TcpNetwork.Instance, new FileDisk(settings.DataDir), new SystemClock(), loggers);
             using var admin =
                 await AdminPort.OpenAsync(settings.AdminAddress, () => server.Monitored, loggers.CreateLogger("admin"));
             var run = server.RunAsync();
             if (RuntimeFeature.IsDynamicCodeCompiled)
-                new Thread(() => Rehearsal.Run()) { IsBackground = true, Name = "rehearsal",
-                    Priority = ThreadPriority.BelowNormal }.Start();
-            await ending.Wait(run);
+                new Thread(() => JitWarmUp.Run())
+                {
+                    IsBackground = true,
+                    Name = "rehearsal",
+                    Priority = ThreadPriority.BelowNormal,
+                }.Start();
+            await stop.Wait(run);
             server.Stop();
             await run;
         }));
@@ -77,20 +84,23 @@ public static class ServerCommands
         {
             Config, Override, Trace, CheckInvariants, UntilStdinEnds,
         };
-        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, ending) =>
+        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            var settings = BrokerSettings.From(Read(parsed))
-                with { Trace = parsed.GetValue(Trace), CheckInvariants = parsed.GetValue(CheckInvariants) };
-            Report(loggers, settings.WithoutEffect);
-            using var watch = new BrokerWatch(settings);
+            var settings = BrokerSettings.From(Read(parsed)) with
+            {
+                Trace = parsed.GetValue(Trace),
+                CheckInvariants = parsed.GetValue(CheckInvariants),
+            };
+            LogIgnoredKeys(loggers, settings.IgnoredKeys);
+            using var diagnostics = new BrokerDiagnostics(settings);
             await using var broker = new KafkaBroker(settings, TcpNetwork.Instance, new FileDisk(settings.LogDir),
-                new SystemClock(), loggers, watch.Observers);
-            // If a broker is started twice, the message about its folder helps more than one about its admin port.
-            broker.TakeFolder();
+                new SystemClock(), loggers, diagnostics.Observers);
+            // Lock the folder first: if a broker is started twice, that error is clearer than "admin port in use".
+            broker.LockLogDir();
             using var admin =
                 await AdminPort.OpenAsync(settings.AdminAddress, () => broker.Monitored, loggers.CreateLogger("admin"));
-            await ending.Wait(broker.StartAsync());
-            if (!ending.Token.IsCancellationRequested) await ending.Wait(broker.Failed);
+            await stop.Wait(broker.StartAsync());
+            if (!stop.Token.IsCancellationRequested) await stop.Wait(broker.Failed);
             await broker.StopAsync();
         }));
         return command;
@@ -103,20 +113,19 @@ public static class ServerCommands
         return properties;
     }
 
-    private static void Report(ILoggerFactory loggers, IReadOnlyList<string> withoutEffect)
+    private static void LogIgnoredKeys(ILoggerFactory loggers, IReadOnlyList<string> keys)
     {
-        if (withoutEffect.Count > 0)
+        if (keys.Count > 0)
             loggers.CreateLogger("config")
-                .LogWarning("this server ignores these keys of the configuration: {Keys}",
-                    string.Join(", ", withoutEffect));
+                .LogWarning("this server ignores these keys of the configuration: {Keys}", string.Join(", ", keys));
     }
 
     /// <summary>Runs a server until it is asked to stop, and returns the exit code.</summary>
     /// <remarks>The exit code is 2 for a mistake that the operator can correct, 3 for a damaged file, and 4 for a
     /// broken invariant. It is 5 for a disk that is full, read-only or broken.</remarks>
-    private static async Task<int> RunAsync(bool untilStdinEnds, Func<ILoggerFactory, Ending, Task> serve)
+    private static async Task<int> RunAsync(bool untilStdinEnds, Func<ILoggerFactory, StopSignal, Task> serve)
     {
-        using var ending = new Ending(untilStdinEnds);
+        using var stop = new StopSignal(untilStdinEnds);
         using var loggers = LoggerFactory.Create(logging => logging.AddSimpleConsole(console =>
         {
             console.SingleLine = true;
@@ -124,10 +133,10 @@ public static class ServerCommands
             console.ColorBehavior = LoggerColorBehavior.Disabled;
             console.UseUtcTimestamp = true;
         }));
-        _ = new IdleMemory(SystemClock.Instance).RunAsync(ending.Token);
+        _ = new IdleMemory(SystemClock.Instance).RunAsync(stop.Token);
         try
         {
-            await serve(loggers, ending);
+            await serve(loggers, stop);
             return 0;
         }
         catch (CorruptFileException e)

@@ -34,7 +34,10 @@ public static class SimulateCommand
         bug.AcceptOnlyFromAmong([.. PlantedBug.All.Select(b => b.Name)]);
         var command = new Command("simulate", "Run real servers and clients in one process, with a simulated network, "
             + "disks and clocks, and with random faults. Example: simulate --seed 1 --minutes 100. Exit code 0: the "
-            + "cluster kept all its promises. 1: the cluster broke a promise.") { seed, minutes, json, bug };
+            + "cluster kept all its promises. 1: the cluster broke a promise.")
+        {
+            seed, minutes, json, bug,
+        };
         command.SetAction(parsed => !SimulationRuntime.IsConfigured
             ? SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value))
             : Search(parsed.GetValue(seed) ?? Random.Shared.Next(100_000), parsed.GetValue(minutes),
@@ -53,7 +56,7 @@ public static class SimulateCommand
             + $"faults, {report.Requests:N0} client requests, {report.Acknowledged:N0} acknowledged writes");
         Screen.Line($"fewest in one minute: faults {report.FewestFaults}, client requests {report.FewestRequests}");
         Screen.Line($"hash of all network traffic: {report.Digest}");
-        if (runs[^1].HasFailed) report = Explain(simulator, report, runs[^1]);
+        if (runs[^1].HasFailed) report = ShrinkAndSave(simulator, report, runs[^1]);
         else Screen.Line("the cluster kept all its promises", "bold green");
         if (json is not null) report.Save(json);
         return report.Failure is null ? 0 : 1;
@@ -61,7 +64,7 @@ public static class SimulateCommand
 
     /// <summary>Removes unnecessary faults from a failed run, prints the run's timeline, and saves the run to a file.
     /// Returns a copy of the report that includes the simplified run.</summary>
-    private static Report Explain(Simulator simulator, Report report, Outcome failed)
+    private static Report ShrinkAndSave(Simulator simulator, Report report, Outcome failed)
     {
         Screen.Line($"a run with {failed.Plan.Faults.Length} faults failed: removing unnecessary faults", "bold red");
         var shrunk = simulator.Shrink(failed);

@@ -8,7 +8,7 @@ public static class StatusCommand
 {
     public static Command Make()
     {
-        var bootstrap = ClientCommands.Bootstrap();
+        var bootstrap = ClientCommands.BootstrapOption();
         var ensemble = new Option<string>("--ensemble")
         {
             Description = "The addresses of the ensemble servers: host:port,host:port.",
@@ -40,22 +40,24 @@ public static class StatusCommand
             Screen.Error($"no broker responds at {bootstrap}: check that the cluster is running");
             return 1;
         }
-        Screen.Table(["broker", "address", "role"],
-            [.. metadata.Brokers.OrderBy(b => b.NodeId)
-                .Select(b => new[] { $"{b.NodeId}", $"{b.Host}:{b.Port}", b.NodeId == metadata.ControllerId
-                    ? "controller" : "" })]);
-        var partitions = metadata.Topics.SelectMany(t => t.Partitions.Select(p => (Topic: t.Name, Partition: p)))
+        var brokers = metadata.Brokers.OrderBy(b => b.NodeId).Select(b =>
+            new[] { $"{b.NodeId}", $"{b.Host}:{b.Port}", b.NodeId == metadata.ControllerId ? "controller" : "" });
+        Screen.Table(["broker", "address", "role"], [.. brokers]);
+        var partitions = metadata.Topics
+            .SelectMany(t => t.Partitions.Select(p => (Topic: t.Name, Partition: p)))
             .ToList();
-        var troubled =
-            partitions.Where(p => p.Partition.LeaderId < 0 || p.Partition.Isr.Length < p.Partition.Replicas.Length)
-                .OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition.Index).ToList();
+        var troubled = partitions
+            .Where(p => p.Partition.LeaderId < 0 || p.Partition.Isr.Length < p.Partition.Replicas.Length)
+            .OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition.Index)
+            .ToList();
         Screen.Line($"{metadata.Topics.Length} topics, {partitions.Count} partitions, "
             + $"{partitions.Count(p => p.Partition.LeaderId < 0)} without a leader, {troubled.Count} under-replicated");
         if (troubled.Count > 0)
-            Screen.Table(["topic", "partition", "leader", "replicas", "isr"],
-                [.. troubled.Select(p => new[] { p.Topic, $"{p.Partition.Index}", p.Partition.LeaderId < 0 ? "none"
-                    : $"{p.Partition.LeaderId}", string.Join(',', p.Partition.Replicas),
-                    string.Join(',', p.Partition.Isr) })]);
+            Screen.Table(["topic", "partition", "leader", "replicas", "isr"], [.. troubled.Select(p => new[]
+            {
+                p.Topic, $"{p.Partition.Index}", p.Partition.LeaderId < 0 ? "none" : $"{p.Partition.LeaderId}",
+                string.Join(',', p.Partition.Replicas), string.Join(',', p.Partition.Isr),
+            })]);
         return 0;
     }
 }

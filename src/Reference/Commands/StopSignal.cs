@@ -4,28 +4,28 @@ namespace Reference.Commands;
 
 /// <summary>Detects requests to stop this process. A request is either a signal such as SIGTERM, or the end of standard
 /// input.</summary>
-/// <remarks>The end of standard input counts only if the command <c>cluster</c> started this process.</remarks>
-public sealed class Ending : IDisposable
+/// <remarks>The end of standard input counts only if a <see cref="LocalCluster"/> started this process.</remarks>
+public sealed class StopSignal : IDisposable
 {
-    private readonly CancellationTokenSource _asked = new();
+    private readonly CancellationTokenSource _requested = new();
     private const PosixSignal FileTooLarge = (PosixSignal)25;       // SIGXFSZ
 
     private readonly PosixSignalRegistration _interrupt, _terminate;
     private readonly PosixSignalRegistration? _fileTooLarge;
 
-    /// <param name="untilStdinEnds">Whether the command <c>cluster</c> started this process. A terminal sends SIGINT to
-    /// all processes, so this process ignores it, and waits until <c>cluster</c> stops its processes in order.</param>
-    public Ending(bool untilStdinEnds)
+    /// <param name="untilStdinEnds">Whether to stop at the end of standard input instead of on SIGINT. A terminal sends
+    /// SIGINT to all processes at once, but a local cluster must stop its brokers before its ensemble.</param>
+    public StopSignal(bool untilStdinEnds)
     {
         _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context =>
         {
             context.Cancel = true;
-            if (!untilStdinEnds) _asked.Cancel();
+            if (!untilStdinEnds) _requested.Cancel();
         });
         _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context =>
         {
             context.Cancel = true;
-            _asked.Cancel();
+            _requested.Cancel();
         });
         // Without this handler, a file that reaches the limit of ulimit -f ends the process without a message. With the
         // handler, the write fails with an error.
@@ -35,14 +35,14 @@ public sealed class Ending : IDisposable
     }
 
     /// <summary>Cancelled when the process must stop.</summary>
-    public CancellationToken Token => _asked.Token;
+    public CancellationToken Token => _requested.Token;
 
     /// <summary>Waits until the process must stop, or until the given task has ended.</summary>
     public async Task Wait(Task work)
     {
-        var asked = new TaskCompletionSource();
-        await using var registration = _asked.Token.Register(asked.SetResult);
-        await Task.WhenAny([asked.Task, work]);
+        var requested = new TaskCompletionSource();
+        await using var registration = _requested.Token.Register(requested.SetResult);
+        await Task.WhenAny([requested.Task, work]);
         if (work.IsCompleted) await work;
     }
 
@@ -59,6 +59,6 @@ public sealed class Ending : IDisposable
         using var input = Console.OpenStandardInput();
         Span<byte> buffer = stackalloc byte[64];
         while (input.Read(buffer) > 0) { }
-        _asked.Cancel();
+        _requested.Cancel();
     }
 }

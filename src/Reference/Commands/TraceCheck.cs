@@ -12,20 +12,20 @@ public sealed class TraceCheck
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Dictionary<string, long> _events = TracedCores.All.ToDictionary(core => core.Kind, _ => 0L);
-    private readonly Action<string, string> _say;
+    private readonly Action<string, string> _print;
     private long _bytes;
     private int _files, _failures;
 
-    private TraceCheck(Action<string, string> say) => _say = say;
+    private TraceCheck(Action<string, string> print) => _print = print;
 
     /// <summary>Replays one trace, or all traces in the folder of a cluster. Returns true if the replay gives the
     /// recorded results, and violates no invariant.</summary>
     /// <param name="path">A trace file, or a folder that has a subfolder for each process.</param>
-    /// <param name="say">Receives a message and its style.</param>
+    /// <param name="print">Receives a message and its style.</param>
     /// <exception cref="InvalidDataException">A file isn't a trace, or the folder contains no trace.</exception>
-    public static bool Run(string path, Action<string, string> say)
+    public static bool Run(string path, Action<string, string> print)
     {
-        var check = new TraceCheck(say);
+        var check = new TraceCheck(print);
         foreach (var file in Directory.Exists(path) ? TracesIn(path) : [path]) check.ReplayFile(file);
         if (check._files == 0) throw new InvalidDataException("the folder contains no trace");
         check.Summarize(path);
@@ -47,11 +47,11 @@ public sealed class TraceCheck
         _bytes += trace.Length;
         foreach (var core in report.Cores) _events[core.Kind] += core.Steps;
         if (report.TornBytes > 0)
-            _say($"{file}: skipped the last {report.TornBytes} bytes, which are an unfinished write", "grey");
+            _print($"{file}: skipped the last {report.TornBytes} bytes, which are an unfinished write", "grey");
         if (report.Conforms) return;
 
         _failures++;
-        _say($"{file}: {report.Difference}", "red");
+        _print($"{file}: {report.Difference}", "red");
     }
 
     private void Summarize(string path)
@@ -59,10 +59,10 @@ public sealed class TraceCheck
         var (events, seconds) = (_events.Values.Sum(), _clock.Elapsed.TotalSeconds);
         var kinds = _events.Keys.Where(kind => _events[kind] > 0).Select(kind => $"{kind} {_events[kind]:N0}");
         var traces = _files == 1 ? "1 trace" : $"{_files} traces";
-        _say($"replayed {events:N0} events from {traces} ({_bytes / BytesPerMegabyte:F1} MB) in {seconds:F1} s: "
+        _print($"replayed {events:N0} events from {traces} ({_bytes / BytesPerMegabyte:F1} MB) in {seconds:F1} s: "
             + $"{events / seconds:N0} events a second", "default");
-        if (events > 0) _say($"events by state machine: {string.Join("; ", kinds)}", "grey");
-        if (_failures == 0) _say($"{path}: the replay gave the recorded results, and broke no invariant", "green");
-        else _say($"{path}: the replay FAILED for {_failures} of {traces}", "red");
+        if (events > 0) _print($"events by state machine: {string.Join("; ", kinds)}", "grey");
+        if (_failures == 0) _print($"{path}: the replay gave the recorded results, and broke no invariant", "green");
+        else _print($"{path}: the replay FAILED for {_failures} of {traces}", "red");
     }
 }

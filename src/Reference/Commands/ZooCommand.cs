@@ -50,29 +50,29 @@ public static class ZooCommand
         command.SetAction(parsed =>
         {
             var named = parsed.GetValue(ids) ?? [];
-            if (named.Except(ZooBugs.All.Select(a => a.Id), StringComparer.OrdinalIgnoreCase)
-                .ToList() is { Count: > 0 } unknown)
+            var unknown = named.Except(ZooBugs.All.Select(b => b.Id), StringComparer.OrdinalIgnoreCase).ToList();
+            if (unknown.Count > 0)
             {
                 Console.Error.WriteLine($"unknown: {string.Join(", ", unknown)}. The zoo has these bugs:");
                 foreach (var bug in ZooBugs.All) Console.Error.WriteLine($"  {bug.Id,-4} {bug.Name}");
                 return 2;
             }
-            var chosen = ZooBugs.All.Where(a => named.Length == 0
-                || named.Contains(a.Id, StringComparer.OrdinalIgnoreCase)).ToImmutableArray();
-            if (parsed.GetValue(byHarm)) chosen = [.. chosen.Select(bug => bug.ByHarm())];
+            var chosen = ZooBugs.All
+                .Where(b => named.Length == 0 || named.Contains(b.Id, StringComparer.OrdinalIgnoreCase))
+                .ToImmutableArray();
+            if (parsed.GetValue(byHarm)) chosen = [.. chosen.Select(bug => bug.DetectedByHarm())];
             var report = new ZooReport(parsed.GetValue(tell), parsed.GetValue(folder));
             foreach (var bug in chosen)
             {
-                var hunts = bug.Engine == ZooBug.BySimulation ? Math.Max(1, parsed.GetValue(seeds)) : 1;
-                for (var hunt = 0; hunt < hunts; hunt++) report.Hunt(bug, parsed.GetValue(seed) + (ulong)hunt);
+                var searches = bug.Engine == ZooBug.BySimulation ? Math.Max(1, parsed.GetValue(seeds)) : 1;
+                for (var i = 0; i < searches; i++) report.SearchFor(bug, parsed.GetValue(seed) + (ulong)i);
             }
-            foreach (var control in named.Length == 0 ? ZooBugs.Controls : []) report.Spare(control);
-            foreach (var world in chosen.DistinctBy(a => (a.Engine, a.World))) report.Sing(world);
-            if (parsed.GetValue(nightly))
-                report.Watch([.. chosen.DistinctBy(a => (a.Engine, a.World))]);
+            foreach (var control in named.Length == 0 ? ZooBugs.HarmlessChanges : []) report.CheckControl(control);
+            foreach (var world in chosen.DistinctBy(b => (b.Engine, b.World))) report.CheckCanary(world);
+            if (parsed.GetValue(nightly)) report.CheckWithoutBug([.. chosen.DistinctBy(b => (b.Engine, b.World))]);
             report.Print();
             if (parsed.GetValue(json) is { } file) File.WriteAllText(file, report.ToJson());
-            return report.IsGood ? 0 : 1;
+            return report.HasPassed ? 0 : 1;
         });
         return command;
     }

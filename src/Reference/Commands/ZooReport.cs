@@ -9,85 +9,86 @@ using Spectre.Console;
 namespace Reference.Commands;
 
 /// <summary>Tests whether the simulations find historical bugs in the protocols, and prints the results.</summary>
-/// <param name="tells">Whether to print each run that breaks an invariant.</param>
-/// <param name="folder">The folder for these runs, or null to save none.</param>
-public sealed class ZooReport(bool tells, string? folder)
+/// <param name="printsRuns">Whether to print each run that breaks an invariant.</param>
+/// <param name="folder">The folder for the runs that break an invariant, or null to save none.</param>
+public sealed class ZooReport(bool printsRuns, string? folder)
 {
-    private sealed record Hunted(ZooBug ZooBug, ulong Seed, HuntResult Result, Finding? Shrunk, string? File)
+    private sealed record BugSearch(ZooBug ZooBug, ulong Seed, BugSearchResult Result, Finding? Shrunk, string? File)
     {
-        public bool IsKilled => Shrunk is not null;
+        public bool IsFound => Shrunk is not null;
     }
 
-    private readonly List<Hunted> _hunted = [];
-    private readonly List<(ZooBug Control, HuntResult Result)> _spared = [];
-    private readonly List<(ZooBug ZooBug, bool Died)> _canaries = [];
-    private readonly List<(ZooBug ZooBug, HuntResult Result)> _watched = [];
+    private readonly List<BugSearch> _searches = [];
+    private readonly List<(ZooBug Control, BugSearchResult Result)> _controls = [];
+    private readonly List<(ZooBug ZooBug, bool IsDetected)> _canaries = [];
+    private readonly List<(ZooBug ZooBug, BugSearchResult Result)> _withoutBug = [];
 
     /// <summary>Whether the checks found every injected bug, refuted every deliberately false invariant, and reported
     /// no error in correct code.</summary>
-    public bool IsGood => _hunted.All(h => h.IsKilled) && _spared.All(s => s.Result.Found is null)
-        && _canaries.All(c => c.Died) && _watched.All(w => w.Result.Found is null);
+    public bool HasPassed => _searches.All(s => s.IsFound) && _controls.All(c => c.Result.Found is null)
+        && _canaries.All(c => c.IsDetected) && _withoutBug.All(w => w.Result.Found is null);
 
     /// <summary>Looks for a run in which a bug breaks an invariant. Shortens the run and saves it.</summary>
-    public void Hunt(ZooBug bug, ulong seed)
+    public void SearchFor(ZooBug bug, ulong seed)
     {
-        var result = bug.Hunt(seed, Effort.Usual);
+        var result = bug.Search(seed, Effort.Default);
         var shrunk = result.Found is { } found ? bug.Stage.Shrink(found) : null;
         var file = shrunk is null || folder is null ? null : Path.Combine(folder, $"{bug.Id}.json");
         if (file is not null) Counterexample.Of(bug.Stage, shrunk!, bug.Engine).Save(file);
-        _hunted.Add(new(bug, seed, result, shrunk, file));
-        var all = result.IsWhole ? " (all of them)" : "";
+        _searches.Add(new(bug, seed, result, shrunk, file));
+        var all = result.IsExhaustive ? " (all of them)" : "";
         var line = shrunk is null
-            ? $"{bug.Id,-4} {bug.Name,-26} NOT FOUND in {Work(bug, result)}{all}, after {result.Seconds:F1} s"
+            ? $"{bug.Id,-4} {bug.Name,-26} NOT FOUND in {DescribeWork(bug, result)}{all}, after {result.Seconds:F1} s"
             : string.Create(CultureInfo.InvariantCulture,
                 $"{bug.Id,-4} {bug.Name,-26} breaks {shrunk.Broken.Invariant}: found in {result.Seconds:F2} s, after "
-                + $"{Work(bug, result)} of {bug.World}. The run has {shrunk.Moves.Length} events");
-        if (!IsWatched || tells) Console.Out.WriteLine(line);
+                + $"{DescribeWork(bug, result)} of {bug.World}. The run has {shrunk.Moves.Length} events");
+        if (!IsTerminal || printsRuns) Console.Out.WriteLine(line);
         else Console.Error.Write($"\r{line,-110}");
-        if (shrunk is not null && tells) Story.Tell(bug.Stage, shrunk, Console.Out);
+        if (shrunk is not null && printsRuns) Story.Print(bug.Stage, shrunk, Console.Out);
     }
 
     /// <summary>Checks that the bug search raises no false alarms. The search runs on a protocol with a harmless
     /// change, and must find no invariant violation.</summary>
-    public void Spare(ZooBug control)
+    public void CheckControl(ZooBug control)
     {
-        var result = control.Hunt(1, new(1_000, 400_000));
-        _spared.Add((control, result));
-        if (IsWatched) return;
+        var result = control.Search(1, new(1_000, 400_000));
+        _controls.Add((control, result));
+        if (IsTerminal) return;
         Console.Out.WriteLine(result.Found is null
-            ? $"{control.Id} {control.Name} is harmless: {Work(control, result)} broke no invariant"
-            : $"{control.Id} {control.Name} is harmless, but breaks {result.Found.Broken.Invariant}: the check is too "
-                + $"strict");
+            ? $"{control.Id} {control.Name} is harmless: {DescribeWork(control, result)} broke no invariant"
+            : $"{control.Id} {control.Name} is harmless, but breaks {result.Found.Broken.Invariant}: "
+                + $"the check is too strict");
     }
 
     /// <summary>Tests the bug search itself. This method adds a deliberately false invariant to the given bug's
     /// simulation, and checks that the search reports a violation.</summary>
-    public void Sing(ZooBug bug)
+    public void CheckCanary(ZooBug bug)
     {
-        var died = bug.Canary().Found?.Broken == Canaries.Dead;
-        _canaries.Add((bug, died));
-        if (!died)
+        var isDetected = bug.RunCanary().Found?.Broken == Canaries.Violation;
+        _canaries.Add((bug, isDetected));
+        if (!isDetected)
             Console.Out.WriteLine($"the {bug.Engine} doesn't notice a false invariant in {bug.World}, so its other "
                 + $"results there mean nothing");
     }
 
     /// <summary>Checks that no invariant is violated when the given bugs are switched off in their simulations. Each
     /// check may try ten times as many runs or states as a normal bug search.</summary>
-    public void Watch(IReadOnlyCollection<ZooBug> bugs)
+    public void CheckWithoutBug(IReadOnlyCollection<ZooBug> bugs)
     {
-        foreach (var bug in bugs.Where(a => a.Engine == ZooBug.ByExplorer)) Watch(bug);
-        Parallel.ForEach(bugs.Where(a => a.Engine == ZooBug.BySimulation),
-            new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, Watch);
+        foreach (var bug in bugs.Where(b => b.Engine == ZooBug.ByExplorer)) CheckWithoutBug(bug);
+        Parallel.ForEach(bugs.Where(b => b.Engine == ZooBug.BySimulation),
+            new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, CheckWithoutBug);
     }
 
-    private void Watch(ZooBug bug)
+    private void CheckWithoutBug(ZooBug bug)
     {
-        var result = bug.HuntAny(2, Effort.Usual.Times(10));
-        lock (_watched)
+        var result = bug.CheckCorrectCode(2, Effort.Default.Times(10));
+        lock (_withoutBug)
         {
-            _watched.Add((bug, result));
-            var verdict = result.Found is { } found ? $"BROKEN: {found.Broken}"
-                : $"no broken invariant in {Work(bug, result)}{(result.IsWhole ? " (all of them)" : "")}";
+            _withoutBug.Add((bug, result));
+            var verdict = result.Found is { } found
+                ? $"BROKEN: {found.Broken}"
+                : $"no broken invariant in {DescribeWork(bug, result)}{(result.IsExhaustive ? " (all of them)" : "")}";
             Console.Out.WriteLine($"{bug.World}, {bug.Engine}, correct rules: {verdict}, after {result.Seconds:F0} s");
         }
     }
@@ -96,73 +97,77 @@ public sealed class ZooReport(bool tells, string? folder)
     /// first.</summary>
     public void Print()
     {
-        if (IsWatched)
+        if (IsTerminal)
         {
             Console.Error.Write($"\r{"",-110}\r");
             var table = new Table().Border(TableBorder.Simple)
                 .AddColumns("", "bug", "broken invariant", "engine", "world");
             table.AddColumn(new TableColumn("seconds").RightAligned())
                 .AddColumn(new TableColumn("events").RightAligned());
-            foreach (var h in _hunted)
-                table.AddRow(h.ZooBug.Id, h.ZooBug.Name, h.Shrunk is { } shrunk ? $"[green]{shrunk.Broken.Invariant}[/]"
-                    : "[red]NOT FOUND[/]", h.ZooBug.Engine, h.ZooBug.World.EscapeMarkup(),
-                    h.Result.Seconds.ToString("F2", CultureInfo.InvariantCulture),
-                        h.Shrunk?.Moves.Length.ToString(CultureInfo.InvariantCulture) ?? "");
-            foreach (var (control, result) in _spared)
-                table.AddRow("", control.Name, result.Found is null ? "none, as it should be"
-                    : $"[red]{result.Found.Broken.Invariant}[/]", control.Engine, control.World.EscapeMarkup(), "", "");
+            foreach (var s in _searches)
+                table.AddRow(s.ZooBug.Id, s.ZooBug.Name,
+                    s.Shrunk is { } shrunk ? $"[green]{shrunk.Broken.Invariant}[/]" : "[red]NOT FOUND[/]",
+                    s.ZooBug.Engine, s.ZooBug.World.EscapeMarkup(),
+                    s.Result.Seconds.ToString("F2", CultureInfo.InvariantCulture),
+                    s.Shrunk?.Moves.Length.ToString(CultureInfo.InvariantCulture) ?? "");
+            foreach (var (control, result) in _controls)
+                table.AddRow("", control.Name,
+                    result.Found is null ? "none, as it should be" : $"[red]{result.Found.Broken.Invariant}[/]",
+                    control.Engine, control.World.EscapeMarkup(), "", "");
             AnsiConsole.Write(table);
         }
-        var killed = _hunted.Where(h => h.IsKilled).ToList();
+        var found = _searches.Where(s => s.IsFound).ToList();
         Console.Out.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"found {killed.Count} of {_hunted.Count} bugs, in {Median(_hunted.Select(h => h.Result.Seconds)):F2} s "
-                + $"(median), at most {_hunted.Select(h => h.Result.Seconds).DefaultIfEmpty().Max():F2} s; events in a "
-                + $"run: {Median(killed.Select(h => (double)h.Shrunk!.Moves.Length)):F0} (median); harmless changes "
-                + $"without a finding: {_spared.Count(s => s.Result.Found is null)} of {_spared.Count}; false "
-                + $"invariants found: {_canaries.Count(c => c.Died)} of {_canaries.Count}"));
+            $"found {found.Count} of {_searches.Count} bugs, "
+            + $"in {Median(_searches.Select(s => s.Result.Seconds)):F2} s (median), "
+            + $"at most {_searches.Select(s => s.Result.Seconds).DefaultIfEmpty().Max():F2} s; "
+            + $"events in a run: {Median(found.Select(s => (double)s.Shrunk!.Moves.Length)):F0} (median); "
+            + $"harmless changes without a finding: "
+            + $"{_controls.Count(c => c.Result.Found is null)} of {_controls.Count}; "
+            + $"false invariants found: {_canaries.Count(c => c.IsDetected)} of {_canaries.Count}"));
     }
 
     /// <summary>Returns the results as JSON.</summary>
     public string ToJson() => new JsonObject
     {
-        ["bugs"] = _hunted.ToJson(h => new JsonObject
+        ["bugs"] = _searches.ToJson(s => new JsonObject
         {
-            ["id"] = h.ZooBug.Id,
-            ["name"] = h.ZooBug.Name,
-            ["killed"] = h.IsKilled,
-            ["engine"] = h.ZooBug.Engine,
-            ["world"] = h.ZooBug.World,
-            ["seed"] = h.Seed,
-            ["invariant"] = h.Shrunk?.Broken.Invariant,
-            ["seconds"] = h.Result.Seconds,
-            ["events"] = h.Shrunk?.Moves.Length,
-            ["file"] = h.File,
+            ["id"] = s.ZooBug.Id,
+            ["name"] = s.ZooBug.Name,
+            ["killed"] = s.IsFound,
+            ["engine"] = s.ZooBug.Engine,
+            ["world"] = s.ZooBug.World,
+            ["seed"] = s.Seed,
+            ["invariant"] = s.Shrunk?.Broken.Invariant,
+            ["seconds"] = s.Result.Seconds,
+            ["events"] = s.Shrunk?.Moves.Length,
+            ["file"] = s.File,
         }),
-        ["controls"] = _spared.ToJson(s => new JsonObject
+        ["controls"] = _controls.ToJson(c => new JsonObject
         {
-            ["id"] = s.Control.Id,
-            ["survived"] = s.Result.Found is null,
+            ["id"] = c.Control.Id,
+            ["survived"] = c.Result.Found is null,
         }),
         ["canary"] = _canaries.ToJson(c => new JsonObject
         {
             ["world"] = c.ZooBug.World,
             ["engine"] = c.ZooBug.Engine,
-            ["died"] = c.Died,
+            ["died"] = c.IsDetected,
         }),
-        ["clean"] = _watched.ToJson(w => new JsonObject
+        ["clean"] = _withoutBug.ToJson(w => new JsonObject
         {
             ["world"] = w.ZooBug.World,
             ["engine"] = w.ZooBug.Engine,
             ["work"] = w.Result.Work,
-            ["fixpoint"] = w.Result.IsWhole,
+            ["fixpoint"] = w.Result.IsExhaustive,
             ["seconds"] = w.Result.Seconds,
             ["violation"] = w.Result.Found?.Broken.ToString(),
         }),
     }.ToJsonString();
 
-    private static bool IsWatched => !Console.IsOutputRedirected && !Console.IsErrorRedirected;
+    private static bool IsTerminal => !Console.IsOutputRedirected && !Console.IsErrorRedirected;
 
-    private static string Work(ZooBug bug, HuntResult result) =>
+    private static string DescribeWork(ZooBug bug, BugSearchResult result) =>
         string.Create(CultureInfo.InvariantCulture, $"{result.Work:N0} ")
             + (bug.Engine == ZooBug.BySimulation ? "runs" : "states");
 

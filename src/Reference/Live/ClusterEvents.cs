@@ -12,10 +12,10 @@ internal sealed class ClusterEvents(ClusterMoment before, ClusterMoment now)
             .Select(process => Event($"{process.Name} {process.Status}", !process.Responds)),
         .. OfLeaders(),
         .. OfPartitions(),
-        .. now.Groups.Select(InWords).Except(before.Groups.Select(InWords)).Select(text => Event(text)),
+        .. now.Groups.Select(Describe).Except(before.Groups.Select(Describe)).Select(text => Event(text)),
     ];
 
-    private static string InWords(GroupView group) => $"group {group.Name} has {Words.Count(group.Members, "member")}";
+    private static string Describe(GroupView group) => $"group {group.Name} has {Words.Count(group.Members, "member")}";
 
     private ClusterEvent Event(string text, bool isFailure = false) =>
         new(now.AtMs, $"{Words.Capital(text)}.", isFailure);
@@ -24,7 +24,8 @@ internal sealed class ClusterEvents(ClusterMoment before, ClusterMoment now)
     {
         var (old, leader) = (before.Ensemble.Leader, now.Ensemble.Leader);
         if (leader?.Epoch != old?.Epoch)
-            yield return Event(leader is null ? "the ensemble has no leader"
+            yield return Event(leader is null
+                ? "the ensemble has no leader"
                 : $"server {leader.Id} leads the ensemble in epoch {leader.Epoch}");
         if (now.Controller is { } controller && controller != before.Controller)
             yield return Event($"broker {controller.Broker} is the controller");

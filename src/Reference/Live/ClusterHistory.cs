@@ -6,11 +6,11 @@ namespace Reference.Live;
 /// incident.</summary>
 internal sealed class ClusterHistory
 {
-    private const int KeptMs = 5 * 60_000, MeasurementMs = 1000;
+    private const int RetentionMs = 5 * 60_000, MeasurementMs = 1000;
 
     /// <summary>To save memory, the stored snapshots of the cluster may describe at most this many partitions and
     /// sessions in total. The larger the cluster, the fewer snapshots are kept.</summary>
-    private const int MostPartitionsAndSessions = 50_000;
+    private const int MaxPartitionsAndSessions = 50_000;
 
     private readonly List<Entry> _entries = [];
     private ClusterReading? _measured;
@@ -25,14 +25,14 @@ internal sealed class ClusterHistory
         if (load is not null || _measured is null) _measured = reading;
         ClusterEvent[] events = _entries is [.., var last] ? [.. new ClusterEvents(last.Moment, moment).All] : [];
 
-        var most = MostPartitionsAndSessions / (1 + moment.Partitions.Length + moment.Sessions.Length);
-        _entries.RemoveRange(0, Math.Max(0, _entries.Count - most));
-        _entries.RemoveAll(entry => entry.Moment.AtMs < moment.AtMs - KeptMs);
+        var maxEntries = MaxPartitionsAndSessions / (1 + moment.Partitions.Length + moment.Sessions.Length);
+        _entries.RemoveRange(0, Math.Max(0, _entries.Count - maxEntries));
+        _entries.RemoveAll(entry => entry.Moment.AtMs < moment.AtMs - RetentionMs);
         _entries.Add(new(moment, load, events, reading.All.ToDictionary(p => p.View.Name, p => p.Trace)));
     }
 
-    /// <summary>Returns the last cluster state that was recorded at or before the given time. If the result is a past
-    /// state, it is protected from being discarded while the user views it.</summary>
+    /// <summary>Returns the last snapshot from at or before the given time, or the oldest snapshot if all are newer.
+    /// The most recently selected snapshot stays available even after it has left the history.</summary>
     public Entry At(long ms)
     {
         if (ms >= NewestMs) return _entries[^1];
@@ -47,10 +47,11 @@ internal sealed class ClusterHistory
     public LiveReport Report(long atMs, string? partition, long knownMs)
     {
         var moment = At(atMs).Moment;
-        var news = _entries.FindAll(entry => entry.Moment.AtMs > knownMs);
+        var newEntries = _entries.FindAll(entry => entry.Moment.AtMs > knownMs);
         return new(moment with { Partitions = [.. moment.Partitions.OrderBy(p => p.Name != partition).Take(1)] },
             [.. moment.Partitions.Select(p => p.Name)], _entries[0].Moment.AtMs, NewestMs,
-            [.. news.Select(entry => entry.Load).OfType<LoadPoint>()], [.. news.SelectMany(entry => entry.Events)]);
+            [.. newEntries.Select(entry => entry.Load).OfType<LoadPoint>()],
+            [.. newEntries.SelectMany(entry => entry.Events)]);
     }
 
     /// <summary>One snapshot of the cluster. <c>Traces</c> has the length of each process's trace file at the time of

@@ -6,9 +6,9 @@ namespace Reference.Live;
 
 /// <summary>A snapshot of a cluster, made from the states that its ensemble servers and brokers have
 /// reported.</summary>
-internal sealed record ClusterReading(long AtMs, Reading[] Servers, Reading[] Brokers)
+internal sealed record ClusterReading(long AtMs, ProcessReading[] Servers, ProcessReading[] Brokers)
 {
-    public IEnumerable<Reading> All => Servers.Concat(Brokers);
+    public IEnumerable<ProcessReading> All => Servers.Concat(Brokers);
 
     public ClusterMoment ToMoment()
     {
@@ -30,12 +30,13 @@ internal sealed record ClusterReading(long AtMs, Reading[] Servers, Reading[] Br
         double Growth(string counter) => Brokers.Select((broker, i) =>
             Math.Max(0, Value(broker, counter) - Value(earlier.Brokers[i], counter) ?? 0)).Sum();
 
-        static double? Value(Reading broker, string counter) => (double?)broker.State?["traffic"]?[counter];
+        static double? Value(ProcessReading broker, string counter) => (double?)broker.State?["traffic"]?[counter];
     }
 
-    private static IEnumerable<Reading> Responding(Reading[] processes) => processes.Where(p => p.Absence is null);
+    private static IEnumerable<ProcessReading> Responding(ProcessReading[] processes) =>
+        processes.Where(p => p.Absence is null);
 
-    private static LogCopy WithAbsence(Reading process, LogCopy? copy)
+    private static LogCopy WithAbsence(ProcessReading process, LogCopy? copy)
     {
         copy ??= LogCopy.Unknown(process.Id);
         return copy with { Role = process.Absence ?? copy.Role };
@@ -47,7 +48,7 @@ internal sealed record ClusterReading(long AtMs, Reading[] Servers, Reading[] Br
         from replica in broker.State.Items("replicas")
         orderby $"{replica["topic"]}".StartsWith('_'), $"{replica["topic"]}", (int)replica["partition"]!
         group StatePage.Replica(broker.Id, replica) by StatePage.PartitionName(replica) into copies
-        let term = copies.Select(copy => copy.Term).Aggregate(PartitionTerm.Newer)
+        let term = copies.Select(copy => copy.Term).Aggregate(PartitionStatus.Newer)
         let holders = Brokers.Where(b => term?.Replicas.Contains(b.Id) == true)
         select new ReplicatedLog(copies.Key,
             [.. holders.Select(b => WithAbsence(b, copies.FirstOrDefault(copy => copy.Id == b.Id)))]) into log

@@ -14,7 +14,7 @@ namespace Reference.Live;
 /// <param name="mayKill">Whether a user who knows the secret token may kill a process.</param>
 public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<ILocalServer> brokers, bool mayKill)
 {
-    private const int ShortestPauseMs = 100;
+    private const int MinPollIntervalMs = 100;
 
     private readonly WatchedProcess[] _servers = [.. ensemble.Select(server => new WatchedProcess("server", server))];
     private readonly WatchedProcess[] _brokers = [.. brokers.Select(broker => new WatchedProcess("broker", broker))];
@@ -65,7 +65,7 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
         if (!IsToken($"{context.Request.Query["token"]}"))
             return Send(context, 403, "killing needs the token in the address that the command cluster has printed");
         var process = _servers.Concat(_brokers).FirstOrDefault(p => p.Name == context.Request.Query["process"]);
-        if (process is not { Server.Runs: true }) return Send(context, 404, "this command runs no such process");
+        if (process is not { Server.IsRunning: true }) return Send(context, 404, "this command runs no such process");
         process.Server.Kill();
         return Send(context, 200, $"{process.Name} was killed");
     }
@@ -81,7 +81,7 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
         await _historyGate.WaitAsync();
         try
         {
-            if (NowMs - _history.NewestMs >= ShortestPauseMs)
+            if (NowMs - _history.NewestMs >= MinPollIntervalMs)
             {
                 var all = await Task.WhenAll(_servers.Concat(_brokers).Select(process => process.ReadAsync()));
                 _history.Add(new(NowMs, all[.._servers.Length], all[_servers.Length..]));

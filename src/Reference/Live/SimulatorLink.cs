@@ -29,7 +29,8 @@ internal static class SimulatorLink
         const string Replayed = "The servers' traces were replayed up to the chosen moment.";
         if (untraced.Count == servers)
             return "There were no traces to replay (cluster --trace), so it starts from the servers' last reports.";
-        return untraced is [] ? Replayed
+        return untraced is []
+            ? Replayed
             : $"{Replayed} For {Words.List(untraced)}, the last report replaces a missing trace.";
     }
 }

@@ -17,7 +17,8 @@ internal static class StatePage
     public static LogCopy History(int id, JsonNode broadcast)
     {
         var role = (string?)broadcast["phase"] != nameof(Phase.Broadcast) ? CopyRole.Waits
-            : (int?)broadcast["leader"] == id ? CopyRole.Leads : CopyRole.Follows;
+            : (int?)broadcast["leader"] == id ? CopyRole.Leads
+            : CopyRole.Follows;
         var epoch = (int)broadcast["currentEpoch"]!;
         return new(id, role, epoch, [.. broadcast.Items("epochEnds").Select(Transaction).Where(end => end.Number > 0)],
             Transaction(broadcast["syncedZxid"]!), Transaction(broadcast["committedZxid"]!),
@@ -34,20 +35,22 @@ internal static class StatePage
             _ => CopyRole.Waits,
         };
         var epochs = replica.Items("leaderEpochs").ToList();
-        LogPosition[] ends = [.. epochs.Select(epoch => epoch["startOffset"]).Append(replica["logEndOffset"])
-            .Select(RecordBefore).Where(end => end.Number > 0).Distinct()];
+        var boundaries = epochs.Select(epoch => epoch["startOffset"]).Append(replica["logEndOffset"]);
+        LogPosition[] ends = [.. boundaries.Select(RecordBefore).Where(end => end.Number > 0).Distinct()];
         return new(id, role, (int?)replica["leaderEpoch"] ?? ends.LastOrDefault(LogPosition.None).Epoch, ends,
             RecordBefore(replica["flushedOffset"]), RecordBefore(replica["highWatermark"]), Term: Term(replica));
 
         LogPosition RecordBefore(JsonNode? offset) =>
             epochs.FindLast(epoch => (long)epoch["startOffset"]! < (long)offset!) is { } found
-                ? new((int)found["epoch"]!, (long)offset!) : LogPosition.None;
+                ? new((int)found["epoch"]!, (long)offset!)
+                : LogPosition.None;
     }
 
-    private static PartitionTerm? Term(JsonNode replica)
+    private static PartitionStatus? Term(JsonNode replica)
     {
-        return (int?)replica["leader"] is not { } leader ? null : new((int)replica["stateVersion"]!, leader,
-            Ids("replicas"), Ids("isr"), Ids("eligibleLeaderReplicas"), (int)replica["minInSyncReplicas"]!);
+        if ((int?)replica["leader"] is not { } leader) return null;
+        return new((int)replica["stateVersion"]!, leader, Ids("replicas"), Ids("isr"), Ids("eligibleLeaderReplicas"),
+            (int)replica["minInSyncReplicas"]!);
 
         int[] Ids(string name) => [.. replica.Items(name).Select(id => (int)id)];
     }

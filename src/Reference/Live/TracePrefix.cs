@@ -18,9 +18,11 @@ internal sealed record TracePrefix(string Path, long Length)
             using var file = new FileStream(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             if (log == ReplicatedLog.EnsembleName)
                 return Replay.StateAt(file, Length, TracedCores.Broadcast, $"{id}") is { } server
-                    ? StatePage.History(id, Ensemble.StateJson.Of(server)) : null;
-            return Replay.StateAt(file, Length, TracedCores.OneReplica, log) is { Partition: not null } replica
-                ? StatePage.Replica(id, Broker.Monitoring.StateJson.Of(default, replica)) : null;
+                    ? StatePage.History(id, Ensemble.StateJson.Of(server))
+                    : null;
+            return Replay.StateAt(file, Length, TracedCores.PartitionReplica, log) is { Partition: not null } replica
+                ? StatePage.Replica(id, Broker.Monitoring.StateJson.Of(default, replica))
+                : null;
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {

@@ -17,7 +17,7 @@ public interface ILocalServer
     int Pid { get; }
 
     /// <summary>Whether the server's child process is still running.</summary>
-    bool Runs { get; }
+    bool IsRunning { get; }
 
     /// <summary>The paths of the server's trace files, with the newest file last.</summary>
     IEnumerable<string> Traces { get; }
@@ -30,16 +30,16 @@ public interface ILocalServer
 /// <param name="View">The process's name and status, as the web page shows them.</param>
 /// <param name="Absence"><c>Silent</c> if the process hangs, <c>Down</c> if it has stopped, or null if it
 /// responds.</param>
-/// <param name="State">The last response of the process to <c>GET /state</c>, or null.</param>
+/// <param name="State">The last successful response of the process to <c>GET /state</c>, or null.</param>
 /// <param name="Trace">The part of the trace that the process has written so far, or null.</param>
-internal sealed record Reading(int Id, ProcessView View, CopyRole? Absence, JsonNode? State, TracePrefix? Trace);
+internal sealed record ProcessReading(int Id, ProcessView View, CopyRole? Absence, JsonNode? State, TracePrefix? Trace);
 
 /// <summary>Reads the state of a server process from its admin port, sending only one request at a time.</summary>
 internal sealed class WatchedProcess(string kind, ILocalServer server)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(100), Silence = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(100), SilentAfter = TimeSpan.FromSeconds(1);
 
-    private readonly Stopwatch _asked = new();
+    private readonly Stopwatch _sinceRequest = new();
     private Task<JsonNode?>? _request;
     private JsonNode? _state;
     private CopyRole? _absence;
@@ -51,29 +51,29 @@ internal sealed class WatchedProcess(string kind, ILocalServer server)
 
     /// <summary>Asks the process for its state. If the response is late, this method returns the previous state, so a
     /// paused process can't freeze the web page.</summary>
-    public async Task<Reading> ReadAsync()
+    public async Task<ProcessReading> ReadAsync()
     {
-        var patience = _asked.IsRunning ? Patience : Silence;
+        var wait = _sinceRequest.IsRunning ? MaxWait : SilentAfter;
         if (_request is { IsCompleted: true }) Accept(await _request);
         if (_request is null)
         {
-            _asked.Restart();
-            _hadEnded = !server.Runs;
+            _sinceRequest.Restart();
+            _hadEnded = !server.IsRunning;
             _request = RequestAsync();
-            await Task.WhenAny(_request, Task.Delay(patience));
+            await Task.WhenAny(_request, Task.Delay(wait));
         }
         if (_request.IsCompleted) Accept(await _request);
-        else if (_asked.Elapsed > Silence) _absence = CopyRole.Silent;
+        else if (_sinceRequest.Elapsed > SilentAfter) _absence = CopyRole.Silent;
 
         var status = _absence switch { null => "is running", CopyRole.Silent => "doesn't respond", _ => "is down" };
-        return new(server.Id, new(Name, status, _absence is null, server.Runs ? server.Pid : 0), _absence, _state,
+        return new(server.Id, new(Name, status, _absence is null, server.IsRunning ? server.Pid : 0), _absence, _state,
             _wasRestartedByHand ? null : TracePrefix.Of(server.Traces.LastOrDefault()));
     }
 
     private void Accept(JsonNode? state)
     {
         // The admin port of a hanging server reports an error after some seconds.
-        var failure = server.Runs && _absence == CopyRole.Silent ? CopyRole.Silent : CopyRole.Down;
+        var failure = server.IsRunning && _absence == CopyRole.Silent ? CopyRole.Silent : CopyRole.Down;
         (_request, _state, _absence) = (null, state ?? _state, state is null ? failure : null);
         _wasRestartedByHand |= state is not null && _hadEnded;
     }

@@ -25,6 +25,6 @@ public static class ByteSize
         return double.TryParse(text[..digits], CultureInfo.InvariantCulture, out var number) ? number * unit : null;
     }
 
-    public static string PerSecond(double bytes) => bytes < 1e6 ? $"{bytes / 1e3:0.###} kB/s"
-        : $"{bytes / 1e6:#,0.#} MB/s";
+    public static string PerSecond(double bytes) =>
+        bytes < 1e6 ? $"{bytes / 1e3:0.###} kB/s" : $"{bytes / 1e6:#,0.#} MB/s";
 }

@@ -31,7 +31,7 @@ public static class CostChart
         {
             var (top, length) = (12 + i * RowHeight, 1 + (int)(LongestBar * cost.Value(row) / rows.Max(cost.Value)));
             return $"""
-                <text x="112" y="{top + 14}" text-anchor="end">{PartitionPlan.Count(row.Partitions)}</text>
+                <text x="112" y="{top + 14}" text-anchor="end">{PartitionPlan.CountText(row.Partitions)}</text>
                 <rect x="120" y="{top}" width="{length}" height="18" fill="#2f6fb2"/>
                 <text x="{126 + length}" y="{top + 14}">{cost.Text(row)}</text>
                 """;

@@ -17,20 +17,20 @@ public sealed class TrialTopic : IAsyncDisposable
 {
     private const int LatencySamples = 200;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     // A waiting fetch delays later responses on its connection, so the consumer has its own connections.
     private readonly ClusterClient _writing, _reading;
     private readonly PlannedLoad _load;
-    private readonly CancellationToken _ending;
+    private readonly CancellationToken _stop;
     private readonly byte[][] _records;
     private readonly long[] _ends;
     private readonly string _name = $"plan-{Guid.NewGuid():N}";
     private ErrorCode _failure;
 
-    private TrialTopic(Func<ClusterClient> connect, PlannedLoad load, int partitions, CancellationToken ending)
+    private TrialTopic(Func<ClusterClient> connect, PlannedLoad load, int partitions, CancellationToken stop)
     {
-        (_writing, _reading, _load, _ending) = (connect(), connect(), load, ending);
+        (_writing, _reading, _load, _stop) = (connect(), connect(), load, stop);
         (_records, _ends) = (SampleRecords.Of(load.RecordBytes), new long[partitions]);
     }
 
@@ -38,9 +38,9 @@ public sealed class TrialTopic : IAsyncDisposable
 
     /// <summary>Creates a topic, and waits until all its partitions accept records.</summary>
     public static async Task<TrialTopic> CreateAsync(Func<ClusterClient> connect, PlannedLoad load, int partitions,
-        CancellationToken ending)
+        CancellationToken stop)
     {
-        var topic = new TrialTopic(connect, load, partitions, ending);
+        var topic = new TrialTopic(connect, load, partitions, stop);
         try
         {
             await topic.CreateAsync();
@@ -56,7 +56,7 @@ public sealed class TrialTopic : IAsyncDisposable
 
     /// <summary>Returns the id of a broker that leads a partition of this topic. If possible, this broker isn't the
     /// controller.</summary>
-    public int AnOrdinaryLeader() =>
+    public int ChooseLeader() =>
         _writing.Topic(_name)!.Partitions.Select(p => p.LeaderId).MinBy(leader => leader == _writing.Controller);
 
     /// <summary>Writes records as fast as possible for the given time, and then reads them as fast as
@@ -65,17 +65,17 @@ public sealed class TrialTopic : IAsyncDisposable
     {
         var (consumer, first) = (NewConsumer(), _ends.Sum());
         using var producer = NewProducer(new() { Acks = _load.Acks, LingerMs = 5, BatchBytes = _load.BatchBytes });
-        Action<Delivery> check = Check;
+        Action<Delivery> onDelivery = RememberError;
         var clock = Stopwatch.StartNew();
         for (long n = 0, bytes = 0; clock.Elapsed < time; n++, bytes += _load.RecordBytes)
         {
-            _ending.ThrowIfCancellationRequested();
+            _stop.ThrowIfCancellationRequested();
             var partition = (int)(bytes / _load.BatchBytes % Partitions);
-            await producer.PostAsync(_name, null, _records[n % _records.Length], check, partition).AsTask()
-                .WaitAsync(_ending);
+            await producer.PostAsync(_name, null, _records[n % _records.Length], onDelivery, partition)
+                .AsTask().WaitAsync(_stop);
         }
         await FlushAsync(producer);
-        // With acks=0 or acks=1, the followers may be far behind. Their work counts, too.
+        // With acks=0 or acks=1, the followers may be far behind. The measured time includes their catching up.
         await WriteToEachAsync();
         var (total, writing) = ((double)(_ends.Sum() - first) * _load.RecordBytes, clock.Elapsed);
 
@@ -94,7 +94,7 @@ public sealed class TrialTopic : IAsyncDisposable
         for (var all = Stopwatch.StartNew(); times.Count < LatencySamples && all.Elapsed.TotalSeconds < 3;)
         {
             var start = Stopwatch.GetTimestamp();
-            await producer.PostAsync(_name, null, _records[0], Check, times.Count % Partitions);
+            await producer.PostAsync(_name, null, _records[0], RememberError, times.Count % Partitions);
             await ReadSomeAsync(consumer);
             times.Add(Stopwatch.GetElapsedTime(start));
             await FlushAsync(producer);
@@ -107,7 +107,7 @@ public sealed class TrialTopic : IAsyncDisposable
     public async Task<long> ProducerMemoryAsync()
     {
         using var producer = NewProducer(new() { LingerMs = int.MaxValue, BatchBytes = _load.BatchBytes });
-        await PostToEachAsync(producer, Check);
+        await PostToEachAsync(producer, RememberError);
         var bytes = producer.WaitingBufferBytes;
         await FlushAsync(producer);
         return bytes;
@@ -119,7 +119,7 @@ public sealed class TrialTopic : IAsyncDisposable
         using var producer = NewProducer(new() { BatchBytes = 256, LingerMs = int.MaxValue });
         await PostToEachAsync(producer, delivery =>
         {
-            Check(delivery);
+            RememberError(delivery);
             _ends[delivery.Partition] = delivery.Offset + 1;
         });
         await FlushAsync(producer);
@@ -163,8 +163,8 @@ public sealed class TrialTopic : IAsyncDisposable
             throw new KafkaException(created.Error, $"a temporary topic can't be created ({created.ErrorMessage})");
     }
 
-    private Producer NewProducer(ProducerSettings settings) => new(_writing,
-        settings with { Compression = _load.Codec, DeliveryTimeoutMs = (int)Patience.TotalMilliseconds });
+    private Producer NewProducer(ProducerSettings settings) =>
+        new(_writing, settings with { Compression = _load.Codec, DeliveryTimeoutMs = (int)MaxWait.TotalMilliseconds });
 
     private Consumer NewConsumer()
     {
@@ -182,18 +182,18 @@ public sealed class TrialTopic : IAsyncDisposable
     private async Task ReadSomeAsync(Consumer consumer)
     {
         var clock = Stopwatch.StartNew();
-        while (await consumer.PollAsync().WaitAsync(_ending) is [])
-            if (clock.Elapsed > Patience) throw new IOException($"no record has arrived for {Patience.TotalSeconds} s");
+        while (await consumer.PollAsync().WaitAsync(_stop) is [])
+            if (clock.Elapsed > MaxWait) throw new IOException($"no record has arrived for {MaxWait.TotalSeconds} s");
     }
 
-    private void Check(Delivery delivery)
+    private void RememberError(Delivery delivery)
     {
         if (delivery.Error != ErrorCode.None) _failure = delivery.Error;
     }
 
     private async Task FlushAsync(Producer producer)
     {
-        await producer.FlushAsync().WaitAsync(_ending);
+        await producer.FlushAsync().WaitAsync(_stop);
         if (_failure != ErrorCode.None) throw new KafkaException(_failure, "the cluster has refused a record");
     }
 }

@@ -11,8 +11,7 @@ public sealed partial record CallDue(CallId Call) : Alarm
     public override string ToString() => $"{Call} is due";
 }
 
-/// <summary>After a failed request to a broker, the controller waits until this timer fires. Then the controller sends
-/// its next request to this broker.</summary>
+/// <summary>This timer ends the controller's pause after a failed request to a broker.</summary>
 public sealed partial record RetryBroker(BrokerId Broker) : Alarm
 {
     /// <inheritdoc/>

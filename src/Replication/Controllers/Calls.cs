@@ -33,7 +33,7 @@ public readonly partial record struct Spread(int Start, int Shift) : IFingerprin
 /// <param name="Spread">The random numbers for the controller's choice of replicas.</param>
 public sealed partial record NewTopic(
     string Name, int Partitions, int ReplicationFactor,
-        ImmutableSortedDictionary<int, ImmutableArray<BrokerId>> Assignment,
+    ImmutableSortedDictionary<int, ImmutableArray<BrokerId>> Assignment,
     ImmutableSortedDictionary<string, string?> Settings, Spread Spread) : IFingerprinted
 {
     public static readonly ImmutableSortedDictionary<int, ImmutableArray<BrokerId>> NoAssignment =

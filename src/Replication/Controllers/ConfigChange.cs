@@ -28,34 +28,37 @@ public sealed record ConfigOutcome(ErrorCode Error, string? Message, TopicOverri
 /// topic.</summary>
 public static class ConfigChanges
 {
-    private static readonly ImmutableArray<string> Lists =
-        ["cleanup.policy", "log.cleanup.policy", "follower.replication.throttled.replicas",
-            "leader.replication.throttled.replicas"];
+    private static readonly ImmutableArray<string> ListSettings =
+    [
+        "cleanup.policy", "log.cleanup.policy",
+        "follower.replication.throttled.replicas", "leader.replication.throttled.replicas",
+    ];
 
     /// <summary>Replaces all settings of a topic with new settings. If one of the new settings is invalid, the topic
     /// keeps its old settings.</summary>
     [Rule("CTRL-CONFIG-1")]
-    public static ConfigOutcome Replace(IReadOnlyList<ConfigChange> given,
-        Func<string, string?, string?>? refuse = null) => Apply(TopicOverrides.None, given, refuse: refuse);
+    public static ConfigOutcome Replace(
+        IReadOnlyList<ConfigChange> given, Func<string, string?, string?>? validate = null) =>
+        Apply(TopicOverrides.None, given, validate: validate);
 
     /// <summary>Changes some settings of a topic, and keeps all others. If one of the changes is invalid, no setting
     /// changes.</summary>
-    /// <param name="now">The topic's own settings before the change.</param>
+    /// <param name="current">The topic's own settings before the change.</param>
     /// <param name="changes">The changes. Each setting may occur only once.</param>
-    /// <param name="defaultOf">Returns the default of a setting. Values are added to this default if the topic has no
-    /// list of its own.</param>
-    /// <param name="refuse">Returns what is wrong with a setting, or null if it is allowed. Without this function, the
-    /// rules for topics apply.</param>
+    /// <param name="defaultOf">Returns the default of a setting. Append and Subtract start from the default if the
+    /// topic has no value of its own.</param>
+    /// <param name="validate">Returns what is wrong with a setting, or null if it is allowed. Without this function,
+    /// the rules for topics apply.</param>
     [Rule("CTRL-CONFIG-2")]
-    public static ConfigOutcome Apply(TopicOverrides now, IReadOnlyList<ConfigChange> changes,
-        Func<string, string>? defaultOf = null, Func<string, string?, string?>? refuse = null)
+    public static ConfigOutcome Apply(TopicOverrides current, IReadOnlyList<ConfigChange> changes,
+        Func<string, string>? defaultOf = null, Func<string, string?, string?>? validate = null)
     {
         if (changes.GroupBy(change => change.Name).FirstOrDefault(same => same.Count() > 1) is { } twice)
             return Refused($"Error due to duplicate config keys: {twice.Key}.");
-        var values = now.Values;
+        var values = current.Values;
         foreach (var (name, operation, value) in changes)
         {
-            if (refuse is null && !TopicConfigs.Names.Contains(name))
+            if (validate is null && !TopicConfigs.Names.Contains(name))
                 return new(ErrorCode.InvalidConfig, $"Unknown topic config name: {name}.", TopicOverrides.None);
             if (operation == ConfigOperation.Delete)
             {
@@ -63,7 +66,7 @@ public static class ConfigChanges
                 continue;
             }
             if (value is null) return Refused($"Null value not supported for : {name}.");
-            if (operation is ConfigOperation.Append or ConfigOperation.Subtract && !Lists.Contains(name))
+            if (operation is ConfigOperation.Append or ConfigOperation.Subtract && !ListSettings.Contains(name))
                 return Refused($"Config value {(operation == ConfigOperation.Append ? "append" : "subtract")} "
                     + $"is not allowed for config key: {name}.");
             var next = operation switch
@@ -74,7 +77,7 @@ public static class ConfigChanges
                 _ => null,
             };
             if (next is null) return Refused($"Unknown operation {(sbyte)operation} for config key: {name}.");
-            if ((refuse ?? TopicConfigs.Refuse)(name, next) is { } wrong) return Refused(wrong);
+            if ((validate ?? TopicConfigs.Refuse)(name, next) is { } wrong) return Refused(wrong);
             values = values.SetItem(name, next);
         }
         return new(ErrorCode.None, null, new(values));

@@ -15,21 +15,21 @@ public partial class Controller
         foreach (var name in s.Deletions)
         {
             var topic = s.Topics.GetValueOrDefault(name);
-            if (topic is null || !settings.DeleteTopics) step = step.Then(s => DropWish(s, name));
-            else if (topic is { Deleting: false, Assignment: not null } && PartitionsOf(s, name).All(p => p.View.Known))
+            if (topic is null || !settings.DeleteTopics) step = step.Then(s => DropDeletionRequest(s, name));
+            else if (topic is { Deleting: false, Assignment: not null }
+                && PartitionsOf(s, name).All(p => p.View.IsLoaded))
                 step = step.Then(s => Done(StartDeletion(s, name)));
             else if (topic.Deleting && IsDeleted(s, name))
-                step =
-                    step.Then(s => Remove(s, name,
-                        [MetadataKey.Topic(name), MetadataKey.TopicSettings(name), MetadataKey.Deletion(name)]));
+                step = step.Then(s => RemoveZnodes(s, name,
+                    [MetadataKey.Topic(name), MetadataKey.TopicSettings(name), MetadataKey.Deletion(name)]));
         }
         return step;
     }
 
     /// <summary>Discards a request to delete a topic, because the topic doesn't exist or <c>delete.topic.enable</c> is
     /// false.</summary>
-    private Step DropWish(ControllerState s, string name) =>
-        Commit(s with { Deletions = s.Deletions.Remove(name) }, new TakeDown(MetadataKey.Deletions),
+    private Step DropDeletionRequest(ControllerState s, string name) =>
+        Commit(s with { Deletions = s.Deletions.Remove(name) }, new RemoveNotifications(MetadataKey.Deletions),
             [new RemoveEntry(MetadataKey.Deletion(name))]);
 
     /// <summary>Starts the deletion of a topic. The controller commands all replicas to delete their data, and no
@@ -40,37 +40,35 @@ public partial class Controller
         s = s with { Topics = s.Topics.SetItem(name, s.Topics[name] with { Deleting = true }) };
         foreach (var (id, view) in PartitionsOf(s, name))
         {
-            s =
-                TellDeleted(s
-                    with { Partitions = s.Partitions.SetItem(id, view
-                        with { Undeleted = BrokerSet.Of(view.Replicas) }) }, id, view);
-            foreach (var replica in view.Replicas) s = Post(s, replica, outbox => outbox.Stop(Deletion(id, view)));
+            var deleting = view with { Undeleted = BrokerSet.Of(view.Replicas) };
+            s = AnnounceDeletion(s with { Partitions = s.Partitions.SetItem(id, deleting) }, id, view);
+            foreach (var replica in view.Replicas)
+                s = Post(s, replica, outbox => outbox.WithStop(DeleteOrder(id, view)));
         }
         return s;
     }
 
-    private static ControllerState TellDeleted(ControllerState s, PartitionId id, PartitionView view)
+    private static ControllerState AnnounceDeletion(ControllerState s, PartitionId id, PartitionView view)
     {
         var epoch = view.State?.LeaderEpoch ?? LeaderEpoch.None;
-        return TellAll(s,
-            new(id, new(PartitionOrder.DeletedLeader, epoch, BrokerSet.Empty, BrokerSet.Empty, s.Epoch,
-                view.State?.Version ?? 0), view.Replicas, IsNew: false));
+        var deleted = new PartitionState(
+            PartitionOrder.DeletedLeader, epoch, BrokerSet.Empty, BrokerSet.Empty, s.Epoch, view.State?.Version ?? 0);
+        return QueueMetadata(s, new(id, deleted, view.Replicas, IsNew: false));
     }
 
-    private static StopOrder Deletion(PartitionId id, PartitionView view) =>
+    private static StopOrder DeleteOrder(PartitionId id, PartitionView view) =>
         new(id, view.State?.LeaderEpoch ?? LeaderEpoch.None, Delete: true);
 
-    private static ControllerState OnStopped(ControllerState s, Answered m, StopReplica request)
+    private static ControllerState AfterStopReplica(ControllerState s, Answered m, StopReplica request)
     {
         var refused = m.Partitions.Where(p => p.Error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
             .Select(p => p.Partition).ToImmutableSortedSet();
         foreach (var stop in request.Partitions)
         {
-            if (!stop.Delete || refused.Contains(stop.Partition)
-                || !s.Partitions.TryGetValue(stop.Partition, out var view)) continue;
-            s = s
-                with { Partitions = s.Partitions.SetItem(stop.Partition, view
-                    with { Undeleted = view.Undeleted.Remove(m.Broker) }) };
+            if (!stop.Delete || refused.Contains(stop.Partition)) continue;
+            if (!s.Partitions.TryGetValue(stop.Partition, out var view)) continue;
+            var confirmed = view with { Undeleted = view.Undeleted.Remove(m.Broker) };
+            s = s with { Partitions = s.Partitions.SetItem(stop.Partition, confirmed) };
         }
         return s;
     }
@@ -82,17 +80,17 @@ public partial class Controller
     /// seen.</remarks>
     [Rule("CTRL-DELETE-2")]
     protected virtual bool IsDeleted(ControllerState s, string name) =>
-        PartitionsOf(s, name).All(p => p.View.Undeleted.IsEmpty && !p.View.Busy)
-            && !s.Outboxes.Values.Any(o => o.Concerns(name))
-            && !s.Writes.Any(w => w is RemoveTopic m && m.Topic == name);
+        PartitionsOf(s, name).All(p => p.View.Undeleted.IsEmpty && !p.View.IsWriting)
+        && !s.Outboxes.Values.Any(o => o.Concerns(name))
+        && !s.Writes.Any(w => w is RemoveTopic m && m.Topic == name);
 
-    private Step Remove(ControllerState s, string name, ImmutableArray<MetadataKey> entries) =>
+    private Step RemoveZnodes(ControllerState s, string name, ImmutableArray<MetadataKey> entries) =>
         Commit(s, new RemoveTopic(name, entries), entries.Select(e => new RemoveEntry(e)));
 
     /// <summary>The controller couldn't delete a topic's znodes, because one of these znodes doesn't exist. The
     /// controller tries again without the missing znode.</summary>
-    private Step OnRemovalRefused(ControllerState s, RemoveTopic m, int culprit) =>
-        m.Entries.Length == 1 ? OnRemoved(s, m.Topic) : Remove(s, m.Topic, m.Entries.RemoveAt(culprit));
+    private Step OnRemovalRefused(ControllerState s, RemoveTopic m, int failedIndex) =>
+        m.Entries.Length == 1 ? OnRemoved(s, m.Topic) : RemoveZnodes(s, m.Topic, m.Entries.RemoveAt(failedIndex));
 
     private static Step OnRemoved(ControllerState s, string name) =>
         DropTopic(s with { Deletions = s.Deletions.Remove(name) }, name);
@@ -105,14 +103,15 @@ public partial class Controller
         if (!s.Topics.TryGetValue(name, out var topic)) return Done(s);
         foreach (var (id, view) in PartitionsOf(s, name))
         {
-            if (!topic.Deleting) s = TellDeleted(s, id, view);
-            s = s with { Partitions = s.Partitions.Remove(id), Due = s.Due.Remove(id) };
+            if (!topic.Deleting) s = AnnounceDeletion(s, id, view);
+            s = s with { Partitions = s.Partitions.Remove(id), ToCheck = s.ToCheck.Remove(id) };
         }
         return Done(s with { Topics = s.Topics.Remove(name) });
     }
 
     private static ImmutableArray<(PartitionId Id, PartitionView View)> PartitionsOf(ControllerState s, string topic) =>
         [.. Enumerable.Range(0, s.Topics.TryGetValue(topic, out var view) ? view.Assignment?.Partitions.Length ?? 0 : 0)
-            .Select(p => new PartitionId(topic, p)).Where(s.Partitions.ContainsKey)
-                .Select(id => (id, s.Partitions[id]))];
+            .Select(p => new PartitionId(topic, p))
+            .Where(s.Partitions.ContainsKey)
+            .Select(id => (id, s.Partitions[id]))];
 }

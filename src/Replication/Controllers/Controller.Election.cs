@@ -9,10 +9,14 @@ public partial class Controller
 {
     private Step OnConnected(ControllerState s, Connected m)
     {
-        var free = s.Phase == ControllerPhase.Unconnected ? new Step(s, [])
+        var unconnected = s.Phase == ControllerPhase.Unconnected
+            ? new Step(s, [])
             : OnSessionLost(s, "the broker has reconnected to the ensemble");
-        return free.Then(s => LookAtSeat(s
-            with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SessionConnected), Session = m.Session }));
+        return unconnected.Then(s => WatchController(s with
+        {
+            Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SessionConnected),
+            Session = m.Session,
+        }));
     }
 
     /// <summary>The broker has lost its connection to the ensemble, so it immediately stops being the controller.
@@ -22,70 +26,75 @@ public partial class Controller
         new(ControllerState.Initial with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SessionLost) },
             Resignation(s, why));
 
-    /// <summary>Reads the znode <c>/controller_epoch</c>, then <c>/controller</c>, and then <c>/controller_epoch</c>
-    /// again. If the controller epoch hasn't changed, no new controller was elected between these reads.</summary>
-    private Step LookAtSeat(ControllerState s) =>
-        Look(s, MetadataKey.ControllerEpoch, MetadataKey.Controller, MetadataKey.ControllerEpoch);
+    /// <summary>Watches and reads the znode <c>/controller</c>. The controller epoch is read before and after it, to
+    /// detect an election between the reads.</summary>
+    private Step WatchController(ControllerState s) =>
+        ReadWatched(s, MetadataKey.ControllerEpoch, MetadataKey.Controller, MetadataKey.ControllerEpoch);
 
-    private Step OnSeatChanged(ControllerState s) => s.Phase switch
+    private Step OnControllerChanged(ControllerState s) => s.Phase switch
     {
         ControllerPhase.Standby or ControllerPhase.Electing =>
-            LookAtSeat(s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SeatChanged) }),
-        ControllerPhase.Loading or ControllerPhase.Active => LookAtSeat(s),
+            WatchController(s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.ControllerChanged) }),
+        ControllerPhase.Loading or ControllerPhase.Active => WatchController(s),
         _ => Ignore(s, "there is no session"),
     };
 
-    private Step OnSeatRead(ControllerState s, MetadataNode? term, MetadataNode? seat, MetadataNode? after)
+    private Step OnControllerRead(
+        ControllerState s, MetadataNode? epochNode, MetadataNode? controller, MetadataNode? after)
     {
-        var mine = seat is not null && seat.Owner == s.Session;
-        if (s.IsController) return mine ? Done(s) : Depose(s, "this session no longer owns /controller");
-        if (s.Writes.Any(w => w is TakeSeat or ClearSeat)) return Ignore(s, "a write to /controller is in flight");
-        if (term?.Version != after?.Version || term?.Value != after?.Value) return LookAtSeat(s);
-        if (mine && term is not null) return OnElected(s, ((ControllerTerm)term.Value).Epoch, term.Version);
-        if (seat is null) return IsLastTerm(term) ? Done(s, new CannotElect()) : StandForSeat(s, term);
-        var holder = ((ControllerSeat)seat.Value).Broker;
-        var heard = s with { Doubted = BrokerSet.Empty };
-        if (holder == settings.Me || IsSeatOfTheDead(s, holder)) return ClearSeatOf(heard, term);
-        return Done(heard with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SeatTaken) });
+        var mine = controller is not null && controller.Owner == s.Session;
+        if (s.IsController) return mine ? Done(s) : StepDown(s, "this session no longer owns /controller");
+        if (s.Writes.Any(w => w is BecomeController or RemoveController))
+            return Ignore(s, "a write to /controller is in flight");
+        if (epochNode?.Version != after?.Version || epochNode?.Value != after?.Value) return WatchController(s);
+        if (mine && epochNode is not null)
+            return OnElected(s, ((ControllerEpochZnode)epochNode.Value).Epoch, epochNode.Version);
+        if (controller is null)
+            return IsMaxEpoch(epochNode) ? Done(s, new CannotElect()) : TryBecomeController(s, epochNode);
+        var holder = ((ControllerZnode)controller.Value).Broker;
+        var next = s with { Doubted = BrokerSet.Empty };
+        if (holder == settings.Me || IsControllerDead(s, holder)) return EvictController(next, epochNode);
+        return Done(next with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.OtherElected) });
     }
 
     /// <summary>Returns whether the controller epoch is <c>int.MaxValue</c>, which no broker can raise. The epoch gets
     /// this high only if an operator sets it by hand.</summary>
     [Rule("CTRL-SEAT-6")]
-    protected virtual bool IsLastTerm(MetadataNode? term) => term?.Value == ControllerTerm.Last;
+    protected virtual bool IsMaxEpoch(MetadataNode? epochNode) => epochNode?.Value == ControllerEpochZnode.Max;
 
     /// <summary>Tries to make this broker the controller. One transaction creates the znode <c>/controller</c> and
     /// raises the controller epoch. The transaction fails if another broker was faster.</summary>
     [Rule("CTRL-SEAT-1")]
-    protected virtual Step StandForSeat(ControllerState s, MetadataNode? term)
+    protected virtual Step TryBecomeController(ControllerState s, MetadataNode? epochNode)
     {
-        var epoch = term is null ? 1 : ((ControllerTerm)term.Value).Epoch + 1;
-        var version = term is null ? 0 : term.Version + 1;
-        MetadataOperation raise = term is null
-            ? new CreateEntry(MetadataKey.ControllerEpoch, new ControllerTerm(epoch))
-            : new SetEntry(MetadataKey.ControllerEpoch, new ControllerTerm(epoch), term.Version);
-        var standing = s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SeatChanged) };
+        var epoch = epochNode is null ? 1 : ((ControllerEpochZnode)epochNode.Value).Epoch + 1;
+        var version = epochNode is null ? 0 : epochNode.Version + 1;
+        var create = new CreateEntry(MetadataKey.Controller, new ControllerZnode(settings.Me), Ephemeral: true);
+        MetadataOperation raise = epochNode is null
+            ? new CreateEntry(MetadataKey.ControllerEpoch, new ControllerEpochZnode(epoch))
+            : new SetEntry(MetadataKey.ControllerEpoch, new ControllerEpochZnode(epoch), epochNode.Version);
+        var electing = s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.ControllerChanged) };
         return new(
-            standing with { Writes = s.Writes.Add(new TakeSeat(epoch, version)) },
-            [new Write([new CreateEntry(MetadataKey.Controller, new ControllerSeat(settings.Me), Ephemeral: true),
-                raise])]);
+            electing with { Writes = s.Writes.Add(new BecomeController(epoch, version)) },
+            [new Write([create, raise])]);
     }
 
     /// <summary>Returns whether the current controller seems dead because connections to it are refused. In that case,
     /// this broker deletes the znode <c>/controller</c> to start a new election.</summary>
     [Rule("CTRL-SEAT-5")]
-    protected virtual bool IsSeatOfTheDead(ControllerState s, BrokerId holder) => s.Doubted.Contains(holder);
+    protected virtual bool IsControllerDead(ControllerState s, BrokerId holder) => s.Doubted.Contains(holder);
 
     /// <summary>Deletes a stale <c>/controller</c> znode, which belongs to a dead broker or to an earlier session of
     /// this broker. The deletion fails if a new controller has been elected in the meantime.</summary>
     [Rule("CTRL-SEAT-2")]
-    protected virtual Step ClearSeatOf(ControllerState s, MetadataNode? term)
+    protected virtual Step EvictController(ControllerState s, MetadataNode? epochNode)
     {
-        if (term is null) return Done(s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SeatTaken) });
+        if (epochNode is null)
+            return Done(s with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.OtherElected) });
+        var check = new CheckVersion(MetadataKey.ControllerEpoch, epochNode.Version);
         return new(
-            s with { Writes = s.Writes.Add(new ClearSeat()) },
-            [new Write([new CheckVersion(MetadataKey.ControllerEpoch, term.Version),
-                new RemoveEntry(MetadataKey.Controller)])]);
+            s with { Writes = s.Writes.Add(new RemoveController()) },
+            [new Write([check, new RemoveEntry(MetadataKey.Controller)])]);
     }
 
     /// <summary>This broker has become the controller. The controller reads all metadata, and sets watches that report
@@ -93,29 +102,33 @@ public partial class Controller
     [Rule("CTRL-LOAD-1")]
     protected virtual Step OnElected(ControllerState s, int epoch, int version)
     {
-        var standing = ControllerPhases.After(s.Phase, ControllerTrigger.SeatChanged);
-        var elected = s
-            with { Phase = ControllerPhases.After(standing, ControllerTrigger.Elected), Epoch = epoch,
-                EpochVersion = version, Doubted = BrokerSet.Empty };
-        return Look(elected, MetadataKey.Brokers)
-            .Then(s => Look(s, MetadataKey.Topics))
-            .Then(s => Look(s, MetadataKey.Deletions))
-            .Then(s => Look(s, MetadataKey.IsrChanges));
+        var electing = ControllerPhases.After(s.Phase, ControllerTrigger.ControllerChanged);
+        var elected = s with
+        {
+            Phase = ControllerPhases.After(electing, ControllerTrigger.Elected),
+            Epoch = epoch,
+            EpochVersion = version,
+            Doubted = BrokerSet.Empty,
+        };
+        return ReadWatched(elected, MetadataKey.Brokers)
+            .Then(s => ReadWatched(s, MetadataKey.Topics))
+            .Then(s => ReadWatched(s, MetadataKey.Deletions))
+            .Then(s => ReadWatched(s, MetadataKey.IsrChanges));
     }
 
     /// <summary>This broker is no longer the controller. The broker ignores the responses to all reads and writes that
     /// it sent as controller.</summary>
     [Rule("CTRL-SEAT-3")]
-    protected virtual Step Depose(ControllerState s, string why)
+    protected virtual Step StepDown(ControllerState s, string why)
     {
         var resigned = ControllerState.Initial with
         {
             Phase = ControllerPhases.After(s.Phase, ControllerTrigger.Deposed),
             Session = s.Session,
-            Stale = s.Stale + s.Awaited,
-            Writes = s.Writes.Aggregate(Sequence<Purpose>.Empty, (writes, _) => writes.Add(new Bygone())),
+            StaleReads = s.StaleReads + s.PendingReads,
+            Writes = s.Writes.Aggregate(Sequence<PendingWrite>.Empty, (writes, _) => writes.Add(new StaleWrite())),
         };
-        return new Step(resigned, Resignation(s, why)).Then(LookAtSeat);
+        return new Step(resigned, Resignation(s, why)).Then(WatchController);
     }
 
     private static ImmutableArray<Effect> Resignation(ControllerState s, string why)
@@ -125,8 +138,7 @@ public partial class Controller
     }
 
     private static Effect NotController(CallId id, Call call) => call is TopicsCall topics
-        ? new AnswerTopics(id,
-            [.. topics.Order.Select(t => topics.Done.GetValueOrDefault(t)
-                ?? new TopicResult(t, ErrorCode.NotController))])
+        ? new AnswerTopics(id, [.. topics.Topics.Select(t =>
+            topics.Done.GetValueOrDefault(t) ?? new TopicResult(t, ErrorCode.NotController))])
         : new AnswerShutdown(id, ErrorCode.NotController, []);
 }

@@ -10,34 +10,40 @@ public partial class Controller
     /// <summary>Checks each partition that may need a new leader or a new ISR, and writes the new states in batches.
     /// While the state of a partition is being written, the controller makes no other decision about this
     /// partition.</summary>
-    private Step ElectDue(ControllerState s)
+    private Step ElectLeaders(ControllerState s)
     {
-        if (s.Due.IsEmpty) return Done(s);
-        var changes = ImmutableArray.CreateBuilder<Change>();
+        if (s.ToCheck.IsEmpty) return Done(s);
+        var changes = ImmutableArray.CreateBuilder<PartitionChange>();
         var partitions = s.Partitions.ToBuilder();
-        var due = s.Due.ToBuilder();
-        foreach (var id in s.Due)
+        var toCheck = s.ToCheck.ToBuilder();
+        foreach (var id in s.ToCheck)
         {
             var view = s.Partitions[id];
             if (s.Topics[id.Topic].Deleting)
             {
-                due.Remove(id);
+                toCheck.Remove(id);
                 continue;
             }
-            if (view.Busy || !view.Known) continue;
-            due.Remove(id);
+            if (view.IsWriting || !view.IsLoaded) continue;
+            toCheck.Remove(id);
             var decided = Decide(s, id, view);
             if (decided is not null)
-                changes.Add(new(id, decided, view.Refresh, view.WantsPreferred, view.Doubtful, view.Lost));
-            partitions[id] = view
-                with { Busy = decided is not null, Refresh = false, WantsPreferred = false, Doubtful = BrokerSet.Empty,
-                    Lost = BrokerSet.Empty };
+                changes.Add(new(id, decided, view.NeedsNewEpoch, view.WantsPreferred, view.Suspects, view.Lost));
+            partitions[id] = view with
+            {
+                IsWriting = decided is not null,
+                NeedsNewEpoch = false,
+                WantsPreferred = false,
+                Suspects = BrokerSet.Empty,
+                Lost = BrokerSet.Empty,
+            };
         }
 
-        var step =
-            Done(s with { Partitions = partitions.ToImmutable(), Due = due.ToImmutable() },
-                [.. changes.Where(c => IsAbandoned(c.State))
-                    .Select(c => new Abandon(c.Partition, s.Partitions[c.Partition].Replicas))]);
+        var next = s with { Partitions = partitions.ToImmutable(), ToCheck = toCheck.ToImmutable() };
+        var reports = changes
+            .Where(c => HasNoCandidate(c.State))
+            .Select(c => new ReportNoCandidate(c.Partition, s.Partitions[c.Partition].Replicas));
+        var step = Done(next, [.. reports]);
         foreach (var batch in changes.Chunk(settings.PartitionsPerWrite))
         {
             step = step.Then(s => Commit(s, new ChangeLeaders([.. batch]), batch.Select(c => WriteOf(s, c))));
@@ -48,10 +54,10 @@ public partial class Controller
     /// <summary>Returns the operation that writes a new partition state. If the state in ZooKeeper has changed since
     /// the controller read it, the operation fails.</summary>
     [Rule("CTRL-LEAD-6")]
-    protected virtual MetadataOperation WriteOf(ControllerState s, Change change) =>
+    protected virtual MetadataOperation WriteOf(ControllerState s, PartitionChange change) =>
         s.Partitions[change.Partition].State is { } known
-        ? new SetEntry(MetadataKey.Partition(change.Partition), new PartitionEntry(change.State), known.Version)
-        : new CreateEntry(MetadataKey.Partition(change.Partition), new PartitionEntry(change.State));
+            ? new SetEntry(MetadataKey.Partition(change.Partition), new PartitionEntry(change.State), known.Version)
+            : new CreateEntry(MetadataKey.Partition(change.Partition), new PartitionEntry(change.State));
 
     /// <summary>Returns the new state that the controller must write for a partition, or null if the state doesn't have
     /// to change.</summary>
@@ -65,67 +71,74 @@ public partial class Controller
     protected virtual PartitionState? FirstState(ControllerState s, PartitionView view)
     {
         var live = view.Replicas.Where(r => IsLive(s, r)).ToImmutableArray();
-        var staying = live.RemoveAll(s.Leaving.Contains);
+        var staying = live.RemoveAll(s.ShuttingDown.Contains);
         if (!staying.IsEmpty) live = staying;
-        var settled = live.RemoveAll(r => MustLeave(s.Brokers[r]));
+        var settled = live.RemoveAll(r => MayLackRecords(s.Brokers[r]));
         live = settled.IsEmpty ? [.. live.Take(1)] : settled;
         return live.IsEmpty ? null : new(live[0], LeaderEpoch.First, BrokerSet.Of(live), BrokerSet.Empty, s.Epoch, 0);
     }
 
-    private PartitionState? NextState(ControllerState s, PartitionId id, PartitionView view, PartitionState now)
+    private PartitionState? NextState(ControllerState s, PartitionId id, PartitionView view, PartitionState current)
     {
-        var (isr, elr, lastKnown) = WithoutDoubtful(view, now);
-        var leader = KeepsLeader(s, view, now, isr) ? now.Leader : ElectLeader(s, id, view, isr, elr, lastKnown);
-        var nextIsr = IsrUnder(s, leader, isr);
-        var nextElr = ElrUnder(s, id, leader, isr, elr, nextIsr);
-        var same = leader == now.Leader && nextIsr.Equals(now.Isr) && nextElr.Equals(now.Elr);
-        if (same && !view.Refresh && view.Doubtful.IsEmpty) return null;
-        return new(leader, EpochAfter(now), nextIsr, nextElr, s.Epoch, now.Version
-            + 1) { LastKnown = leader == BrokerId.None ? lastKnown : BrokerSet.Empty };
+        var (isr, elr, lastKnown) = WithoutSuspects(view, current);
+        var leader = KeepsLeader(s, view, current, isr)
+            ? current.Leader
+            : ElectLeader(s, id, view, isr, elr, lastKnown);
+        var nextIsr = NextIsr(s, leader, isr);
+        var nextElr = NextElr(s, id, leader, isr, elr, nextIsr);
+        var same = leader == current.Leader && nextIsr.Equals(current.Isr) && nextElr.Equals(current.Elr);
+        if (same && !view.NeedsNewEpoch && view.Suspects.IsEmpty) return null;
+        return new(leader, EpochAfter(current), nextIsr, nextElr, s.Epoch, current.Version + 1)
+        {
+            LastKnown = leader == BrokerId.None ? lastKnown : BrokerSet.Empty,
+        };
     }
 
     /// <summary>Returns whether a partition needs an operator's help, because no leader could be elected even if all
     /// replicas were running.</summary>
-    private static bool IsAbandoned(PartitionState state) =>
+    private static bool HasNoCandidate(PartitionState state) =>
         state.Leader == BrokerId.None && state.Isr.IsEmpty && state.Elr.IsEmpty && state.LastKnown.IsEmpty;
 
-    /// <summary>Removes replicas from the ISR and from the eligible leader replicas (ELR) if these replicas may lack
-    /// acknowledged records.</summary>
+    /// <summary>Removes the replicas that may lack acknowledged records from the ISR and from the eligible leader
+    /// replicas (ELR). A removed replica joins <c>LastKnown</c>, unless its log is damaged.</summary>
     [Rule("CTRL-REBOOT-1"), Rule("CTRL-DISK-1")]
-    protected virtual (BrokerSet Isr, BrokerSet Elr, BrokerSet LastKnown) WithoutDoubtful(PartitionView view,
-        PartitionState now)
+    protected virtual (BrokerSet Isr, BrokerSet Elr, BrokerSet LastKnown) WithoutSuspects(
+        PartitionView view, PartitionState current)
     {
-        var leaving = BrokerSet.Of(now.Isr.Union(now.Elr).Where(view.Doubtful.Contains));
-        return (now.Isr.Except(view.Doubtful), now.Elr.Except(view.Doubtful), now.LastKnown.Union(leaving)
-            .Except(view.Lost));
+        var leaving = BrokerSet.Of(current.Isr.Union(current.Elr).Where(view.Suspects.Contains));
+        return (
+            current.Isr.Except(view.Suspects),
+            current.Elr.Except(view.Suspects),
+            current.LastKnown.Union(leaving).Except(view.Lost));
     }
 
     /// <summary>Returns whether the partition keeps its leader. A live leader in the ISR stays, unless its broker is
     /// about to stop or the preferred replica takes over.</summary>
     [Rule("CTRL-LEAD-3")]
-    protected virtual bool KeepsLeader(ControllerState s, PartitionView view, PartitionState now, BrokerSet isr)
+    protected virtual bool KeepsLeader(ControllerState s, PartitionView view, PartitionState current, BrokerSet isr)
     {
-        var can = IsLive(s, now.Leader) && isr.Contains(now.Leader) && !s.Leaving.Contains(now.Leader);
-        return can && !(view.WantsPreferred && PreferredCanLead(s, view, isr) && now.Leader != view.Replicas[0]);
+        var can = IsLive(s, current.Leader) && isr.Contains(current.Leader) && !s.ShuttingDown.Contains(current.Leader);
+        return can && !(view.WantsPreferred && PreferredCanLead(s, view, isr) && current.Leader != view.Replicas[0]);
     }
 
     private bool PreferredCanLead(ControllerState s, PartitionView view, BrokerSet isr) =>
-        view.Replicas is [var preferred, ..] && isr.Contains(preferred) && IsLive(s, preferred)
-            && !s.Leaving.Contains(preferred);
+        view.Replicas is [var preferred, ..]
+        && isr.Contains(preferred) && IsLive(s, preferred) && !s.ShuttingDown.Contains(preferred);
 
     /// <summary>Chooses a partition's next leader, or returns <see cref="BrokerId.None"/> if no live replica can lead.
     /// ISR members have priority, followed by former ISR members that have all committed records. Replicas that may
     /// have lost records come last.</summary>
-    /// <remarks>In each set, the first replica of the assignment wins, but brokers that are about to stop come last.
-    /// With <c>unclean.leader.election.enable</c>, any live replica may lead. A replica with a damaged log ranks
-    /// last only in the controller's first decision after the damage is reported. A later unclean election can choose
-    /// a replica whose log was emptied.</remarks>
+    /// <remarks>Among equally good replicas, the first in the assignment wins. Within the ISR and within the ELR,
+    /// brokers that are about to stop come last. A replica in <paramref name="lastKnown"/> can lead only if the ISR and
+    /// the ELR are empty. With <c>unclean.leader.election.enable</c>, however, any live replica may lead. A replica
+    /// with a damaged log ranks last only in the controller's first decision after the damage is reported. A later
+    /// unclean election can choose a replica whose log was emptied.</remarks>
     [Rule("CTRL-LEAD-4")]
     protected virtual BrokerId ElectLeader(ControllerState s, PartitionId id, PartitionView view, BrokerSet isr,
         BrokerSet elr, BrokerSet lastKnown)
     {
         var live = view.Replicas.Where(r => IsLive(s, r)).ToImmutableArray();
-        var staying = live.RemoveAll(s.Leaving.Contains);
+        var staying = live.RemoveAll(s.ShuttingDown.Contains);
         var clean = First(staying, isr) ?? First(live, isr) ?? First(staying, elr) ?? First(live, elr)
             ?? (isr.IsEmpty && elr.IsEmpty ? First(live, lastKnown) : null);
         if (clean is { } leader) return leader;
@@ -139,112 +152,118 @@ public partial class Controller
         return null;
     }
 
-    /// <summary>Returns the ISR for the next leader, without brokers that are dead or about to stop. If the partition
-    /// gets no leader, its ISR doesn't change.</summary>
+    /// <summary>Returns a partition's next ISR, without followers that are dead or about to stop. A leader from outside
+    /// the old ISR becomes the only member. If the partition gets no leader, its ISR doesn't change.</summary>
     [Rule("CTRL-LEAD-5")]
-    protected virtual BrokerSet IsrUnder(ControllerState s, BrokerId leader, BrokerSet isr)
+    protected virtual BrokerSet NextIsr(ControllerState s, BrokerId leader, BrokerSet isr)
     {
         if (leader == BrokerId.None) return isr;
         if (!isr.Contains(leader)) return [leader];
-        return BrokerSet.Of(isr.Where(r => r == leader || (IsLive(s, r) && !s.Leaving.Contains(r))));
+        return BrokerSet.Of(isr.Where(r => r == leader || (IsLive(s, r) && !s.ShuttingDown.Contains(r))));
     }
 
-    /// <summary>Returns the replicas that are outside a partition's new ISR, but are still eligible to become leader.
-    /// If the ISR shrinks below <c>min.insync.replicas</c>, the removed replicas stay eligible.</summary>
+    /// <summary>Returns the replicas outside a partition's new ISR that are still eligible to become leader. Removed
+    /// replicas stay eligible while the ISR is smaller than <c>min.insync.replicas</c>. After an unclean election, none
+    /// of them is eligible.</summary>
     [Rule("CTRL-ELR-1")]
-    protected virtual BrokerSet ElrUnder(ControllerState s, PartitionId id, BrokerId leader, BrokerSet isr,
+    protected virtual BrokerSet NextElr(ControllerState s, PartitionId id, BrokerId leader, BrokerSet isr,
         BrokerSet elr, BrokerSet nextIsr)
     {
         if (leader == BrokerId.None) return elr;
         var unclean = !isr.Contains(leader) && !elr.Contains(leader);
-        return unclean || nextIsr.Count >= MinInsyncReplicas(s, id.Topic) ? BrokerSet.Empty
+        return unclean || nextIsr.Count >= MinInsyncReplicas(s, id.Topic)
+            ? BrokerSet.Empty
             : isr.Union(elr).Except(nextIsr);
     }
 
     /// <summary>Returns a partition's next leader epoch. The controller increases the epoch whenever it changes the
     /// partition's state, so that brokers can refuse outdated requests.</summary>
     [Rule("CTRL-LEAD-7")]
-    protected virtual LeaderEpoch EpochAfter(PartitionState now) => now.LeaderEpoch.Next;
+    protected virtual LeaderEpoch EpochAfter(PartitionState current) => current.LeaderEpoch.Next;
 
     private int MinInsyncReplicas(ControllerState s, string topic) =>
         s.Topics[topic].Settings.Values.TryGetValue(TopicConfigs.MinInsyncReplicas, out var text)
-            && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var min)
-            ? min : settings.MinInsyncReplicas;
+        && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var min)
+            ? min
+            : settings.MinInsyncReplicas;
 
     private bool AllowsUnclean(ControllerState s, string topic) =>
-        s.Topics[topic].Settings.Values.TryGetValue(TopicConfigs.UncleanLeaderElection, out var text) ? text == "true"
+        s.Topics[topic].Settings.Values.TryGetValue(TopicConfigs.UncleanLeaderElection, out var text)
+            ? text == "true"
             : settings.UncleanLeaderElection;
 
     private Step OnLeadersChanged(ControllerState s, ChangeLeaders m) =>
         m.Changes.Aggregate(Done(s), (step, change) => step.Then(s =>
-    {
-        if (!s.Partitions.TryGetValue(change.Partition, out var view)) return Done(s);
-        return Done(
-            Announce(s
-                with { Partitions = s.Partitions.SetItem(change.Partition, view
-                    with { State = change.State, Busy = false }) }, change.Partition));
-    }));
+        {
+            if (!s.Partitions.TryGetValue(change.Partition, out var view)) return Done(s);
+            var written = view with { State = change.State, IsWriting = false };
+            var next = s with { Partitions = s.Partitions.SetItem(change.Partition, written) };
+            return Done(Announce(next, change.Partition));
+        }));
 
     /// <summary>The controller tried to write several partition states, but the write failed because one of them had
     /// changed in ZooKeeper. The controller reads the changed state, and then chooses the partitions' leaders
     /// again.</summary>
-    private static Step OnLeadersRefused(ControllerState s, ChangeLeaders m, int culprit)
+    private static Step OnLeadersRefused(ControllerState s, ChangeLeaders m, int failedIndex)
     {
         var partitions = s.Partitions.ToBuilder();
-        var due = s.Due.ToBuilder();
+        var toCheck = s.ToCheck.ToBuilder();
         for (var i = 0; i < m.Changes.Length; i++)
         {
             var change = m.Changes[i];
             if (!partitions.TryGetValue(change.Partition, out var view)) continue;
             partitions[change.Partition] = view with
             {
-                Busy = false,
-                Known = i != culprit,
-                Refresh = view.Refresh || change.Refresh || ReplacesLeader(change, view),
+                IsWriting = false,
+                IsLoaded = i != failedIndex,
+                NeedsNewEpoch = view.NeedsNewEpoch || change.NeedsNewEpoch || ReplacesLeader(change, view),
                 WantsPreferred = view.WantsPreferred || change.WantsPreferred,
-                Doubtful = view.Doubtful.Union(BrokerSet.Of(change.Doubtful.Where(s.Brokers.ContainsKey))),
+                Suspects = view.Suspects.Union(BrokerSet.Of(change.Suspects.Where(s.Brokers.ContainsKey))),
                 Lost = view.Lost.Union(BrokerSet.Of(change.Lost.Where(s.Brokers.ContainsKey))),
             };
-            due.Add(change.Partition);
+            toCheck.Add(change.Partition);
         }
-        var again = s with { Partitions = partitions.ToImmutable(), Due = due.ToImmutable() };
-        return Read(again, m.Changes.Skip(culprit).Take(1).Select(c => MetadataKey.Partition(c.Partition)));
+        var again = s with { Partitions = partitions.ToImmutable(), ToCheck = toCheck.ToImmutable() };
+        return Read(again, m.Changes.Skip(failedIndex).Take(1).Select(c => MetadataKey.Partition(c.Partition)));
     }
 
     /// <summary>Returns whether a change replaces a partition's leader. The old leader may miss commands while such a
     /// change is being written to ZooKeeper. So the controller must start a new leader epoch even if the write
     /// fails.</summary>
     [Rule("CTRL-BROKER-4")]
-    private static bool ReplacesLeader(Change change, PartitionView view) =>
+    private static bool ReplacesLeader(PartitionChange change, PartitionView view) =>
         view.State is { } old && old.Leader != change.State.Leader;
 
     private Step OnStatesRead(ControllerState s, ImmutableArray<MetadataEntry> entries)
     {
         if (!s.IsController) return Ignore(s, "this broker is not the controller");
         return entries.Aggregate(Done(s),
-            (step, entry) => step.Then(s => Done(StateRead(s, entry.Key.PartitionId, entry.Node))));
+            (step, entry) => step.Then(s => Done(AfterStateRead(s, entry.Key.PartitionId, entry.Node))));
     }
 
     /// <summary>Updates the controller's copy of a partition's state with the value read from ZooKeeper. The two can
     /// differ, for example because the partition's leader has changed the ISR.</summary>
-    private ControllerState StateRead(ControllerState s, PartitionId id, MetadataNode? node)
+    private ControllerState AfterStateRead(ControllerState s, PartitionId id, MetadataNode? node)
     {
         if (!s.Partitions.TryGetValue(id, out var view)) return s;
         var state = node is null ? null : ((PartitionEntry)node.Value).State with { Version = node.Version };
         var first = view.State is null && state is not null;
-        var examined = first ? ExamineAll(s, id, view) : view;
-        var read = s
-            with { Partitions = s.Partitions.SetItem(id, examined
-                with { State = state, Known = true, WrittenIn = s.Phase == ControllerPhase.Loading ? node?.Mzxid ?? 0
-                    : 0 }), Due = s.Due.Add(id) };
+        var examined = first ? MarkSuspects(s, id, view) : view;
+        var loaded = examined with
+        {
+            State = state,
+            IsLoaded = true,
+            Mzxid = s.Phase == ControllerPhase.Loading ? node?.Mzxid ?? 0 : 0,
+        };
+        var read = s with { Partitions = s.Partitions.SetItem(id, loaded), ToCheck = s.ToCheck.Add(id) };
         if (s.Phase != ControllerPhase.Active || state is null || s.Topics[id.Topic].Deleting) return read;
-        return first ? Announce(read, id) : TellAll(read, Order(id, read.Partitions[id], isNew: false));
+        return first ? Announce(read, id) : QueueMetadata(read, OrderOf(id, read.Partitions[id], isNew: false));
     }
 
     private Step OnElectPreferred(ControllerState s, ImmutableArray<PartitionId> partitions)
     {
         if (s.Phase != ControllerPhase.Active) return Ignore(s, "this broker is not the active controller");
-        return Done(Want(s, partitions.IsEmpty ? s.Partitions.Keys : partitions));
+        return Done(RequestPreferred(s, partitions.IsEmpty ? s.Partitions.Keys : partitions));
     }
 
     /// <summary>The controller balances leadership among the brokers. Each partition has a preferred leader. A broker
@@ -256,17 +275,21 @@ public partial class Controller
         var wanted = s.Partitions
             .Where(p => p.Value.State is not null && !p.Value.Replicas.IsEmpty)
             .GroupBy(p => p.Value.Replicas[0])
-            .Select(preferred =>
-                (All: preferred.Count(), Away: preferred.Where(p => p.Value.State!.Leader != preferred.Key)
-                    .Select(p => p.Key).ToImmutableArray()))
+            .Select(preferred => (
+                All: preferred.Count(),
+                Away: preferred
+                    .Where(p => p.Value.State!.Leader != preferred.Key)
+                    .Select(p => p.Key)
+                    .ToImmutableArray()))
             .Where(p => p.Away.Length * 100 > settings.LeaderImbalancePercent * p.All)
             .SelectMany(p => p.Away);
-        return Done(Want(s, wanted), new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs));
+        return Done(RequestPreferred(s, wanted), new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs));
     }
 
-    private static ControllerState Want(ControllerState s, IEnumerable<PartitionId> partitions) =>
-        partitions.Where(s.Partitions.ContainsKey).Aggregate(
-        s, (s, id) =>
-            s with { Partitions = s.Partitions.SetItem(id, s.Partitions[id] with { WantsPreferred = true }),
-                Due = s.Due.Add(id) });
+    private static ControllerState RequestPreferred(ControllerState s, IEnumerable<PartitionId> partitions) =>
+        partitions.Where(s.Partitions.ContainsKey).Aggregate(s, (s, id) => s with
+        {
+            Partitions = s.Partitions.SetItem(id, s.Partitions[id] with { WantsPreferred = true }),
+            ToCheck = s.ToCheck.Add(id),
+        });
 }

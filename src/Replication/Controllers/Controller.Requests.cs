@@ -17,15 +17,16 @@ public partial class Controller
             Phase = ControllerPhases.After(s.Phase, ControllerTrigger.Loaded),
             Partitions = s.Partitions.ToImmutableSortedDictionary(p => p.Key, p => AsLoaded(s, p.Key, p.Value)),
         };
-        var step = Done(active, new Activate(s.Epoch)).Then(s => Look(s, MetadataKey.PreferredElection));
+        var step = Done(active, new Activate(s.Epoch)).Then(s => ReadWatched(s, MetadataKey.PreferredElection));
         foreach (var broker in s.Brokers.Values)
         {
-            step =
-                step.Then(s => Done(s with { Outboxes = s.Outboxes.SetItem(broker.Id, FirstWords(s, broker)) },
-                    new Reach(broker)));
+            step = step.Then(s => Done(
+                s with { Outboxes = s.Outboxes.SetItem(broker.Id, InitialOutbox(s, broker)) },
+                new ConnectBroker(broker)));
         }
         return settings.AutoLeaderRebalance
-            ? step.Then(new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs)) : step;
+            ? step.Then(new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs))
+            : step;
     }
 
     /// <summary>Determines whether a partition's leader has restarted, and which replicas may lack records. To find
@@ -33,36 +34,36 @@ public partial class Controller
     private PartitionView AsLoaded(ControllerState s, PartitionId id, PartitionView view)
     {
         if (view.State is not { } state) return view;
-        return ExamineAll(s, id, view with { Doubtful = BrokerSet.Empty, Lost = BrokerSet.Empty }) with
+        return MarkSuspects(s, id, view with { Suspects = BrokerSet.Empty, Lost = BrokerSet.Empty }) with
         {
-            Refresh = s.Brokers.TryGetValue(state.Leader, out var leader) && HasBeenAway(leader, view),
-            WrittenIn = 0,
+            NeedsNewEpoch = s.Brokers.TryGetValue(state.Leader, out var leader) && HasReregistered(leader, view),
+            Mzxid = 0,
         };
     }
 
-    private PartitionView ExamineAll(ControllerState s, PartitionId id, PartitionView view) =>
-        view.Replicas.Aggregate(view, (view, replica) => s.Brokers.TryGetValue(replica, out var broker)
-            ? Examine(id, view, broker) : view);
+    private PartitionView MarkSuspects(ControllerState s, PartitionId id, PartitionView view) =>
+        view.Replicas.Aggregate(view, (view, replica) =>
+            s.Brokers.TryGetValue(replica, out var broker) ? MarkIfSuspect(id, view, broker) : view);
 
     /// <summary>Returns whether the leader's broker registration in ZooKeeper is newer than the partition state. If so,
     /// the leader may have restarted, and the partition needs a new leader epoch.</summary>
     [Rule("CTRL-LOAD-3")]
-    protected virtual bool HasBeenAway(RegisteredBroker leader, PartitionView view) =>
-        leader.Epoch.Value > view.WrittenIn;
+    protected virtual bool HasReregistered(RegisteredBroker leader, PartitionView view) =>
+        leader.Epoch.Value > view.Mzxid;
 
     /// <summary>Creates the requests that the controller sends when it first contacts a broker. They contain the
     /// complete metadata, and commands for the broker's replicas.</summary>
-    private Outbox FirstWords(ControllerState s, RegisteredBroker broker)
+    private Outbox InitialOutbox(ControllerState s, RegisteredBroker broker)
     {
-        var outbox = new Outbox(broker.Epoch) { BrokersChanged = true, IsUntold = true };
+        var outbox = new Outbox(broker.Epoch) { BrokersChanged = true, NeedsFirstMetadata = true };
         foreach (var (id, view) in s.Partitions)
         {
             var deleting = s.Topics[id.Topic].Deleting;
-            if (deleting && view.Undeleted.Contains(broker.Id)) outbox = outbox.Stop(Deletion(id, view));
+            if (deleting && view.Undeleted.Contains(broker.Id)) outbox = outbox.WithStop(DeleteOrder(id, view));
             if (deleting || view.State is null) continue;
-            outbox = outbox.Tell(Order(id, view, isNew: false));
-            if (view.Replicas.Contains(broker.Id) && !WasElectedBefore(broker, view))
-                outbox = outbox.Order(Order(id, view, isNew: false));
+            outbox = outbox.WithMetadata(OrderOf(id, view, isNew: false));
+            if (view.Replicas.Contains(broker.Id) && !LeadsInEndingEpoch(broker, view))
+                outbox = outbox.WithOrder(OrderOf(id, view, isNew: false));
         }
         return outbox;
     }
@@ -70,8 +71,8 @@ public partial class Controller
     /// <summary>Returns whether the broker leads the partition in a leader epoch that is about to end. If so, the
     /// controller sends the broker no command for this partition until the next epoch begins.</summary>
     [Rule("CTRL-BROKER-4")]
-    protected virtual bool WasElectedBefore(RegisteredBroker broker, PartitionView view) =>
-        view.State!.Leader == broker.Id && (view.Refresh || view.Busy);
+    protected virtual bool LeadsInEndingEpoch(RegisteredBroker broker, PartitionView view) =>
+        view.State!.Leader == broker.Id && (view.NeedsNewEpoch || view.IsWriting);
 
     /// <summary>After the ensemble has stored a new partition state, the controller sends it to all brokers. Brokers
     /// that store a replica also get a command to lead or to follow.</summary>
@@ -80,141 +81,148 @@ public partial class Controller
     {
         var view = s.Partitions[id];
         if (s.Phase != ControllerPhase.Active || view.State is not { } state || s.Topics[id.Topic].Deleting) return s;
-        var order = Order(id, view, isNew: state.Version == 0);
+        var order = OrderOf(id, view, isNew: state.Version == 0);
         foreach (var replica in view.Replicas)
         {
             // A broker that is about to stop needs no replicas outside the ISR.
-            var stops = s.Leaving.Contains(replica) && !state.Isr.Contains(replica);
-            s = Post(s, replica, outbox => stops ? outbox.Stop(new(id, state.LeaderEpoch, Delete: false))
-                : outbox.Order(order));
+            var stops = s.ShuttingDown.Contains(replica) && !state.Isr.Contains(replica);
+            s = Post(s, replica,
+                outbox => stops ? outbox.WithStop(new(id, state.LeaderEpoch, Delete: false)) : outbox.WithOrder(order));
         }
-        return TellAll(s, order);
+        return QueueMetadata(s, order);
     }
 
-    private static PartitionOrder Order(PartitionId id, PartitionView view, bool isNew) =>
+    private static PartitionOrder OrderOf(PartitionId id, PartitionView view, bool isNew) =>
         new(id, view.State!, view.Replicas, isNew);
 
-    private static ControllerState TellAll(ControllerState s, PartitionOrder order) =>
-        s.Outboxes.Keys.Aggregate(s, (s, broker) => Post(s, broker, outbox => outbox.Tell(order)));
+    private static ControllerState QueueMetadata(ControllerState s, PartitionOrder order) =>
+        s.Outboxes.Keys.Aggregate(s, (s, broker) => Post(s, broker, outbox => outbox.WithMetadata(order)));
 
-    private static ControllerState TellBrokers(ControllerState s) =>
+    private static ControllerState QueueBrokerList(ControllerState s) =>
         s.Outboxes.Keys.Aggregate(s, (s, broker) => Post(s, broker, outbox => outbox with { BrokersChanged = true }));
 
     private static ControllerState Post(ControllerState s, BrokerId to, Func<Outbox, Outbox> change) =>
         s.Outboxes.TryGetValue(to, out var outbox) ? s with { Outboxes = s.Outboxes.SetItem(to, change(outbox)) } : s;
 
-    /// <summary>Sends each broker its next queued request, unless the controller is still waiting for a response from
-    /// that broker.</summary>
-    private Step Speak(ControllerState s)
+    /// <summary>Sends each broker its next queued request. The controller skips a broker while it waits for that
+    /// broker's response, or pauses after a failed request.</summary>
+    private Step SendRequests(ControllerState s)
     {
         var step = Done(s);
         foreach (var (id, outbox) in s.Outboxes)
         {
-            if (outbox.UnderWay is not null || outbox.Resting || Next(s, s.Brokers[id], outbox) is not { } next)
-                continue;
-            step =
-                step.Then(s => Done(s with { Outboxes = s.Outboxes.SetItem(id, next) }, new Send(id, next.UnderWay!)));
+            if (outbox.InFlight is not null || outbox.IsBackingOff) continue;
+            if (StartNextRequest(s, s.Brokers[id], outbox) is not { } next) continue;
+            step = step.Then(s =>
+                Done(s with { Outboxes = s.Outboxes.SetItem(id, next) }, new Send(id, next.InFlight!)));
         }
         return step;
     }
 
-    private Outbox? Next(ControllerState s, RegisteredBroker to, Outbox outbox)
+    private Outbox? StartNextRequest(ControllerState s, RegisteredBroker to, Outbox outbox)
     {
-        if (KnowsFirst(outbox) && MayInform(s)) return Inform(s, to, outbox);
+        if (SendsMetadataFirst(outbox) && MaySendMetadata(s)) return StartMetadata(s, to, outbox);
         if (!outbox.Stops.IsEmpty)
         {
             ImmutableArray<StopOrder> stops = [.. outbox.Stops.Values.Take(settings.PartitionsPerRequest)];
-            return outbox
-                with { Stops = outbox.Stops.RemoveRange(stops.Select(o => o.Partition)),
-                    UnderWay = new StopReplica(settings.Me, s.Epoch, to.Epoch, stops) };
+            return outbox with
+            {
+                Stops = outbox.Stops.RemoveRange(stops.Select(o => o.Partition)),
+                InFlight = new StopReplica(settings.Me, s.Epoch, to.Epoch, stops),
+            };
         }
         if (!outbox.Orders.IsEmpty && MayServe(to))
         {
             ImmutableArray<PartitionOrder> orders = [.. outbox.Orders.Values.Take(settings.PartitionsPerRequest)];
             var named = orders.SelectMany(o => o.Replicas.Add(o.State.Leader)).Distinct().Order();
-            return outbox
-                with { Orders = outbox.Orders.RemoveRange(orders.Select(o => o.Partition)),
-                    UnderWay = new LeaderAndIsr(settings.Me, s.Epoch, to.Epoch, orders,
-                        [.. named.Where(s.Brokers.ContainsKey).Select(b => s.Brokers[b])]) };
+            var brokers = named.Where(s.Brokers.ContainsKey).Select(b => s.Brokers[b]);
+            return outbox with
+            {
+                Orders = outbox.Orders.RemoveRange(orders.Select(o => o.Partition)),
+                InFlight = new LeaderAndIsr(settings.Me, s.Epoch, to.Epoch, orders, [.. brokers]),
+            };
         }
-        return (outbox.BrokersChanged || !outbox.Metadata.IsEmpty) && MayInform(s) ? Inform(s, to, outbox) : null;
+        var hasMetadata = outbox.BrokersChanged || !outbox.Metadata.IsEmpty;
+        return hasMetadata && MaySendMetadata(s) ? StartMetadata(s, to, outbox) : null;
     }
 
-    private Outbox Inform(ControllerState s, RegisteredBroker to, Outbox outbox) => outbox with
+    private Outbox StartMetadata(ControllerState s, RegisteredBroker to, Outbox outbox) => outbox with
     {
         BrokersChanged = false,
         Metadata = outbox.Metadata.Clear(),
-        UnderWay =
+        InFlight =
             new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values]),
     };
 
-    /// <summary>Returns true if the controller hasn't sent any cluster metadata to a broker yet. A broker normally
-    /// gets the metadata before any command. While the controller's own broker isn't registered, the controller sends
-    /// commands but no metadata (<see cref="MayInform"/>).</summary>
+    /// <summary>Returns whether a broker must get the cluster's metadata before any command. This holds until the
+    /// broker acknowledges its first UpdateMetadata request. Commands don't wait, however, while
+    /// <see cref="MaySendMetadata"/> is false.</summary>
     [Rule("CTRL-META-2")]
-    protected virtual bool KnowsFirst(Outbox outbox) => outbox.IsUntold;
+    protected virtual bool SendsMetadataFirst(Outbox outbox) => outbox.NeedsFirstMetadata;
 
     /// <summary>Returns whether the controller's own broker is registered. Without this registration, the controller
     /// sends no metadata, because clients would see a cluster without a controller.</summary>
     [Rule("CTRL-META-3")]
-    protected virtual bool MayInform(ControllerState s) => s.Brokers.ContainsKey(settings.Me);
+    protected virtual bool MaySendMetadata(ControllerState s) => s.Brokers.ContainsKey(settings.Me);
 
-    /// <summary>Returns whether the controller may tell the given broker to lead or follow partitions. A broker that
-    /// has lost records must first be removed from every ISR.</summary>
+    /// <summary>Returns whether the controller may tell a broker to lead or follow partitions. If the broker reports
+    /// possible data loss, the controller must first correct the affected ISRs.</summary>
     [Rule("CTRL-REBOOT-2")]
-    protected virtual bool MayServe(RegisteredBroker broker) => !MustLeave(broker);
+    protected virtual bool MayServe(RegisteredBroker broker) => !MayLackRecords(broker);
 
     private Step OnAnswered(ControllerState s, Answered m)
     {
-        if (!s.Outboxes.TryGetValue(m.Broker, out var outbox) || outbox.Epoch != m.BrokerEpoch
-            || outbox.UnderWay is not { } request) return Ignore(s, "no request to this broker is in flight");
+        if (!s.Outboxes.TryGetValue(m.Broker, out var outbox)
+            || outbox.Epoch != m.BrokerEpoch
+            || outbox.InFlight is not { } request)
+            return Ignore(s, "no request to this broker is in flight");
         s = Trust(s, m.Broker);
         if (m.Error == ErrorCode.StaleControllerEpoch)
-            return Depose(s, $"broker {m.Broker} knows of a later controller");
-        if (m.Error != ErrorCode.None) return Rest(s, m.Broker, outbox);
+            return StepDown(s, $"broker {m.Broker} knows of a later controller");
+        if (m.Error != ErrorCode.None) return BackOff(s, m.Broker, outbox);
 
-        var heard = Post(s, m.Broker, outbox => outbox.Acknowledged());
+        var next = Post(s, m.Broker, outbox => outbox.Acknowledged());
         return request switch
         {
-            StopReplica stop => Done(OnStopped(heard, m, stop)),
-            LeaderAndIsr => Done(OnServed(heard, m)),
-            _ => Done(heard),
+            StopReplica stop => Done(AfterStopReplica(next, m, stop)),
+            LeaderAndIsr => Done(AfterLeaderAndIsr(next, m)),
+            _ => Done(next),
         };
     }
 
     private Step OnUnanswered(ControllerState s, Unanswered m)
     {
-        if (!s.Outboxes.TryGetValue(m.Broker, out var outbox) || outbox.Epoch != m.BrokerEpoch
-            || outbox.UnderWay is null) return Ignore(s, "no request to this broker is in flight");
-        return Rest(s, m.Broker, outbox);
+        if (!s.Outboxes.TryGetValue(m.Broker, out var outbox)
+            || outbox.Epoch != m.BrokerEpoch
+            || outbox.InFlight is null)
+            return Ignore(s, "no request to this broker is in flight");
+        return BackOff(s, m.Broker, outbox);
     }
 
     /// <summary>A request to a broker has failed, so the controller sends it again after a short wait. The controller
     /// stops trying only when the broker's registration ends.</summary>
     [Rule("CTRL-SEND-2")]
-    protected virtual Step Rest(ControllerState s, BrokerId broker, Outbox outbox) =>
-        Done(s with { Outboxes = s.Outboxes.SetItem(broker, outbox.Unsaid() with { Resting = true }) },
+    protected virtual Step BackOff(ControllerState s, BrokerId broker, Outbox outbox) =>
+        Done(s with { Outboxes = s.Outboxes.SetItem(broker, outbox.Requeued() with { IsBackingOff = true }) },
             new SetAlarm(new RetryBroker(broker), settings.RetryMs));
 
     private static Step OnRetryBroker(ControllerState s, BrokerId broker) =>
-        Done(Post(s, broker, outbox => outbox with { Resting = false }));
+        Done(Post(s, broker, outbox => outbox with { IsBackingOff = false }));
 
-    /// <summary>Handles a broker's report that a replica's log is unusable. The controller removes the replica from the
-    /// ISR and from the set of eligible leader replicas, unless this would leave both sets empty.</summary>
+    /// <summary>Handles a broker's response to LeaderAndIsr. A replica that reports a storage error must leave the ISR
+    /// and the eligible leader replicas, unless both sets would become empty.</summary>
     [Rule("CTRL-REBOOT-3")]
-    protected virtual ControllerState OnServed(ControllerState s, Answered m)
+    protected virtual ControllerState AfterLeaderAndIsr(ControllerState s, Answered m)
     {
         foreach (var (id, error) in m.Partitions)
         {
-            if (error != ErrorCode.KafkaStorageError || !s.Partitions.TryGetValue(id, out var view)
-                || view.State is not { } state) continue;
-            var next = view.Busy ? StateInFlight(s, id) ?? state : state;
-            var eligible = next.Isr.Union(next.Elr).Except(view.Doubtful);
+            if (error != ErrorCode.KafkaStorageError) continue;
+            if (!s.Partitions.TryGetValue(id, out var view) || view.State is not { } state) continue;
+            var next = view.IsWriting ? StateInFlight(s, id) ?? state : state;
+            var eligible = next.Isr.Union(next.Elr).Except(view.Suspects);
             if (!eligible.Contains(m.Broker) || eligible.Count == 1) continue;
-            s = s
-                with { Partitions = s.Partitions.SetItem(id, view
-                    with { Doubtful = view.Doubtful.Add(m.Broker), Lost = view.Lost.Add(m.Broker) }),
-                    Due = s.Due.Add(id) };
+            var marked = view with { Suspects = view.Suspects.Add(m.Broker), Lost = view.Lost.Add(m.Broker) };
+            s = s with { Partitions = s.Partitions.SetItem(id, marked), ToCheck = s.ToCheck.Add(id) };
         }
         return s;
     }

@@ -10,10 +10,10 @@ public partial class Controller
     private Step OnTopicsListed(ControllerState s, ImmutableArray<string> names)
     {
         if (!s.IsController) return Ignore(s, "this broker is not the controller");
-        var there = names.ToImmutableSortedSet(StringComparer.Ordinal);
+        var existing = names.ToImmutableSortedSet(StringComparer.Ordinal);
         var step = Done(s);
-        foreach (var gone in s.Topics.Keys.Where(t => !there.Contains(t))) step = step.Then(s => DropTopic(s, gone));
-        return step.Then(s => AddTopics(s, there));
+        foreach (var gone in s.Topics.Keys.Where(t => !existing.Contains(t))) step = step.Then(s => DropTopic(s, gone));
+        return step.Then(s => AddTopics(s, existing));
     }
 
     /// <summary>Records that the given topics exist, and reads each newly discovered topic from ZooKeeper.</summary>
@@ -21,7 +21,7 @@ public partial class Controller
     {
         var added = names.Where(t => !s.Topics.ContainsKey(t)).ToImmutableArray();
         var unread = new TopicView(null, -1, TopicOverrides.None, Deleting: false);
-        return Look(s with { Topics = s.Topics.AddRange(added.Select(t => KeyValuePair.Create(t, unread))) },
+        return ReadWatched(s with { Topics = s.Topics.AddRange(added.Select(t => KeyValuePair.Create(t, unread))) },
             [.. added.SelectMany(t => new[] { MetadataKey.Topic(t), MetadataKey.TopicSettings(t) })]);
     }
 
@@ -31,11 +31,13 @@ public partial class Controller
         var step = Done(s);
         foreach (var entry in entries)
         {
-            step = step.Then(s => entry.Key.Kind == MetadataKind.Topic ? OnTopicRead(s, entry.Key.Name, entry.Node)
-                : Done(SettingsRead(s, entry.Key.Name, entry.Node)));
+            step = step.Then(s => entry.Key.Kind == MetadataKind.Topic
+                ? OnTopicRead(s, entry.Key.Name, entry.Node)
+                : Done(AfterSettingsRead(s, entry.Key.Name, entry.Node)));
         }
-        var unread = step.State.Partitions.Where(p => p.Value is { Known: false, Busy: false }
-            && !s.Partitions.ContainsKey(p.Key)).Select(p => MetadataKey.Partition(p.Key));
+        var unread = step.State.Partitions
+            .Where(p => p.Value is { IsLoaded: false, IsWriting: false } && !s.Partitions.ContainsKey(p.Key))
+            .Select(p => MetadataKey.Partition(p.Key));
         return step.Then(s => Read(s, unread));
     }
 
@@ -53,19 +55,20 @@ public partial class Controller
             var id = new PartitionId(name, p);
             if (!partitions.ContainsKey(id)) partitions[id] = new(assignment.Partitions[p]);
         }
-        var read = s
-            with { Topics = s.Topics.SetItem(name, topic with { Assignment = assignment, Version = node.Version }),
-                Partitions = partitions.ToImmutable() };
+        var read = s with
+        {
+            Topics = s.Topics.SetItem(name, topic with { Assignment = assignment, Version = node.Version }),
+            Partitions = partitions.ToImmutable(),
+        };
         return Done(topic.Deleting ? StartDeletion(read, name) : read);
     }
 
-    private static ControllerState SettingsRead(ControllerState s, string name, MetadataNode? node)
+    private static ControllerState AfterSettingsRead(ControllerState s, string name, MetadataNode? node)
     {
         if (!s.Topics.TryGetValue(name, out var topic)) return s;
-        var with = s
-            with { Topics = s.Topics.SetItem(name, topic
-                with { Settings = node is null ? TopicOverrides.None : (TopicOverrides)node.Value }) };
-        return with with { Due = with.Due.Union(PartitionsOf(with, name).Select(p => p.Id)) };
+        var overrides = node is null ? TopicOverrides.None : (TopicOverrides)node.Value;
+        var next = s with { Topics = s.Topics.SetItem(name, topic with { Settings = overrides }) };
+        return next with { ToCheck = next.ToCheck.Union(PartitionsOf(next, name).Select(p => p.Id)) };
     }
 
     /// <summary>Creates each topic in a separate transaction, so that one invalid topic doesn't affect the
@@ -73,52 +76,54 @@ public partial class Controller
     [Rule("CTRL-TOPIC-2")]
     protected virtual Step OnCreateTopics(ControllerState s, CreateTopics m)
     {
-        var call = TopicsCall.Of(TopicWish.Present, m.Topics.Select(t => t.Name));
+        var call = TopicsCall.Of(TopicsAction.Create, m.Topics.Select(t => t.Name));
         if (s.Phase != ControllerPhase.Active) return Done(s, NotController(m.Call, call));
         var step = Done(s);
         var created = 0;
         var load = LoadOf(s);
         foreach (var (name, asked) in ByName(m.Topics, t => t.Name))
         {
-            var refused = asked.Length > 1 ? Twice(name)
-                : TopicRules.Refuse(asked[0], Names(step.State), s.Brokers.Keys, settings, created);
+            var refused = asked.Length > 1
+                ? DuplicateError(name)
+                : TopicRules.Refuse(asked[0], TopicNames(step.State), s.Brokers.Keys, settings, created);
             var assignment = refused is null ? TopicRules.AssignmentOf(asked[0], s.Brokers.Keys, settings) : new([]);
-            var next = TopicRules.Load(load, assignment.Partitions);
+            var next = TopicRules.LoadAfter(load, assignment.Partitions);
             refused ??= TopicRules.RefuseSize(name, assignment) ?? TopicRules.RefuseLoad(name, load, next, settings);
             if (refused is null) (created, load) = (created + assignment.Partitions.Length, next);
             if (refused is not null || m.ValidateOnly)
             {
-                call = call.End(refused ?? new(name, ErrorCode.None));
+                call = call.WithResult(refused ?? new(name, ErrorCode.None));
                 continue;
             }
-            var values =
-                TopicOverrides.None.Values.AddRange(
-                    asked[0].Settings.Select(v => KeyValuePair.Create(v.Key, v.Value!)));
+            var values = TopicOverrides.None.Values
+                .AddRange(asked[0].Settings.Select(v => KeyValuePair.Create(v.Key, v.Value!)));
             call = call.Await(name, assignment.Partitions.Length);
-            step = step.Then(s => Create(s, new(m.Call, name, assignment, new(values)), settingsThere: false));
+            step = step.Then(s => Create(s, new(m.Call, name, assignment, new(values)), settingsExist: false));
         }
         return step.Then(s => Await(s, m.Call, call, m.TimeoutMs));
     }
 
     /// <summary>Returns the number of replicas on each broker, including the replicas of topics whose creation is in
     /// progress.</summary>
-    private static ImmutableSortedDictionary<BrokerId, int> LoadOf(ControllerState s) => TopicRules.Load(
-        ImmutableSortedDictionary<BrokerId, int>.Empty, s.Partitions.Values.Select(p => p.Replicas)
+    private static ImmutableSortedDictionary<BrokerId, int> LoadOf(ControllerState s) => TopicRules.LoadAfter(
+        ImmutableSortedDictionary<BrokerId, int>.Empty,
+        s.Partitions.Values.Select(p => p.Replicas)
             .Concat(s.Writes.OfType<CreateTopic>().SelectMany(w => w.Assignment.Partitions)));
 
-    private static IEnumerable<(string Name, ImmutableArray<T> Asked)> ByName<T>(ImmutableArray<T> topics,
-        Func<T, string> name) => topics.GroupBy(name).Select(t => (t.Key, t.ToImmutableArray()));
+    private static IEnumerable<(string Name, ImmutableArray<T> Asked)> ByName<T>(
+        ImmutableArray<T> topics, Func<T, string> name) =>
+        topics.GroupBy(name).Select(t => (t.Key, t.ToImmutableArray()));
 
-    private static TopicResult Twice(string topic) =>
+    private static TopicResult DuplicateError(string topic) =>
         new(topic, ErrorCode.InvalidRequest, "The request names the topic more than once.");
 
     /// <summary>Returns the names of all topics, including topics whose creation is in progress.</summary>
-    private static IEnumerable<string> Names(ControllerState s) =>
+    private static IEnumerable<string> TopicNames(ControllerState s) =>
         s.Topics.Keys.Concat(s.Writes.OfType<CreateTopic>().Select(w => w.Topic));
 
-    private Step Create(ControllerState s, CreateTopic topic, bool settingsThere) => Commit(s, topic, [
+    private Step Create(ControllerState s, CreateTopic topic, bool settingsExist) => Commit(s, topic, [
         new CreateEntry(MetadataKey.Topic(topic.Topic), topic.Assignment),
-        settingsThere
+        settingsExist
             ? new SetEntry(MetadataKey.TopicSettings(topic.Topic), topic.Settings, MetadataOperation.AnyVersion)
             : new CreateEntry(MetadataKey.TopicSettings(topic.Topic), topic.Settings),
     ]);
@@ -127,8 +132,9 @@ public partial class Controller
     /// had old settings under the topic's name, the controller retries and overwrites those settings.</summary>
     private Step OnTopicRefused(ControllerState s, CreateTopic m, Wrote answer)
     {
-        var aboutSettings = answer.Culprit == Fence(s).Length + 1;
-        return aboutSettings ? Create(s, m, settingsThere: answer.Error == MetadataError.NodeExists)
+        var aboutSettings = answer.FailedIndex == Fence(s).Length + 1;
+        return aboutSettings
+            ? Create(s, m, settingsExist: answer.Error == MetadataError.NodeExists)
             : EndTopic(s, m.Call, new(m.Topic, ErrorCode.TopicAlreadyExists, $"Topic '{m.Topic}' already exists."));
     }
 
@@ -137,7 +143,7 @@ public partial class Controller
     [Rule("CTRL-TOPIC-4")]
     protected virtual Step OnCreatePartitions(ControllerState s, CreatePartitions m)
     {
-        var call = TopicsCall.Of(TopicWish.Present, m.Topics.Select(t => t.Name));
+        var call = TopicsCall.Of(TopicsAction.Create, m.Topics.Select(t => t.Name));
         if (s.Phase != ControllerPhase.Active) return Done(s, NotController(m.Call, call));
         var step = Done(s);
         var created = 0;
@@ -145,23 +151,24 @@ public partial class Controller
         foreach (var (name, asked) in ByName(m.Topics, t => t.Name))
         {
             var topic = s.Topics.GetValueOrDefault(name);
-            var refused = asked.Length > 1 ? Twice(name)
+            var refused = asked.Length > 1
+                ? DuplicateError(name)
                 : TopicRules.Refuse(asked[0], topic, s.Brokers.Keys, settings, created);
-            var grown = refused is null ? TopicRules.AssignmentOf(asked[0], topic!.Assignment!, s.Brokers.Keys)
+            var grown = refused is null
+                ? TopicRules.AssignmentOf(asked[0], topic!.Assignment!, s.Brokers.Keys)
                 : new([]);
             var added = grown.Partitions.Skip(topic?.Assignment?.Partitions.Length ?? 0).ToImmutableArray();
-            var next = TopicRules.Load(load, added);
+            var next = TopicRules.LoadAfter(load, added);
             refused ??= TopicRules.RefuseSize(name, grown) ?? TopicRules.RefuseLoad(name, load, next, settings);
             if (refused is null) (created, load) = (created + added.Length, next);
             if (refused is not null || m.ValidateOnly)
             {
-                call = call.End(refused ?? new(name, ErrorCode.None));
+                call = call.WithResult(refused ?? new(name, ErrorCode.None));
                 continue;
             }
             call = call.Await(name, grown.Partitions.Length);
-            step =
-                step.Then(s => Commit(s, new GrowTopic(m.Call, name),
-                    [new SetEntry(MetadataKey.Topic(name), grown, topic!.Version)]));
+            step = step.Then(s =>
+                Commit(s, new GrowTopic(m.Call, name), [new SetEntry(MetadataKey.Topic(name), grown, topic!.Version)]));
         }
         return step.Then(s => Await(s, m.Call, call, m.TimeoutMs));
     }
@@ -171,22 +178,20 @@ public partial class Controller
     [Rule("CTRL-DELETE-3")]
     protected virtual Step OnDeleteTopics(ControllerState s, DeleteTopics m)
     {
-        var call = TopicsCall.Of(TopicWish.Absent, m.Topics);
+        var call = TopicsCall.Of(TopicsAction.Delete, m.Topics);
         if (s.Phase != ControllerPhase.Active) return Done(s, NotController(m.Call, call));
         var step = Done(s);
-        foreach (var name in call.Order)
+        foreach (var name in call.Topics)
         {
             if (!settings.DeleteTopics)
-                call =
-                    call.End(new(name, ErrorCode.TopicDeletionDisabled, "delete.topic.enable is false on the "
-                        + "controller."));
-            else if (!s.Topics.ContainsKey(name)) call = call.End(new(name, ErrorCode.UnknownTopicOrPartition));
+                call = call.WithResult(
+                    new(name, ErrorCode.TopicDeletionDisabled, "delete.topic.enable is false on the controller."));
+            else if (!s.Topics.ContainsKey(name)) call = call.WithResult(new(name, ErrorCode.UnknownTopicOrPartition));
             else
             {
                 call = call.Await(name, 0);
-                step =
-                    step.Then(s => Commit(s, new WishDeletion(m.Call, name),
-                        [new CreateEntry(MetadataKey.Deletion(name), EmptyEntry.Instance)]));
+                step = step.Then(s => Commit(s, new RequestDeletion(m.Call, name),
+                    [new CreateEntry(MetadataKey.Deletion(name), EmptyEntry.Instance)]));
             }
         }
         return step.Then(s => Await(s, m.Call, call, m.TimeoutMs));
@@ -201,7 +206,8 @@ public partial class Controller
 
     private static Step EndTopic(ControllerState s, CallId id, TopicResult result) =>
         s.Calls.GetValueOrDefault(id) is TopicsCall call && call.Waiting.ContainsKey(result.Topic)
-            ? Done(s with { Calls = s.Calls.SetItem(id, call.End(result)) }) : Done(s);
+            ? Done(s with { Calls = s.Calls.SetItem(id, call.WithResult(result)) })
+            : Done(s);
 
     /// <summary>A client's request has reached its timeout. The controller responds with an error, but continues to
     /// carry out the request.</summary>
@@ -209,16 +215,13 @@ public partial class Controller
     {
         if (s.Calls.GetValueOrDefault(id) is not TopicsCall call)
             return Ignore(s, "the request has been answered already");
-        var ended =
-            call.Waiting.Keys.Aggregate(call,
-                (call, topic) =>
-                    call.End(new(topic, ErrorCode.RequestTimedOut, "The request timed out, but the controller "
-                        + "continues the work.")));
+        var ended = call.Waiting.Keys.Aggregate(call, (call, topic) => call.WithResult(
+            new(topic, ErrorCode.RequestTimedOut, "The request timed out, but the controller continues the work.")));
         return Done(s with { Calls = s.Calls.Remove(id) }, Answer(id, ended));
     }
 
     private static AnswerTopics Answer(CallId id, TopicsCall call) =>
-        new(id, [.. call.Order.Select(t => call.Done[t])]);
+        new(id, [.. call.Topics.Select(t => call.Done[t])]);
 
     private Step AnswerCalls(ControllerState s)
     {
@@ -239,27 +242,32 @@ public partial class Controller
     {
         foreach (var (topic, partitions) in call.Waiting)
         {
-            var done = call.Wish == TopicWish.Absent ? !s.Topics.ContainsKey(topic) : IsPresent(s, topic, partitions);
-            if (done) call = call.End(new(topic, ErrorCode.None));
+            var done = call.Action == TopicsAction.Delete
+                ? !s.Topics.ContainsKey(topic)
+                : IsTopicReady(s, topic, partitions);
+            if (done) call = call.WithResult(new(topic, ErrorCode.None));
         }
-        return call.Waiting.IsEmpty ? Done(s with { Calls = s.Calls.Remove(id) }, Answer(id, call))
+        return call.Waiting.IsEmpty
+            ? Done(s with { Calls = s.Calls.Remove(id) }, Answer(id, call))
             : Done(s with { Calls = s.Calls.SetItem(id, call) });
     }
 
     /// <summary>Returns whether a new topic is ready for use. ZooKeeper must hold a state for each of the topic's
     /// partitions, and all reachable brokers must have acknowledged the topic's metadata.</summary>
     [Rule("CTRL-TOPIC-5")]
-    protected virtual bool IsPresent(ControllerState s, string topic, int partitions)
+    protected virtual bool IsTopicReady(ControllerState s, string topic, int partitions)
     {
-        var there = PartitionsOf(s, topic);
-        return there.Length >= partitions && there.All(p => p.View is { State: not null, Busy: false })
-            && !s.Outboxes.Values.Any(o => !o.Resting && o.Concerns(topic));
+        var existing = PartitionsOf(s, topic);
+        return existing.Length >= partitions
+            && existing.All(p => p.View is { State: not null, IsWriting: false })
+            && !s.Outboxes.Values.Any(o => !o.IsBackingOff && o.Concerns(topic));
     }
 
     private static Step AnswerIfMoved(ControllerState s, CallId id, BrokerId broker)
     {
-        if (s.Partitions.Any(p => p.Value.Replicas.Contains(broker) && (p.Value.Busy || s.Due.Contains(p.Key))))
-            return Done(s);
+        var isMoving = s.Partitions.Any(p =>
+            p.Value.Replicas.Contains(broker) && (p.Value.IsWriting || s.ToCheck.Contains(p.Key)));
+        if (isMoving) return Done(s);
         var led = s.Partitions.Where(p => p.Value.State?.Leader == broker && !s.Topics[p.Key.Topic].Deleting);
         return Done(s with { Calls = s.Calls.Remove(id) },
             new AnswerShutdown(id, ErrorCode.None, [.. led.Select(p => p.Key)]));

@@ -14,7 +14,7 @@ public partial class Controller(ControllerSettings settings)
 
     /// <summary>Returns the controller's state after an input, and the effects that the broker must carry out in the
     /// given order.</summary>
-    public Step Take(ControllerState s, Input input) => Follow(input switch
+    public Step Take(ControllerState s, Input input) => Reconcile(input switch
     {
         Connected m => OnConnected(s, m),
         Disconnected => OnSessionLost(s, "the connection to the ensemble is lost"),
@@ -26,7 +26,7 @@ public partial class Controller(ControllerSettings settings)
         Answered m => OnAnswered(s, m),
         Unanswered m => OnUnanswered(s, m),
         ConnectionRefused m => OnConnectionRefused(s, m),
-        AlarmRang m => OnAlarm(s, m.Alarm),
+        AlarmFired m => OnAlarm(s, m.Alarm),
         CreateTopics m => OnCreateTopics(s, m),
         CreatePartitions m => OnCreatePartitions(s, m),
         DeleteTopics m => OnDeleteTopics(s, m),
@@ -37,11 +37,11 @@ public partial class Controller(ControllerSettings settings)
 
     /// <summary>After each input, the controller does the work that the new state requires, such as electing leaders
     /// and sending requests to brokers.</summary>
-    private Step Follow(Step step)
+    private Step Reconcile(Step step)
     {
-        if (step.State.Phase == ControllerPhase.Loading && step.State.Awaited == 0) step = step.Then(OnLoaded);
+        if (step.State.Phase == ControllerPhase.Loading && step.State.PendingReads == 0) step = step.Then(OnLoaded);
         if (step.State.Phase != ControllerPhase.Active) return step;
-        return step.Then(RunDeletions).Then(ElectDue).Then(SettleTails).Then(Speak).Then(AnswerCalls);
+        return step.Then(RunDeletions).Then(ElectLeaders).Then(ClearLossReports).Then(SendRequests).Then(AnswerCalls);
     }
 
     private Step OnAlarm(ControllerState s, Alarm alarm) => alarm switch
@@ -57,14 +57,17 @@ public partial class Controller(ControllerSettings settings)
     private static Step Done(ControllerState s, params ReadOnlySpan<Effect> effects) => new(s, [.. effects]);
 
     private static Step Read(ControllerState s, IEnumerable<MetadataKey> keys) =>
-        keys.ToImmutableArray() is { IsEmpty: false } all ? new(s with { Awaited = s.Awaited + 1 }, [new Read(all)])
+        keys.ToImmutableArray() is { IsEmpty: false } all
+            ? new(s with { PendingReads = s.PendingReads + 1 }, [new Read(all)])
             : new(s, []);
 
     /// <summary>Sets a one-time watch on the given znodes, and then reads their data or lists their children.</summary>
-    private Step Look(ControllerState s, params ImmutableArray<MetadataKey> keys) =>
-        keys.IsEmpty ? new(s, [])
-            : new(s with { Awaited = s.Awaited + 1 }, keys[0].IsFolder ? WatchAndRead(new(keys), new List(keys[0]))
-                : WatchAndRead(new(keys), new Read(keys)));
+    private Step ReadWatched(ControllerState s, params ImmutableArray<MetadataKey> keys)
+    {
+        if (keys.IsEmpty) return new(s, []);
+        Effect read = keys[0].IsFolder ? new List(keys[0]) : new Read(keys);
+        return new(s with { PendingReads = s.PendingReads + 1 }, WatchAndRead(new(keys), read));
+    }
 
     /// <summary>Returns the effects that first set a watch on a znode and then read the znode. If the controller read
     /// first, it could miss a change that happens before the watch is set.</summary>
@@ -73,8 +76,8 @@ public partial class Controller(ControllerSettings settings)
 
     /// <summary>Writes all operations to the ensemble in one transaction. If another controller has been elected, the
     /// transaction fails.</summary>
-    private Step Commit(ControllerState s, Purpose purpose, IEnumerable<MetadataOperation> operations) =>
-        new(s with { Writes = s.Writes.Add(purpose) }, [new Write([.. Fence(s), .. operations])]);
+    private Step Commit(ControllerState s, PendingWrite pending, IEnumerable<MetadataOperation> operations) =>
+        new(s with { Writes = s.Writes.Add(pending) }, [new Write([.. Fence(s), .. operations])]);
 
     /// <summary>Returns the first operation of every write that a controller sends. If a later controller has been
     /// elected, this operation makes the whole write fail.</summary>

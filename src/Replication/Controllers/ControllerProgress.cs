@@ -49,13 +49,15 @@ public static class ControllerProgress
     [Rule("CTRL-LIVE-6")]
     public static readonly ProgressProperty<MetadataStore> LossReportsAreCleared =
         new("CTRL-LIVE-6", "a broker that has reported lost records is allowed to lead and follow partitions again",
-            store => !store.Entries.Values.Any(node => node.Value is BrokerRegistration { IsSettled: false }));
+            store => !store.Entries.Values.Any(node => node.Value is BrokerRegistration { ReportsNoLoss: false }));
 
     [Rule("CTRL-LIVE-7")]
     public static readonly ProgressProperty<(RegistrarState Broker, MetadataNode? Registration)> BrokersRegister =
         new("CTRL-LIVE-7", "a connected broker registers unless another registration uses its broker id",
-            p => p.Registration is { } node && p.Broker.Phase
-                == (node.Owner == p.Broker.Session ? RegistrarPhase.Registered : RegistrarPhase.Waiting));
+            p => p.Registration is { } node
+                && p.Broker.Phase == (node.Owner == p.Broker.Session
+                    ? RegistrarPhase.Registered
+                    : RegistrarPhase.Waiting));
 
     private sealed record Stored(PartitionId Id, BrokerSet Replicas, PartitionState? State);
 

@@ -5,9 +5,8 @@ namespace Reference.Replication.Controllers;
 /// <param name="Epoch">The broker epoch, which is the czxid of the registration.</param>
 /// <param name="Version">The version of the registration's znode.</param>
 /// <param name="Registration">The contents of the registration.</param>
-public sealed partial record RegisteredBroker(BrokerId Id, BrokerEpoch Epoch, int Version,
-    BrokerRegistration Registration)
-    : IFingerprinted
+public sealed partial record RegisteredBroker(
+    BrokerId Id, BrokerEpoch Epoch, int Version, BrokerRegistration Registration) : IFingerprinted
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Id} epoch {Epoch} {Registration}";
@@ -18,9 +17,8 @@ public sealed partial record RegisteredBroker(BrokerId Id, BrokerEpoch Epoch, in
 /// <param name="State">The partition state that the ensemble has stored.</param>
 /// <param name="Replicas">The brokers in the assignment. The first one is the preferred replica.</param>
 /// <param name="IsNew">Whether the partition has just been created. An empty log is then correct.</param>
-public sealed partial record PartitionOrder(PartitionId Partition, PartitionState State,
-    ImmutableArray<BrokerId> Replicas,
-    bool IsNew) : IFingerprinted
+public sealed partial record PartitionOrder(
+    PartitionId Partition, PartitionState State, ImmutableArray<BrokerId> Replicas, bool IsNew) : IFingerprinted
 {
     /// <summary>The controller sends the id −2 instead of a leader's id when a partition has been deleted. A broker
     /// that receives this id forgets the partition.</summary>

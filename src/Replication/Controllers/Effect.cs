@@ -41,9 +41,9 @@ public sealed partial record Write(ImmutableArray<MetadataOperation> Operations)
 
 /// <summary>The controller sends a request to a broker. The result arrives as the input <see cref="Answered"/>, or as
 /// <see cref="Unanswered"/> if the broker doesn't respond.</summary>
-/// <remarks>The host sends the request to the address in the last <see cref="Reach"/>. Over all connections to a
-/// broker, the correlation ids rise during a controller epoch (CTRL-FENCE-2). After <see cref="Unanswered"/>, the host
-/// reports nothing more about the request.</remarks>
+/// <remarks>The host sends the request to the address in the last <see cref="ConnectBroker"/>. Over all connections to
+/// a broker, the correlation ids rise during a controller epoch (CTRL-FENCE-2). After <see cref="Unanswered"/>, the
+/// host reports nothing more about the request.</remarks>
 public sealed partial record Send(BrokerId To, ControllerRequest Request) : Effect
 {
     /// <inheritdoc/>
@@ -52,7 +52,7 @@ public sealed partial record Send(BrokerId To, ControllerRequest Request) : Effe
 
 /// <summary>Connects the controller to a newly registered broker. Any older connection to this broker is
 /// closed.</summary>
-public sealed partial record Reach(RegisteredBroker Broker) : Effect
+public sealed partial record ConnectBroker(RegisteredBroker Broker) : Effect
 {
     /// <inheritdoc/>
     public override string ToString() => $"connect to {Broker}";
@@ -60,7 +60,7 @@ public sealed partial record Reach(RegisteredBroker Broker) : Effect
 
 /// <summary>Closes the controller's connection to a broker that is no longer registered. The controller gets no
 /// response to a request that is still in flight to that broker.</summary>
-public sealed partial record Forget(BrokerId Broker) : Effect
+public sealed partial record DisconnectBroker(BrokerId Broker) : Effect
 {
     /// <inheritdoc/>
     public override string ToString() => $"forget {Broker}";
@@ -93,7 +93,7 @@ public sealed partial record AnswerShutdown(CallId Call, ErrorCode Error, Immuta
 /// that tells an operator what to do.</summary>
 /// <param name="Partition">The partition without a leader.</param>
 /// <param name="Replicas">The brokers in its assignment.</param>
-public sealed partial record Abandon(PartitionId Partition, ImmutableArray<BrokerId> Replicas) : Effect
+public sealed partial record ReportNoCandidate(PartitionId Partition, ImmutableArray<BrokerId> Replicas) : Effect
 {
     /// <inheritdoc/>
     public override string ToString() => $"every replica of {Partition} may lack acknowledged records";
@@ -107,8 +107,7 @@ public sealed partial record CannotElect : Effect
     public override string ToString() => "no broker can raise the controller epoch";
 }
 
-/// <summary>This broker is now the controller, and has read all metadata. The broker logs a message that says
-/// so.</summary>
+/// <summary>Makes the broker log that it has become the controller and has read all metadata.</summary>
 public sealed partial record Activate(int ControllerEpoch) : Effect
 {
     /// <inheritdoc/>

@@ -58,19 +58,19 @@ public sealed partial record Found(ImmutableArray<MetadataEntry> Entries) : Inpu
 /// <summary>Reports whether a <see cref="Write"/> succeeded.</summary>
 /// <param name="Zxid">The write's transaction. This is also the czxid of the znodes that the write created.</param>
 /// <param name="Error">The reason why nothing was written, or <see cref="MetadataError.None"/>.</param>
-/// <param name="Culprit">The index of the operation that failed, or −1.</param>
-public sealed partial record Wrote(long Zxid, MetadataError Error = MetadataError.None, int Culprit = -1) : Input
+/// <param name="FailedIndex">The index of the operation that failed, or −1.</param>
+public sealed partial record Wrote(long Zxid, MetadataError Error = MetadataError.None, int FailedIndex = -1) : Input
 {
     /// <inheritdoc/>
-    public override string ToString() => Error == MetadataError.None
-        ? $"wrote in {Zxid}" : $"refused, {Error} at {Culprit}";
+    public override string ToString() =>
+        Error == MetadataError.None ? $"wrote in {Zxid}" : $"refused, {Error} at {FailedIndex}";
 }
 
 /// <summary>A broker has responded to the last request that the controller sent to it.</summary>
 /// <param name="Broker">The broker that answered.</param>
 /// <param name="BrokerEpoch">The broker epoch in the request.</param>
 /// <param name="Error">The error for the whole request.</param>
-/// <param name="Partitions">The results for single partitions.</param>
+/// <param name="Partitions">The result for each partition.</param>
 public sealed partial record Answered(BrokerId Broker, BrokerEpoch BrokerEpoch, ErrorCode Error,
     ImmutableArray<PartitionAnswer> Partitions) : Input
 {
@@ -99,7 +99,7 @@ public sealed partial record ConnectionRefused(BrokerId Broker, BrokerEpoch Brok
 
 /// <summary>A timer has fired. The controller must work correctly even if a timer fires too early or too
 /// late.</summary>
-public sealed partial record AlarmRang(Alarm Alarm) : Input
+public sealed partial record AlarmFired(Alarm Alarm) : Input
 {
     /// <inheritdoc/>
     public override string ToString() => $"alarm: {Alarm}";
@@ -107,9 +107,8 @@ public sealed partial record AlarmRang(Alarm Alarm) : Input
 
 /// <summary>A client asks the controller to create topics. The controller responds with
 /// <see cref="AnswerTopics"/>.</summary>
-public sealed partial record CreateTopics(CallId Call, ImmutableArray<NewTopic> Topics, int TimeoutMs,
-    bool ValidateOnly)
-    : Input
+public sealed partial record CreateTopics(
+    CallId Call, ImmutableArray<NewTopic> Topics, int TimeoutMs, bool ValidateOnly) : Input
 {
     /// <inheritdoc/>
     public override string ToString() =>

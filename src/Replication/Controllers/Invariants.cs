@@ -5,29 +5,31 @@ public sealed partial record ControllerState
     [Rule("CTRL-INV-1")]
     public static readonly Invariant<ControllerState> LeaderIsInSync = new("CTRL-INV-1",
         "a partition's leader is in its ISR",
-        s => s.Partitions.Values.All(p => p.State is not { } state || MetadataStore.IsLedFromWithin(state)));
+        s => s.Partitions.Values.All(p => p.State is not { } state || MetadataStore.IsLeaderInIsr(state)));
 
     [Rule("CTRL-INV-4")]
     public static readonly Invariant<(ControllerState Before, ControllerState After)> ElectedLeadersAreRegistered =
         new("CTRL-INV-4",
-        "an elected leader is a registered broker",
-        step =>
-            Decided(step).All(c => c.State.Leader == BrokerId.None || step.After.Brokers.ContainsKey(c.State.Leader)));
+            "an elected leader is a registered broker",
+            step => NewChanges(step)
+                .All(c => c.State.Leader == BrokerId.None || step.After.Brokers.ContainsKey(c.State.Leader)));
 
     [Rule("CTRL-INV-5")]
     public static readonly Invariant<(ControllerState Before, ControllerState After)> SuspectBrokersLeaveTheIsr =
         new("CTRL-INV-5",
-        "the controller writes no ISR or ELR with a broker that may lack acknowledged records, unless that broker is "
-            + "the only one or the partition is new",
-        step => Decided(step).Where(c => c.State.Version > 0)
-            .Select(c => (c.Partition, Eligible: c.State.Isr.Union(c.State.Elr)))
-            .All(c => c.Eligible.Count == 1 || c.Eligible.All(e => !step.After.Brokers.TryGetValue(e, out var b)
-                || (b.Registration.TailKept && !b.Registration.Lost.Contains(c.Partition)))));
+            "the controller writes no ISR or ELR with a broker that may lack acknowledged records, "
+                + "unless that broker is the only one or the partition is new",
+            step => NewChanges(step)
+                .Where(c => c.State.Version > 0)
+                .Select(c => (c.Partition, Eligible: c.State.Isr.Union(c.State.Elr)))
+                .All(c => c.Eligible.Count == 1 || c.Eligible.All(e =>
+                    !step.After.Brokers.TryGetValue(e, out var b)
+                    || (b.Registration.TailKept && !b.Registration.Lost.Contains(c.Partition)))));
 
     [Rule("CTRL-INV-6")]
     public static readonly Invariant<ControllerState> SuspectBrokersDoNotServe = new("CTRL-INV-6",
         "a broker gets its partitions only after every ISR that counted on its lost data has been corrected",
-        s => s.Outboxes.All(o => o.Value.UnderWay is not LeaderAndIsr || s.Brokers[o.Key].Registration.IsSettled));
+        s => s.Outboxes.All(o => o.Value.InFlight is not LeaderAndIsr || s.Brokers[o.Key].Registration.ReportsNoLoss));
 
     [Rule("CTRL-INV-7")]
     public static readonly Invariant<ControllerState> OnlyRegisteredBrokersGetRequests = new("CTRL-INV-7",
@@ -48,8 +50,8 @@ public sealed partial record ControllerState
     [
         new("a controller is active", s => s.Phase == ControllerPhase.Active),
         new("a topic is created", s => s.Partitions.Values.Any(p => p.State is not null)),
-        new("a partition gets a leader in a later leader epoch", s => s.Partitions.Values.Any(p => p.State is { } state
-            && state.LeaderEpoch > LeaderEpoch.First && state.Leader != BrokerId.None)),
+        new("a partition gets a leader in a later leader epoch", s => s.Partitions.Values.Any(p =>
+            p.State is { } state && state.LeaderEpoch > LeaderEpoch.First && state.Leader != BrokerId.None)),
         new("a partition has no leader", s => s.Partitions.Values.Any(p => p.State?.Leader == BrokerId.None)),
         new("an ELR has a member", s => s.Partitions.Values.Any(p => p.State is { Elr.IsEmpty: false })),
         new("a topic is being deleted", s => s.Topics.Values.Any(t => t.Deleting)),
@@ -57,7 +59,7 @@ public sealed partial record ControllerState
     ];
 
     /// <summary>Returns the partition states that the controller began to write in the given step.</summary>
-    private static IEnumerable<Change> Decided((ControllerState Before, ControllerState After) step)
+    private static IEnumerable<PartitionChange> NewChanges((ControllerState Before, ControllerState After) step)
     {
         var before = step.Before.Writes.OfType<ChangeLeaders>().SelectMany(w => w.Changes)
             .Select(c => (c.Partition, c.State.LeaderEpoch, c.State.Version)).ToImmutableArray();
@@ -70,31 +72,33 @@ public sealed partial record MetadataStore
 {
     [Rule("CTRL-INV-1")]
     public static readonly Invariant<MetadataStore> LeaderIsInSync = new("CTRL-INV-1",
-        "a partition's leader is in its ISR", s => s.States.All(p => IsLedFromWithin(p.State)));
+        "a partition's leader is in its ISR",
+        s => s.States.All(p => IsLeaderInIsr(p.State)));
 
     [Rule("CTRL-INV-2")]
     public static readonly Invariant<(MetadataStore Before, MetadataStore After)> LeaderEpochGrows = new("CTRL-INV-2",
         "a partition's leader epoch never goes back, and a new leader gets a later epoch",
-        step =>
-            step.After.States.All(p => step.Before.StateOf(p.Key) is not { } before
-                || p.State.LeaderEpoch > before.LeaderEpoch
-                || (p.State.LeaderEpoch == before.LeaderEpoch && p.State.Leader == before.Leader)));
+        step => step.After.States.All(p =>
+            step.Before.StateOf(p.Key) is not { } before
+            || p.State.LeaderEpoch > before.LeaderEpoch
+            || (p.State.LeaderEpoch == before.LeaderEpoch && p.State.Leader == before.Leader)));
 
     [Rule("CTRL-INV-3")]
     public static readonly Invariant<(MetadataStore Before, MetadataStore After)> ControllerEpochGrows =
         new("CTRL-INV-3",
-        "the controller epoch never goes back, and a new controller gets a later epoch",
-        step =>
-            step.After.Term >= step.Before.Term && (step.After.SeatCzxid is not { } seat
-                || seat == step.Before.SeatCzxid || step.After.Term > step.Before.Term));
+            "the controller epoch never goes back, and a new controller gets a later epoch",
+            step => step.After.LatestEpoch >= step.Before.LatestEpoch
+                && (step.After.ControllerCzxid is not { } czxid
+                    || czxid == step.Before.ControllerCzxid
+                    || step.After.LatestEpoch > step.Before.LatestEpoch));
 
     [Rule("CTRL-INV-8")]
     public static readonly Invariant<(MetadataStore Before, MetadataStore After)> OnlyTheLatestControllerElects =
         new("CTRL-INV-8",
-        "only the latest controller starts a new leader epoch",
-        step =>
-            step.After.States.All(p => step.Before.StateOf(p.Key)?.LeaderEpoch == p.State.LeaderEpoch
-                || p.State.ControllerEpoch == step.After.Term));
+            "only the latest controller starts a new leader epoch",
+            step => step.After.States.All(p =>
+                step.Before.StateOf(p.Key)?.LeaderEpoch == p.State.LeaderEpoch
+                || p.State.ControllerEpoch == step.After.LatestEpoch));
 
     /// <summary>The invariants that must be true in every state of the ensemble's znodes.</summary>
     public static readonly ImmutableArray<Invariant<MetadataStore>> Invariants = [LeaderIsInSync];
@@ -105,17 +109,17 @@ public sealed partial record MetadataStore
 
     /// <summary>Returns whether the leader of a partition is in the ISR. If the partition has no leader, the result is
     /// also true.</summary>
-    public static bool IsLedFromWithin(PartitionState state) =>
+    public static bool IsLeaderInIsr(PartitionState state) =>
         state.Leader == BrokerId.None || state.Isr.Contains(state.Leader);
 
     private IEnumerable<(MetadataKey Key, PartitionState State)> States =>
         Entries.Where(e => e.Key.Kind == MetadataKind.Partition)
             .Select(e => (e.Key, ((PartitionEntry)e.Value.Value).State));
 
-    private int Term => Entries.TryGetValue(MetadataKey.ControllerEpoch, out var node)
-        ? ((ControllerTerm)node.Value).Epoch : 0;
+    private int LatestEpoch =>
+        Entries.TryGetValue(MetadataKey.ControllerEpoch, out var node) ? ((ControllerEpochZnode)node.Value).Epoch : 0;
 
-    private long? SeatCzxid => Entries.TryGetValue(MetadataKey.Controller, out var node) ? node.Czxid : null;
+    private long? ControllerCzxid => Entries.TryGetValue(MetadataKey.Controller, out var node) ? node.Czxid : null;
 
     private PartitionState? StateOf(MetadataKey key) =>
         Entries.TryGetValue(key, out var node) ? ((PartitionEntry)node.Value).State : null;

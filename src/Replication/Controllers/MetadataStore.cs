@@ -11,10 +11,10 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
     public static readonly MetadataStore Empty = new(ImmutableSortedDictionary<MetadataKey, MetadataNode>.Empty, [], 0);
 
     /// <summary>Starts a session. The id of the session is the zxid of the transaction that starts it.</summary>
-    public MetadataStore Open() => this with { Zxid = Zxid + 1, Sessions = Sessions.Add(Zxid + 1) };
+    public MetadataStore OpenSession() => this with { Zxid = Zxid + 1, Sessions = Sessions.Add(Zxid + 1) };
 
     /// <summary>Ends a session, and deletes the ephemeral znodes of this session.</summary>
-    public MetadataStore End(long session) => this with
+    public MetadataStore EndSession(long session) => this with
     {
         Zxid = Zxid + 1,
         Sessions = Sessions.Remove(session),
@@ -29,8 +29,8 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
 
     /// <summary>Carries out all operations of a write, or none of them. Returns the znodes after the write, the
     /// response, and the keys of all changed znodes.</summary>
-    public (MetadataStore Store, Wrote Answer, ImmutableArray<MetadataKey> Changed) Write(long session,
-        ImmutableArray<MetadataOperation> operations)
+    public (MetadataStore Store, Wrote Answer, ImmutableArray<MetadataKey> Changed) Write(
+        long session, ImmutableArray<MetadataOperation> operations)
     {
         var after = this with { Zxid = Zxid + 1 };
         var changed = ImmutableArray.CreateBuilder<MetadataKey>();
@@ -55,7 +55,8 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
     };
 
     private static string NameOf(MetadataKey key) => key.Kind == MetadataKind.Broker
-        ? key.Number.ToString(System.Globalization.CultureInfo.InvariantCulture) : key.Name;
+        ? key.Number.ToString(System.Globalization.CultureInfo.InvariantCulture)
+        : key.Name;
 
     private (MetadataError Error, MetadataStore Store) Apply(long session, MetadataOperation operation,
         ImmutableArray<MetadataKey>.Builder changed)
@@ -65,14 +66,15 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
         {
             case CreateEntry when node is not null: return (MetadataError.NodeExists, this);
             case CreateEntry create when create.Key.Kind == MetadataKind.Partition
-                && !Entries.ContainsKey(MetadataKey.Topic(create.Key.Name)): return (MetadataError.NoNode, this);
+                    && !Entries.ContainsKey(MetadataKey.Topic(create.Key.Name)):
+                return (MetadataError.NoNode, this);
             case CreateEntry create:
                 changed.Add(create.Key);
                 return (MetadataError.None,
                     With(create.Key, new(create.Value, 0, Zxid, create.Ephemeral ? session : 0, Zxid)));
             case not CreateEntry when node is null: return (MetadataError.NoNode, this);
-            case CheckVersion check: return (check.Version == node!.Version
-                ? MetadataError.None : MetadataError.BadVersion, this);
+            case CheckVersion check:
+                return (check.Version == node!.Version ? MetadataError.None : MetadataError.BadVersion, this);
             case SetEntry set when Differs(set.Version, node!): return (MetadataError.BadVersion, this);
             case SetEntry set:
                 changed.Add(set.Key);

@@ -4,25 +4,25 @@ namespace Reference.Replication.Controllers;
 public abstract partial record MetadataValue : IFingerprinted;
 
 /// <summary>The content of the znode <c>/controller</c>, which names the broker that is the controller.</summary>
-public sealed partial record ControllerSeat(BrokerId Broker) : MetadataValue
+public sealed partial record ControllerZnode(BrokerId Broker) : MetadataValue
 {
     /// <inheritdoc/>
     public override string ToString() => $"broker {Broker}";
 }
 
 /// <summary>The content of the znode <c>/controller_epoch</c>, which stores the latest controller epoch.</summary>
-public sealed partial record ControllerTerm(int Epoch) : MetadataValue
+public sealed partial record ControllerEpochZnode(int Epoch) : MetadataValue
 {
     /// <summary>The greatest possible controller epoch. No broker can raise it, so no broker can become the controller
     /// any more.</summary>
-    public static readonly ControllerTerm Last = new(int.MaxValue);
+    public static readonly ControllerEpochZnode Max = new(int.MaxValue);
 
     /// <inheritdoc/>
     public override string ToString() => $"controller epoch {Epoch}";
 }
 
 /// <summary>The content of the znode <c>/cluster/id</c>, which stores the cluster id.</summary>
-public sealed partial record ClusterName(string Id) : MetadataValue
+public sealed partial record ClusterIdZnode(string Id) : MetadataValue
 {
     /// <inheritdoc/>
     public override string ToString() => $"cluster {Id}";
@@ -41,8 +41,8 @@ public sealed partial record Endpoint(string Listener, string Protocol, string H
 
 /// <summary>The content of the znode <c>/brokers/ids/N</c>, which is the registration of broker N.</summary>
 /// <param name="Endpoints">The broker's addresses. The keys <c>host</c> and <c>port</c> repeat the first one.</param>
-/// <param name="TailKept">Whether all logs end where they ended before the broker's last stop. The znode has an extra
-/// key <c>tail_kept</c> for this. The controller changes false to true when the broker has left every ISR
+/// <param name="TailKept">Whether the broker's unflushed records are certain to have survived its last restart (the
+/// JSON key <c>tail_kept</c>). The controller changes false to true once it has corrected the broker's ISRs
 /// (CTRL-REBOOT-2).</param>
 /// <param name="Directory">The random name of the broker's data folder, or an empty string. The extra key
 /// <c>directory</c> stores this name.</param>
@@ -58,14 +58,14 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores the list in the extra key <c>lost</c>.</remarks>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
-    /// <summary>When the controller clears a registration's data-loss warning, it stores the expected broker epoch
-    /// here. The value is <see cref="BrokerEpoch.Unknown"/> if the broker itself wrote the registration.</summary>
+    /// <summary>The broker epoch of the registration whose report of data loss the controller meant to clear. The value
+    /// is <see cref="BrokerEpoch.Unknown"/> if the broker itself wrote the registration.</summary>
     /// <remarks>The znode stores this epoch in the extra key <c>cleared_for</c>.</remarks>
     public BrokerEpoch ClearedFor { get; init; } = BrokerEpoch.Unknown;
 
-    /// <summary>Whether the broker is allowed to act as a leader or follower. A broker that reports possible data loss
-    /// must wait until the controller has removed it from the affected ISRs.</summary>
-    public bool IsSettled => TailKept && Lost.IsNone;
+    /// <summary>Whether this registration reports no possible data loss. A broker that reports a loss can't lead or
+    /// follow until the controller has corrected the affected ISRs.</summary>
+    public bool ReportsNoLoss => TailKept && Lost.IsNone;
 
     /// <inheritdoc/>
     public override string ToString() =>

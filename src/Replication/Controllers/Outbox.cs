@@ -22,54 +22,59 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
         ImmutableSortedDictionary<PartitionId, PartitionOrder>.Empty;
 
     /// <summary>True until the broker acknowledges its first metadata update from this controller.</summary>
-    public bool IsUntold { get; init; }
+    public bool NeedsFirstMetadata { get; init; }
 
     /// <summary>Whether the controller must send a new list of all registered brokers to the broker.</summary>
     public bool BrokersChanged { get; init; }
 
     /// <summary>The request to which the broker hasn't responded yet, or null if there is none.</summary>
-    public ControllerRequest? UnderWay { get; init; }
+    public ControllerRequest? InFlight { get; init; }
 
     /// <summary>Whether the controller is pausing its requests to this broker because the last request failed. A timer
     /// ends the pause.</summary>
-    public bool Resting { get; init; }
+    public bool IsBackingOff { get; init; }
 
     /// <summary>Adds a command to stop a replica. This command replaces an unsent command to lead or follow the same
     /// partition.</summary>
-    public Outbox Stop(StopOrder stop) =>
+    public Outbox WithStop(StopOrder stop) =>
         this with { Stops = Stops.SetItem(stop.Partition, stop), Orders = Orders.Remove(stop.Partition) };
 
     /// <summary>Queues a command that tells the broker to become a partition's leader or follower.</summary>
-    public Outbox Order(PartitionOrder order) => this with { Orders = Orders.SetItem(order.Partition, Newer(order)) };
+    public Outbox WithOrder(PartitionOrder order) =>
+        this with { Orders = Orders.SetItem(order.Partition, KeepingIsNew(order)) };
 
     /// <summary>Adds a partition's metadata to this outbox, so that the controller sends it later.</summary>
-    public Outbox Tell(PartitionOrder order) => this with { Metadata = Metadata.SetItem(order.Partition, order) };
+    public Outbox WithMetadata(PartitionOrder order) =>
+        this with { Metadata = Metadata.SetItem(order.Partition, order) };
 
     /// <summary>Removes the request to which the broker has responded.</summary>
     public Outbox Acknowledged() =>
-        this with { UnderWay = null, IsUntold = IsUntold && UnderWay is not UpdateMetadata };
+        this with { InFlight = null, NeedsFirstMetadata = NeedsFirstMetadata && InFlight is not UpdateMetadata };
 
     /// <summary>Puts the commands of a failed request back into the outbox, so that the controller sends them again.
     /// Skips any command that a newer command in the outbox has superseded.</summary>
-    public Outbox Unsaid() => UnderWay switch
+    public Outbox Requeued() => InFlight switch
     {
-        StopReplica stop =>
-            this
-                with { UnderWay = null,
-                    Stops = Stops.AddRange(stop.Partitions.Where(p => !Stops.ContainsKey(p.Partition))
-                        .Select(p => KeyValuePair.Create(p.Partition, p))) },
+        StopReplica stop => this with
+        {
+            InFlight = null,
+            Stops = Stops.AddRange(stop.Partitions
+                .Where(p => !Stops.ContainsKey(p.Partition))
+                .Select(p => KeyValuePair.Create(p.Partition, p))),
+        },
         LeaderAndIsr order => this with
         {
-            UnderWay = null,
-            Orders =
-                Orders.AddRange(order.Partitions.Where(p => !Orders.ContainsKey(p.Partition)
-                    && !Stops.ContainsKey(p.Partition)).Select(p => KeyValuePair.Create(p.Partition, p))),
+            InFlight = null,
+            Orders = Orders.AddRange(order.Partitions
+                .Where(p => !Orders.ContainsKey(p.Partition) && !Stops.ContainsKey(p.Partition))
+                .Select(p => KeyValuePair.Create(p.Partition, p))),
         },
-        UpdateMetadata told => this with
+        UpdateMetadata update => this with
         {
-            UnderWay = null,
+            InFlight = null,
             BrokersChanged = true,
-            Metadata = Metadata.AddRange(told.Partitions.Where(p => !Metadata.ContainsKey(p.Partition))
+            Metadata = Metadata.AddRange(update.Partitions
+                .Where(p => !Metadata.ContainsKey(p.Partition))
                 .Select(p => KeyValuePair.Create(p.Partition, p))),
         },
         _ => this,
@@ -77,17 +82,19 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
 
     /// <summary>Returns whether this outbox has an unsent or unanswered request about the given topic.</summary>
     public bool Concerns(string topic) =>
-        Stops.Keys.Any(p => p.Topic == topic) || Orders.Keys.Any(p => p.Topic == topic)
-            || Metadata.Keys.Any(p => p.Topic == topic) || UnderWay switch
+        Stops.Keys.Any(p => p.Topic == topic)
+        || Orders.Keys.Any(p => p.Topic == topic)
+        || Metadata.Keys.Any(p => p.Topic == topic)
+        || InFlight switch
         {
             StopReplica stop => stop.Partitions.Any(p => p.Partition.Topic == topic),
             LeaderAndIsr order => order.Partitions.Any(p => p.Partition.Topic == topic),
-            UpdateMetadata told => told.Partitions.Any(p => p.Partition.Topic == topic),
+            UpdateMetadata update => update.Partitions.Any(p => p.Partition.Topic == topic),
             _ => false,
         };
 
     /// <summary>Prepares a command that will replace any unsent command for the same partition. If the unsent command
     /// has the flag <c>IsNew</c>, the returned command has this flag too.</summary>
-    private PartitionOrder Newer(PartitionOrder order) =>
+    private PartitionOrder KeepingIsNew(PartitionOrder order) =>
         Orders.TryGetValue(order.Partition, out var older) && older.IsNew ? order with { IsNew = true } : order;
 }

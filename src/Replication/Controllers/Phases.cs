@@ -33,10 +33,10 @@ public enum ControllerTrigger
     SessionLost,
 
     /// <summary>Another broker is the controller.</summary>
-    SeatTaken,
+    OtherElected,
 
     /// <summary>The znode <c>/controller</c> has changed.</summary>
-    SeatChanged,
+    ControllerChanged,
 
     /// <summary>This broker's session owns the znode <c>/controller</c>, so the broker is now the controller.</summary>
     Elected,
@@ -53,7 +53,7 @@ public enum ControllerTrigger
 /// <c>spec/generated/phases.md</c> draws this table.</summary>
 public static class ControllerPhases
 {
-    private static readonly ControllerPhase?[,] Table = Read();
+    private static readonly ControllerPhase?[,] Table = BuildTable();
 
     /// <summary>Returns the next phase of a broker, given its current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The table doesn't allow this change.</exception>
@@ -71,13 +71,13 @@ public static class ControllerPhases
             .Permit(ControllerTrigger.SessionConnected, ControllerPhase.Electing)
             .PermitReentry(ControllerTrigger.SessionLost);
         machine.Configure(ControllerPhase.Electing)
-            .Permit(ControllerTrigger.SeatTaken, ControllerPhase.Standby)
-            .PermitReentry(ControllerTrigger.SeatChanged)
+            .Permit(ControllerTrigger.OtherElected, ControllerPhase.Standby)
+            .PermitReentry(ControllerTrigger.ControllerChanged)
             .Permit(ControllerTrigger.Elected, ControllerPhase.Loading)
             .Permit(ControllerTrigger.SessionLost, ControllerPhase.Unconnected);
         machine.Configure(ControllerPhase.Standby)
-            .PermitReentry(ControllerTrigger.SeatTaken)
-            .Permit(ControllerTrigger.SeatChanged, ControllerPhase.Electing)
+            .PermitReentry(ControllerTrigger.OtherElected)
+            .Permit(ControllerTrigger.ControllerChanged, ControllerPhase.Electing)
             .Permit(ControllerTrigger.SessionLost, ControllerPhase.Unconnected);
         machine.Configure(ControllerPhase.Loading)
             .Permit(ControllerTrigger.Loaded, ControllerPhase.Active)
@@ -89,7 +89,7 @@ public static class ControllerPhases
         return machine;
     }
 
-    private static ControllerPhase?[,] Read()
+    private static ControllerPhase?[,] BuildTable()
     {
         var phases = Enum.GetValues<ControllerPhase>();
         var triggers = Enum.GetValues<ControllerTrigger>();

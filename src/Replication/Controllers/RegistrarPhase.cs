@@ -46,10 +46,10 @@ public enum RegistrarTrigger
 
     /// <summary>The broker has found that its registration znode belongs to an earlier ZooKeeper session, or was
     /// overwritten.</summary>
-    FormerFound,
+    StaleFound,
 
     /// <summary>The broker has found another broker's registration with the same broker id.</summary>
-    NamesakeFound,
+    IdTaken,
 
     /// <summary>The broker has looked up its own broker id in ZooKeeper, and found that no broker is registered under
     /// it.</summary>
@@ -59,7 +59,7 @@ public enum RegistrarTrigger
     OwnFound,
 
     /// <summary>This broker must read its registration znode again, because the znode may have changed.</summary>
-    Uncertain,
+    MustReread,
 
     /// <summary>Another broker still uses the same broker id, or the data folder belongs to another cluster.</summary>
     Conflict,
@@ -69,7 +69,7 @@ public enum RegistrarTrigger
 /// draws this table.</summary>
 public static class RegistrarPhases
 {
-    private static readonly RegistrarPhase?[,] Table = Read();
+    private static readonly RegistrarPhase?[,] Table = BuildTable();
 
     /// <summary>Returns the next phase of a broker's registration, given the current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The table doesn't allow this change.</exception>
@@ -83,34 +83,38 @@ public static class RegistrarPhases
     public static StateMachine<RegistrarPhase, RegistrarTrigger> Machine(RegistrarPhase phase)
     {
         var machine = new StateMachine<RegistrarPhase, RegistrarTrigger>(phase);
-        machine.Configure(RegistrarPhase.Unconnected).Permit(RegistrarTrigger.SessionConnected, RegistrarPhase.Looking)
+        machine.Configure(RegistrarPhase.Unconnected)
+            .Permit(RegistrarTrigger.SessionConnected, RegistrarPhase.Looking)
             .PermitReentry(RegistrarTrigger.SessionLost);
         machine.Configure(RegistrarPhase.Looking)
             .Permit(RegistrarTrigger.NoCluster, RegistrarPhase.Founding)
-            .Permit(RegistrarTrigger.FormerFound, RegistrarPhase.Clearing)
-            .Permit(RegistrarTrigger.NamesakeFound, RegistrarPhase.Waiting)
+            .Permit(RegistrarTrigger.StaleFound, RegistrarPhase.Clearing)
+            .Permit(RegistrarTrigger.IdTaken, RegistrarPhase.Waiting)
             .Permit(RegistrarTrigger.NothingFound, RegistrarPhase.Registering)
             .Permit(RegistrarTrigger.OwnFound, RegistrarPhase.Registered)
             .Permit(RegistrarTrigger.Conflict, RegistrarPhase.Refused)
-            .PermitReentry(RegistrarTrigger.Uncertain)
+            .PermitReentry(RegistrarTrigger.MustReread)
             .Permit(RegistrarTrigger.SessionLost, RegistrarPhase.Unconnected);
-        machine.Configure(RegistrarPhase.Founding).Permit(RegistrarTrigger.Uncertain, RegistrarPhase.Looking)
+        machine.Configure(RegistrarPhase.Founding)
+            .Permit(RegistrarTrigger.MustReread, RegistrarPhase.Looking)
             .Permit(RegistrarTrigger.SessionLost, RegistrarPhase.Unconnected);
-        machine.Configure(RegistrarPhase.Clearing).Permit(RegistrarTrigger.Uncertain, RegistrarPhase.Looking)
+        machine.Configure(RegistrarPhase.Clearing)
+            .Permit(RegistrarTrigger.MustReread, RegistrarPhase.Looking)
             .Permit(RegistrarTrigger.SessionLost, RegistrarPhase.Unconnected);
         machine.Configure(RegistrarPhase.Waiting)
-            .Permit(RegistrarTrigger.Uncertain, RegistrarPhase.Looking)
+            .Permit(RegistrarTrigger.MustReread, RegistrarPhase.Looking)
             .Permit(RegistrarTrigger.Conflict, RegistrarPhase.Refused)
             .Permit(RegistrarTrigger.SessionLost, RegistrarPhase.Unconnected);
         machine.Configure(RegistrarPhase.Registering)
-            .Permit(RegistrarTrigger.Uncertain, RegistrarPhase.Looking)
+            .Permit(RegistrarTrigger.MustReread, RegistrarPhase.Looking)
             .Permit(RegistrarTrigger.SessionLost, RegistrarPhase.Unconnected);
-        machine.Configure(RegistrarPhase.Registered).Permit(RegistrarTrigger.Uncertain, RegistrarPhase.Looking)
+        machine.Configure(RegistrarPhase.Registered)
+            .Permit(RegistrarTrigger.MustReread, RegistrarPhase.Looking)
             .Permit(RegistrarTrigger.SessionLost, RegistrarPhase.Unconnected);
         return machine;
     }
 
-    private static RegistrarPhase?[,] Read()
+    private static RegistrarPhase?[,] BuildTable()
     {
         var phases = Enum.GetValues<RegistrarPhase>();
         var triggers = Enum.GetValues<RegistrarTrigger>();

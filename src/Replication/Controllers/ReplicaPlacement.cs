@@ -3,7 +3,7 @@ namespace Reference.Replication.Controllers;
 /// <summary>Chooses the brokers that store new partitions, so that all brokers lead about the same number of
 /// partitions.</summary>
 /// <remarks>This is Kafka's assignment without racks. The random numbers come from the caller.</remarks>
-public static class Spreading
+public static class ReplicaPlacement
 {
     /// <summary>Distributes the replicas of a new topic over the brokers. A partition can't have more replicas than
     /// there are brokers.</summary>
@@ -15,11 +15,11 @@ public static class Spreading
     /// <summary>Chooses the brokers that will store a topic's new partitions. The result doesn't include the topic's
     /// existing partitions.</summary>
     [Rule("CTRL-SPREAD-1")]
-    public static ImmutableArray<ImmutableArray<BrokerId>> More(ImmutableArray<BrokerId> brokers,
-        ImmutableArray<ImmutableArray<BrokerId>> now, int count)
+    public static ImmutableArray<ImmutableArray<BrokerId>> OfAdded(ImmutableArray<BrokerId> brokers,
+        ImmutableArray<ImmutableArray<BrokerId>> existing, int count)
     {
-        var start = Math.Max(0, brokers.IndexOf(now[0][0]));
-        return From(brokers, now.Length, count, now[0].Length, start, start);
+        var start = Math.Max(0, brokers.IndexOf(existing[0][0]));
+        return From(brokers, existing.Length, count, existing[0].Length, start, start);
     }
 
     private static ImmutableArray<ImmutableArray<BrokerId>> From(ImmutableArray<BrokerId> brokers, int first, int end,
@@ -31,8 +31,9 @@ public static class Spreading
             if (p > 0 && p % brokers.Length == 0) shift++;
             var at = (p + start) % brokers.Length;
             var distance = shift;
-            assigned.Add([brokers[at], .. Enumerable.Range(0, replicas - 1)
-                .Select(j => brokers[(at + 1 + (distance + j) % (brokers.Length - 1)) % brokers.Length])]);
+            var followers = Enumerable.Range(0, replicas - 1)
+                .Select(j => brokers[(at + 1 + (distance + j) % (brokers.Length - 1)) % brokers.Length]);
+            assigned.Add([brokers[at], .. followers]);
         }
         return assigned.ToImmutable();
     }

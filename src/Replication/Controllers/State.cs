@@ -3,7 +3,8 @@ namespace Reference.Replication.Controllers;
 /// <summary>The controller's knowledge about a topic.</summary>
 /// <param name="Assignment">The replicas of each partition, or null until the controller has read the topic's
 /// znode.</param>
-/// <param name="Version">The version of the topic's znode. The controller names it when it adds partitions.</param>
+/// <param name="Version">The version of the topic's znode. A write that adds partitions fails if the znode has another
+/// version.</param>
 /// <param name="Settings">The settings that differ from the brokers' defaults.</param>
 /// <param name="Deleting">Whether the topic is being deleted. Its partitions then get no more leaders.</param>
 public sealed partial record TopicView(TopicAssignment? Assignment, int Version, TopicOverrides Settings, bool Deleting)
@@ -16,28 +17,28 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// <summary>The latest partition state that the controller has read or written, or null if there is none.</summary>
     public PartitionState? State { get; init; }
 
-    /// <summary>Whether the controller has read the partition's state from the ensemble. The value is true even if the
-    /// ensemble has no state for this partition yet.</summary>
-    public bool Known { get; init; }
+    /// <summary>Whether the controller has read the partition's state from ZooKeeper, or found that there is none yet.
+    /// The value becomes false again if a failed write shows that the controller's copy is stale.</summary>
+    public bool IsLoaded { get; init; }
 
     /// <summary>Whether the controller is writing a new state of this partition. The controller's next decision about
     /// the partition must wait for the result of the write.</summary>
-    public bool Busy { get; init; }
+    public bool IsWriting { get; init; }
 
     /// <summary>Whether the partition needs a new leader epoch, because its leader may have restarted.</summary>
-    public bool Refresh { get; init; }
+    public bool NeedsNewEpoch { get; init; }
 
     /// <summary>The zxid of the last write to the partition's state. This value is set only while a new controller
     /// loads the cluster's metadata, and is 0 afterwards.</summary>
-    public long WrittenIn { get; init; }
+    public long Mzxid { get; init; }
 
-    /// <summary>Whether the controller should make the preferred replica the leader as soon as this replica can
-    /// lead.</summary>
+    /// <summary>Whether the controller should try to make the preferred replica the leader. The controller tries only
+    /// once, at its next check of the partition.</summary>
     public bool WantsPreferred { get; init; }
 
     /// <summary>The replicas that may be missing acknowledged records. The controller must remove them from the ISR,
     /// and from the set of replicas that are eligible to become leader.</summary>
-    public BrokerSet Doubtful { get; init; } = BrokerSet.Empty;
+    public BrokerSet Suspects { get; init; } = BrokerSet.Empty;
 
     /// <summary>The replicas whose disks have lost flushed records. These replicas can become leader only in an unclean
     /// leader election.</summary>
@@ -68,22 +69,22 @@ public sealed partial record ControllerState : IFingerprinted
     public int EpochVersion { get; init; } = -1;
 
     /// <summary>The number of reads to which the ensemble hasn't responded yet.</summary>
-    public int Awaited { get; init; }
+    public int PendingReads { get; init; }
 
     /// <summary>The number of unanswered reads that this broker sent before it stopped being the controller. The broker
     /// ignores the responses.</summary>
-    public int Stale { get; init; }
+    public int StaleReads { get; init; }
 
     /// <summary>The controller's pending writes to ZooKeeper, oldest first. Each entry says why the write was
     /// made.</summary>
-    public Sequence<Purpose> Writes { get; init; } = [];
+    public Sequence<PendingWrite> Writes { get; init; } = [];
 
     [NotInFingerprint("each key is its broker's id", Part = "Key")]
     public ImmutableSortedDictionary<BrokerId, RegisteredBroker> Brokers { get; init; } =
         ImmutableSortedDictionary<BrokerId, RegisteredBroker>.Empty;
 
     /// <summary>The brokers that are about to stop.</summary>
-    public BrokerSet Leaving { get; init; } = BrokerSet.Empty;
+    public BrokerSet ShuttingDown { get; init; } = BrokerSet.Empty;
 
     /// <summary>The registered brokers that refuse connections from this broker. The controller tracks refusals from
     /// all brokers. An ordinary broker tracks only refusals from the controller.</summary>
@@ -97,7 +98,7 @@ public sealed partial record ControllerState : IFingerprinted
 
     /// <summary>The partitions that the controller must check, because they may need another leader or another
     /// ISR.</summary>
-    public ImmutableSortedSet<PartitionId> Due { get; init; } = [];
+    public ImmutableSortedSet<PartitionId> ToCheck { get; init; } = [];
 
     /// <summary>The topics that a client has asked to delete.</summary>
     public ImmutableSortedSet<string> Deletions { get; init; } =
@@ -116,5 +117,5 @@ public sealed partial record ControllerState : IFingerprinted
     /// <inheritdoc/>
     public override string ToString() =>
         $"{Phase} epoch {Epoch}: {Brokers.Count} brokers, {Topics.Count} topics, {Partitions.Count} partitions, "
-            + $"{Due.Count} due";
+            + $"{ToCheck.Count} due";
 }

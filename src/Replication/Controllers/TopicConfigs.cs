@@ -11,8 +11,8 @@ public static class TopicConfigs
     private static readonly ImmutableSortedDictionary<string, Func<string, string?>> Known =
         new (string Name, Func<string, string?> Refuse)[]
     {
-        ("cleanup.policy", v => v.Split(',').All(p => p.Trim() is "delete" or "compact") ? null
-            : "delete, compact or both"),
+        ("cleanup.policy", v =>
+            v.Split(',').All(p => p.Trim() is "delete" or "compact") ? null : "delete, compact or both"),
         ("compression.type", OneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer")),
         ("delete.retention.ms", AtLeast(0)),
         ("file.delete.delay.ms", AtLeast(0)),
@@ -27,8 +27,11 @@ public static class TopicConfigs
         ("message.format.version", _ => null),
         ("message.timestamp.difference.max.ms", AtLeast(0)),
         ("message.timestamp.type", OneOf("CreateTime", "LogAppendTime")),
-        ("min.cleanable.dirty.ratio", v => double.TryParse(v, NumberStyles.AllowDecimalPoint,
-            CultureInfo.InvariantCulture, out var r) && r is >= 0 and <= 1 ? null : "a number from 0 to 1"),
+        ("min.cleanable.dirty.ratio", v =>
+            double.TryParse(v, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var r)
+            && r is >= 0 and <= 1
+                ? null
+                : "a number from 0 to 1"),
         ("min.compaction.lag.ms", AtLeast(0)),
         (MinInsyncReplicas, AtLeast(1, int.MaxValue)),
         ("preallocate", OneOf("true", "false")),
@@ -49,15 +52,17 @@ public static class TopicConfigs
     {
         if (!Known.TryGetValue(name, out var refuse)) return $"Unknown topic config name: {name}.";
         if (value is null) return $"Null value not supported for topic configs: {name}.";
-        return refuse(value) is { } allowed ? $"Invalid value {value} for configuration {name}: must be {allowed}."
+        return refuse(value) is { } allowed
+            ? $"Invalid value {value} for configuration {name}: must be {allowed}."
             : null;
     }
 
     private static Func<string, string?> OneOf(params string[] values) => value =>
         values.Contains(value) ? null : $"one of {string.Join(", ", values)}";
 
-    private static Func<string, string?> AtLeast(long least, long most = long.MaxValue) => value =>
+    private static Func<string, string?> AtLeast(long min, long max = long.MaxValue) => value =>
         long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            && number >= least && number <= most
-            ? null : $"a whole number of at least {least}{(most == long.MaxValue ? "" : $" and at most {most}")}";
+        && number >= min && number <= max
+            ? null
+            : $"a whole number of at least {min}{(max == long.MaxValue ? "" : $" and at most {max}")}";
 }

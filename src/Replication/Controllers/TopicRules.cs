@@ -1,16 +1,16 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>Decides whether a client can create a topic or add partitions to a topic. The rules are the same as in
-/// Kafka.</summary>
+/// <summary>Decides whether a client can create a topic or add partitions to a topic. The rules are Kafka's, with
+/// additional limits on the numbers of partitions and replicas.</summary>
 public static class TopicRules
 {
     /// <summary>The largest number of characters in a topic's name. The name is also a part of file names, whose length
     /// is limited.</summary>
-    public const int LongestName = 249;
+    public const int MaxNameLength = 249;
 
     /// <summary>The largest size of a topic's list of replicas, in bytes. ZooKeeper refuses writes of more than 1 MiB
     /// (<c>jute.maxbuffer</c>).</summary>
-    public const int LargestAssignment = 1_000_000;
+    public const int MaxAssignmentBytes = 1_000_000;
 
     /// <summary>Returns what is wrong with a topic's name, or null if the name is allowed.</summary>
     [Rule("CTRL-TOPIC-1")]
@@ -18,9 +18,10 @@ public static class TopicRules
     {
         if (name.Length == 0) return "A topic's name can't be empty.";
         if (name is "." or "..") return "A topic's name can't be '.' or '..'.";
-        if (name.Length > LongestName)
-            return $"A topic's name can have at most {LongestName} characters, but this one has {name.Length}.";
-        return name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') ? null
+        if (name.Length > MaxNameLength)
+            return $"A topic's name can have at most {MaxNameLength} characters, but this one has {name.Length}.";
+        return name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
+            ? null
             : $"Topic name '{name}' may only contain ASCII letters, digits, '.', '_' and '-'.";
     }
 
@@ -42,16 +43,17 @@ public static class TopicRules
         ControllerSettings settings, int before = 0)
     {
         if (RefuseName(topic.Name) is { } wrong) return new(topic.Name, ErrorCode.InvalidTopic, wrong);
-        if (RefuseMany(topic.Name, Partitions(topic, settings), Partitions(topic, settings), before,
-            settings) is { } tooMany) return tooMany;
+        if (RefuseTooMany(topic.Name, Partitions(topic, settings), Partitions(topic, settings), before, settings)
+            is { } tooMany)
+            return tooMany;
         foreach (var other in existing)
         {
             if (other == topic.Name)
                 return new(topic.Name, ErrorCode.TopicAlreadyExists, $"Topic '{other}' already exists.");
             if (Collide(other, topic.Name))
                 return new(topic.Name, ErrorCode.InvalidTopic,
-                    $"Topic '{topic.Name}' is too similar to '{other}', because '.' and '_' count as the same "
-                        + $"character.");
+                    $"Topic '{topic.Name}' is too similar to '{other}', "
+                    + $"because '.' and '_' count as the same character.");
         }
         return (topic.Assignment.IsEmpty ? RefuseNumbers(topic, live.Count(), settings) : RefuseAssignment(topic))
             ?? RefuseSettings(topic);
@@ -65,15 +67,16 @@ public static class TopicRules
     /// <param name="before">The number of partitions that the same request creates for earlier topics.</param>
     /// <param name="settings">The settings with the limit.</param>
     [Rule("CTRL-TOPIC-7")]
-    private static TopicResult? RefuseMany(string topic, int count, int added, int before, ControllerSettings settings)
+    private static TopicResult? RefuseTooMany(
+        string topic, int count, int added, int before, ControllerSettings settings)
     {
-        var most = settings.MaxPartitions;
-        if (count > most)
+        var max = settings.MaxPartitions;
+        if (count > max)
             return new(topic, ErrorCode.InvalidPartitions,
-                $"{count} partitions are too many. A topic can have at most {most} (max.partitions.per.topic).");
-        if (added <= most - before) return null;
+                $"{count} partitions are too many. A topic can have at most {max} (max.partitions.per.topic).");
+        if (added <= max - before) return null;
         return new(topic, ErrorCode.InvalidPartitions,
-            $"One request creates at most {most} partitions (max.partitions.per.topic), and this one creates {before} "
+            $"One request creates at most {max} partitions (max.partitions.per.topic), and this one creates {before} "
             + $"for other topics. Use a separate request for '{topic}'.");
     }
 
@@ -83,12 +86,13 @@ public static class TopicRules
     public static TopicResult? RefuseSize(string topic, TopicAssignment assignment)
     {
         const int AroundPartition = 5, Comma = 1;      // "7":[1,2,3],
-        var bytes = assignment.Partitions.Select((replicas, p) => Digits(p) + AroundPartition
-            + replicas.Sum(r => Digits(r.Value) + Comma)).Sum();
-        return bytes <= LargestAssignment ? null
-            : new(topic, ErrorCode.InvalidPartitions,
-                $"The replicas of {assignment.Partitions.Length} partitions take {bytes} bytes in the ensemble, which "
-                + $"stores at most {LargestAssignment} for a topic. Use fewer partitions or fewer replicas.");
+        var bytes = assignment.Partitions
+            .Select((replicas, p) => Digits(p) + AroundPartition + replicas.Sum(r => Digits(r.Value) + Comma))
+            .Sum();
+        if (bytes <= MaxAssignmentBytes) return null;
+        return new(topic, ErrorCode.InvalidPartitions,
+            $"The replicas of {assignment.Partitions.Length} partitions take {bytes} bytes in the ensemble, which "
+            + $"stores at most {MaxAssignmentBytes} for a topic. Use fewer partitions or fewer replicas.");
     }
 
     /// <summary>Returns an error if a broker that gets a new replica would store too many replicas. Otherwise, returns
@@ -101,17 +105,17 @@ public static class TopicRules
     public static TopicResult? RefuseLoad(string topic, ImmutableSortedDictionary<BrokerId, int> before,
         ImmutableSortedDictionary<BrokerId, int> after, ControllerSettings settings)
     {
-        var most = settings.MaxReplicasPerBroker;
+        var max = settings.MaxReplicasPerBroker;
         foreach (var (broker, replicas) in after)
-            if (replicas > most && replicas > before.GetValueOrDefault(broker))
+            if (replicas > max && replicas > before.GetValueOrDefault(broker))
                 return new(topic, ErrorCode.InvalidPartitions,
-                    $"Broker {broker} would hold {replicas} replicas, but it can only open the files of {most}. "
+                    $"Broker {broker} would hold {replicas} replicas, but it can only open the files of {max}. "
                     + $"Use fewer partitions, or raise the limit of open files (ulimit -n).");
         return null;
     }
 
     /// <summary>Returns how many replicas each broker will store after the given partitions are added.</summary>
-    public static ImmutableSortedDictionary<BrokerId, int> Load(ImmutableSortedDictionary<BrokerId, int> before,
+    public static ImmutableSortedDictionary<BrokerId, int> LoadAfter(ImmutableSortedDictionary<BrokerId, int> before,
         IEnumerable<ImmutableArray<BrokerId>> partitions)
     {
         var load = before.ToBuilder();
@@ -136,9 +140,9 @@ public static class TopicRules
             return new(topic.Name, ErrorCode.InvalidReplicationFactor,
                 "The replication factor must be at least 1, or -1 for the default.");
         var factor = ReplicationFactor(topic, settings);
-        return factor > brokers
-            ? new(topic.Name, ErrorCode.InvalidReplicationFactor,
-                $"Replication factor {factor} is larger than the number of live brokers, {brokers}.") : null;
+        if (factor <= brokers) return null;
+        return new(topic.Name, ErrorCode.InvalidReplicationFactor,
+            $"Replication factor {factor} is larger than the number of live brokers, {brokers}.");
     }
 
     private static TopicResult? RefuseAssignment(NewTopic topic)
@@ -152,15 +156,15 @@ public static class TopicRules
         return RefuseReplicas(topic.Name, topic.Assignment.Values, topic.Assignment[0].Length);
     }
 
-    private static TopicResult? RefuseReplicas(string topic, IEnumerable<ImmutableArray<BrokerId>> partitions,
-        int count)
+    private static TopicResult? RefuseReplicas(
+        string topic, IEnumerable<ImmutableArray<BrokerId>> partitions, int count)
     {
         foreach (var replicas in partitions)
         {
             if (replicas.IsEmpty || replicas.Distinct().Count() != replicas.Length || replicas.Any(r => r.Value < 0))
                 return new(topic, ErrorCode.InvalidReplicaAssignment,
-                    $"[{string.Join(',', replicas)}] isn't a valid list of replicas. List at least one broker, and no "
-                        + $"broker twice.");
+                    $"[{string.Join(',', replicas)}] isn't a valid list of replicas. "
+                    + $"List at least one broker, and no broker twice.");
             if (replicas.Length != count)
                 return new(topic, ErrorCode.InvalidReplicaAssignment,
                     "All partitions must have the same number of replicas.");
@@ -184,42 +188,46 @@ public static class TopicRules
     public static TopicResult? Refuse(NewPartitions asked, TopicView? topic, IEnumerable<BrokerId> live,
         ControllerSettings settings, int before = 0)
     {
-        if (topic?.Assignment is not { Partitions: [{ IsEmpty: false }, ..] now } || topic.Deleting)
+        if (topic?.Assignment is not { Partitions: [{ IsEmpty: false }, ..] current } || topic.Deleting)
             return new(asked.Name, ErrorCode.UnknownTopicOrPartition, $"Topic '{asked.Name}' doesn't exist.");
-        if (asked.Count <= now.Length)
+        if (asked.Count <= current.Length)
             return new(asked.Name, ErrorCode.InvalidPartitions,
-                $"Topic '{asked.Name}' already has {now.Length} partitions, and their number can only grow.");
-        if (RefuseMany(asked.Name, asked.Count, asked.Count - now.Length, before, settings) is { } tooMany)
+                $"Topic '{asked.Name}' already has {current.Length} partitions, and their number can only grow.");
+        if (RefuseTooMany(asked.Name, asked.Count, asked.Count - current.Length, before, settings) is { } tooMany)
             return tooMany;
         if (asked.Assignment.IsEmpty)
         {
-            return now[0].Length > live.Count()
-                ? new(asked.Name, ErrorCode.InvalidReplicationFactor,
-                    $"Replication factor {now[0].Length} is larger than the number of live brokers, {live.Count()}.")
-                : null;
+            if (current[0].Length <= live.Count()) return null;
+            return new(asked.Name, ErrorCode.InvalidReplicationFactor,
+                $"Replication factor {current[0].Length} is larger than the number of live brokers, {live.Count()}.");
         }
-        if (asked.Assignment.Length != asked.Count - now.Length)
+        if (asked.Assignment.Length != asked.Count - current.Length)
             return new(asked.Name, ErrorCode.InvalidReplicaAssignment,
-                $"The topic gets {asked.Count - now.Length} new partitions, but the assignment lists "
-                    + $"{asked.Assignment.Length}.");
+                $"The topic gets {asked.Count - current.Length} new partitions, "
+                + $"but the assignment lists {asked.Assignment.Length}.");
         if (asked.Assignment.SelectMany(r => r).Except(live).Any())
             return new(asked.Name, ErrorCode.InvalidReplicaAssignment,
                 "The assignment names a broker that isn't live.");
-        return RefuseReplicas(asked.Name, asked.Assignment, now[0].Length);
+        return RefuseReplicas(asked.Name, asked.Assignment, current[0].Length);
     }
 
     /// <summary>Returns which brokers will store each partition of a new topic.</summary>
-    public static TopicAssignment AssignmentOf(NewTopic topic, IEnumerable<BrokerId> live,
-        ControllerSettings settings) => new(topic.Assignment.IsEmpty
-        ? Spreading.Of([.. live], Partitions(topic, settings), ReplicationFactor(topic, settings), topic.Spread)
-        : [.. topic.Assignment.Values]);
+    public static TopicAssignment AssignmentOf(NewTopic topic, IEnumerable<BrokerId> live, ControllerSettings settings)
+    {
+        if (!topic.Assignment.IsEmpty) return new([.. topic.Assignment.Values]);
+        return new(ReplicaPlacement.Of(
+            [.. live], Partitions(topic, settings), ReplicationFactor(topic, settings), topic.Spread));
+    }
 
     /// <summary>Returns which brokers store each partition after a topic gets more partitions. The existing partitions
     /// keep their replicas.</summary>
-    public static TopicAssignment AssignmentOf(NewPartitions asked, TopicAssignment now, IEnumerable<BrokerId> live) =>
-        new(
-        [.. now.Partitions, .. asked.Assignment.IsEmpty ? Spreading.More([.. live], now.Partitions, asked.Count)
-            : asked.Assignment]);
+    public static TopicAssignment AssignmentOf(NewPartitions asked, TopicAssignment current, IEnumerable<BrokerId> live)
+    {
+        var added = asked.Assignment.IsEmpty
+            ? ReplicaPlacement.OfAdded([.. live], current.Partitions, asked.Count)
+            : asked.Assignment;
+        return new([.. current.Partitions, .. added]);
+    }
 
     private static int Partitions(NewTopic topic, ControllerSettings settings)
     {

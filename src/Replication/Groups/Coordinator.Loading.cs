@@ -13,7 +13,7 @@ public partial class Coordinator
     {
         if (i.Epoch <= s.Epoch) return new(s, [], Ignored: "the election is not later than the latest term");
 
-        return Forget(s)
+        return Unload(s)
             .Then(after => new(after with { Phase = CoordinatorPhase.Loading, Epoch = i.Epoch }, [new Load(i.Epoch)]));
     }
 
@@ -24,10 +24,10 @@ public partial class Coordinator
     {
         if (s.Phase != CoordinatorPhase.Loading || i.Epoch != s.Epoch) return new(s, [], Ignored: "for another term");
 
-        return new(i.Records.Aggregate(s, Fold), []);
+        return new(i.Records.Aggregate(s, ApplyRecord), []);
     }
 
-    private static CoordinatorState Fold(CoordinatorState s, GroupRecord record)
+    private static CoordinatorState ApplyRecord(CoordinatorState s, GroupRecord record)
     {
         var group = s.Groups.GetValueOrDefault(record.Group) ?? Group.New(record.Group, 0);
         var folded = record switch
@@ -39,7 +39,8 @@ public partial class Coordinator
             _ => throw new ArgumentException($"A coordinator can't handle the record {record}.", nameof(record)),
         };
         return folded.Generation == 0 && folded.ProtocolType is null && folded.Offsets.IsEmpty
-            ? s with { Groups = s.Groups.Remove(group.Name) } : s.With(folded);
+            ? s with { Groups = s.Groups.Remove(group.Name) }
+            : s.With(folded);
     }
 
     private static Group Restored(Group group, StoredGeneration stored) => group with
@@ -50,11 +51,10 @@ public partial class Coordinator
         Protocol = stored.Protocol,
         Leader = stored.Leader,
         SinceMs = stored.SinceMs,
-        Members = Group.ByName<Member>()
-            .AddRange(
-                stored.Members.Select(m => KeyValuePair.Create(m.Id,
-                    new Member(m.Id, m.Instance, m.ClientId, m.ClientHost, m.SessionTimeoutMs, m.RebalanceTimeoutMs,
-            [new(stored.Protocol ?? "", m.Subscription)], m.Assignment, null, null, 0)))),
+        Members = Group.ByName<Member>().AddRange(stored.Members.Select(m => KeyValuePair.Create(
+            m.Id,
+            new Member(m.Id, m.Instance, m.ClientId, m.ClientHost, m.SessionTimeoutMs, m.RebalanceTimeoutMs,
+                [new(stored.Protocol ?? "", m.Subscription)], m.Assignment, null, null, 0)))),
     };
 
     /// <summary>Called when a new coordinator has read its whole log. The coordinator starts to serve its groups, and
@@ -67,7 +67,7 @@ public partial class Coordinator
         var step = new Step(s with { Phase = CoordinatorPhase.Active }, []);
         foreach (var group in s.Groups.Values)
             foreach (var member in group.Members.Values)
-                step = step.Then(after => Beat(after, group.Name, member.Id, i.NowMs));
+                step = step.Then(after => ExtendSession(after, group.Name, member.Id, i.NowMs));
         return step;
     }
 
@@ -78,26 +78,26 @@ public partial class Coordinator
     {
         if (i.Epoch < s.Epoch) return new(s, [], Ignored: "a later term has already started");
 
-        return Forget(s).Then(after => new(after with { Epoch = i.Epoch }, []));
+        return Unload(s).Then(after => new(after with { Epoch = i.Epoch }, []));
     }
 
-    private static Step Forget(CoordinatorState s)
+    private static Step Unload(CoordinatorState s)
     {
         var answers = ImmutableArray.CreateBuilder<GroupEffect>();
         foreach (var member in s.Groups.Values.SelectMany(g => g.Members.Values))
         {
-            if (member.Join is { } join)
+            if (member.JoinToken is { } join)
                 answers.Add(new Answer(join, JoinAnswer.Refused(GroupError.NotCoordinator, member.Id)));
-            if (member.Sync is { } sync)
+            if (member.SyncToken is { } sync)
                 answers.Add(new Answer(sync, new SyncAnswer(GroupError.NotCoordinator, default)));
         }
-        foreach (var purpose in s.Appends.Values)
+        foreach (var pending in s.Appends.Values)
         {
-            if (purpose is StoreOffsets offsets) answers.Add(new Answer(offsets.Token, new(GroupError.NotCoordinator)));
-            if (purpose is StoreReplacement replacement)
-                answers.Add(new Answer(replacement.Join.Token,
-                    JoinAnswer.Refused(GroupError.NotCoordinator, replacement.Join.Member)));
-            if (purpose is StoreDeletion deletion)
+            if (pending is StoreOffsets offsets) answers.Add(new Answer(offsets.Token, new(GroupError.NotCoordinator)));
+            if (pending is StoreReplacement replacement)
+                answers.Add(new Answer(
+                    replacement.Join.Token, JoinAnswer.Refused(GroupError.NotCoordinator, replacement.Join.Member)));
+            if (pending is StoreDeletion deletion)
                 answers.Add(new Answer(deletion.Token, new(GroupError.NotCoordinator)));
         }
         return new(CoordinatorState.Start with { LastAppend = s.LastAppend }, answers.ToImmutable());

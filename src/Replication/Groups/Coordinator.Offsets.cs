@@ -5,10 +5,11 @@ namespace Reference.Replication.Groups;
 
 public partial class Coordinator
 {
-    /// <summary>Returns an error if the client isn't allowed to commit offsets. Otherwise, returns null. While a group
-    /// has members, only members of the current generation can commit offsets.</summary>
+    /// <summary>Returns an error if a client isn't allowed to commit offsets, or else null. While a group has members,
+    /// only members of the current generation can commit. Nobody can commit while the group waits for its new
+    /// assignment.</summary>
     [Rule("GROUP-COMMIT-1")]
-    protected virtual GroupError? RefusesCommit(Group? group, CommitRequested i)
+    protected virtual GroupError? CommitError(Group? group, CommitRequested i)
     {
         if (group is null or { Phase: GroupPhase.Empty } && i.Generation < 0) return null;
         if (group is null) return GroupError.IllegalGeneration;
@@ -22,12 +23,14 @@ public partial class Coordinator
     protected virtual Step OnCommitRequested(CoordinatorState s, CommitRequested i)
     {
         var group = s.Groups.GetValueOrDefault(i.Group);
-        if (RefusesCommit(group, i) is { } error) return Refuse(s, i, error);
+        if (CommitError(group, i) is { } error) return Refuse(s, i, error);
         if (i.Offsets.IsEmpty) return Refuse(s, i, GroupError.None);
 
         var step = new Step(s, []);
-        if (i.Generation >= 0) step = step.Then(after => Beat(after, i.Group, i.Member, i.NowMs));
-        return step.Then(after => Append(after, new StoreOffsets(i.Group, i.Token, i.Offsets),
+        if (i.Generation >= 0) step = step.Then(after => ExtendSession(after, i.Group, i.Member, i.NowMs));
+        return step.Then(after => Append(
+            after,
+            new StoreOffsets(i.Group, i.Token, i.Offsets),
             [.. i.Offsets.Select(o => new OffsetRecord(i.Group, o.Key, o.Value))]));
     }
 
@@ -43,9 +46,8 @@ public partial class Coordinator
         var offsets = s.Groups.GetValueOrDefault(i.Group)?.Offsets
             ?? ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty;
         ImmutableArray<TopicPartition> asked = i.Partitions ?? [.. offsets.Keys];
-        return new(s,
-            [new Answer(i.Token,
-                new OffsetsAnswer(GroupError.None, [.. asked.Select(p => (p, offsets.GetValueOrDefault(p)))]))]);
+        var answer = new OffsetsAnswer(GroupError.None, [.. asked.Select(p => (p, offsets.GetValueOrDefault(p)))]);
+        return new(s, [new Answer(i.Token, answer)]);
     }
 
     /// <summary>The coordinator deletes expired offsets of groups that have no members. If a group then has no offsets
@@ -56,26 +58,28 @@ public partial class Coordinator
         if (s.Phase != CoordinatorPhase.Active) return new(s, [], Ignored: "the coordinator is not active");
 
         var step = new Step(s, []);
-        foreach (var group in s.Groups.Values.Where(g => g.Phase == GroupPhase.Empty && g.Pending.IsEmpty && !g.Deleting
-            && !s.IsAppending(g.Name)))
+        var unused = s.Groups.Values
+            .Where(g => g.Phase == GroupPhase.Empty && g.Pending.IsEmpty && !g.Deleting && !s.IsAppending(g.Name));
+        foreach (var group in unused)
         {
             ImmutableArray<TopicPartition> old =
-                [.. group.Offsets.Where(o => IsOld(group, o.Value, i.NowMs)).Select(o => o.Key)];
+                [.. group.Offsets.Where(o => IsExpired(group, o.Value, i.NowMs)).Select(o => o.Key)];
             var isLast = old.Length == group.Offsets.Count;
             if (old.IsEmpty && !isLast) continue;
-            step =
-                step.Then(after =>
-                    Append(after, new StoreExpiry(group.Name, old), [.. Ends(group.Name, old), .. isLast
-                        ? (GroupRecord[])[new GenerationRecord(group.Name, null)] : []]));
+            step = step.Then(after => Append(after, new StoreExpiry(group.Name, old),
+            [
+                .. TombstonesOf(group.Name, old),
+                .. isLast ? (GroupRecord[])[new GenerationRecord(group.Name, null)] : [],
+            ]));
         }
         return step;
     }
 
-    private bool IsOld(Group group, CommittedOffset offset, long nowMs) =>
-        nowMs - Math.Max(offset.CommittedMs, group.ProtocolType is null ? 0
-            : group.SinceMs) >= settings.OffsetsRetentionMs;
+    private bool IsExpired(Group group, CommittedOffset offset, long nowMs) =>
+        nowMs - Math.Max(offset.CommittedMs, group.ProtocolType is null ? 0 : group.SinceMs)
+            >= settings.OffsetsRetentionMs;
 
-    private static IEnumerable<GroupRecord> Ends(string group, IEnumerable<TopicPartition> partitions) =>
+    private static IEnumerable<GroupRecord> TombstonesOf(string group, IEnumerable<TopicPartition> partitions) =>
         partitions.Select(p => new OffsetRecord(group, p, null));
 
     private static Step OnExpiryStored(CoordinatorState s, Group group, StoreExpiry p)
@@ -88,18 +92,18 @@ public partial class Coordinator
 
     /// <summary>The coordinator deletes a group without members, and all offsets of the group. The deletion takes
     /// effect when it is committed in the coordinator's log.</summary>
-    /// <remarks>The deletion includes offsets that are still being written. Otherwise, they would bring back half of
-    /// the group.</remarks>
+    /// <remarks>The deletion includes offsets that are still being written. Otherwise, these offsets would stay in the
+    /// log, and the next coordinator would restore the group.</remarks>
     [Rule("GROUP-DELETE-1")]
     protected virtual Step OnDeleteRequested(CoordinatorState s, DeleteRequested i)
     {
         if (!s.Groups.TryGetValue(i.Group, out var group)) return Refuse(s, i, GroupError.GroupIdNotFound);
         if (group.Phase != GroupPhase.Empty || !group.Pending.IsEmpty) return Refuse(s, i, GroupError.NonEmptyGroup);
 
-        var partitions = group.Offsets.Keys.Concat(s.Appends.Values.OfType<StoreOffsets>()
-            .Where(p => p.Group == group.Name).SelectMany(p => p.Offsets.Keys)).Distinct().Order();
+        var inFlight = s.Appends.Values.OfType<StoreOffsets>().Where(p => p.Group == group.Name);
+        var partitions = group.Offsets.Keys.Concat(inFlight.SelectMany(p => p.Offsets.Keys)).Distinct().Order();
         return Append(s.With(group with { Deleting = true }), new StoreDeletion(group.Name, i.Token),
-            [.. Ends(group.Name, partitions), new GenerationRecord(group.Name, null)]);
+            [.. TombstonesOf(group.Name, partitions), new GenerationRecord(group.Name, null)]);
     }
 
     /// <summary>The coordinator responds with the current state of a group, or with null if the group doesn't
@@ -113,6 +117,6 @@ public partial class Coordinator
     [Rule("GROUP-DESCRIBE-1")]
     protected virtual Step OnListRequested(CoordinatorState s, ListRequested i) =>
         new(s, [new Answer(i.Token, s.Phase == CoordinatorPhase.Loading
-        ? new ListAnswer(GroupError.LoadInProgress, [])
-        : new ListAnswer(GroupError.None, [.. s.Groups.Values.Select(g => (g.Name, g.ProtocolType ?? ""))]))]);
+            ? new ListAnswer(GroupError.LoadInProgress, [])
+            : new ListAnswer(GroupError.None, [.. s.Groups.Values.Select(g => (g.Name, g.ProtocolType ?? ""))]))]);
 }

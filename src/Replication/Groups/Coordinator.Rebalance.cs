@@ -15,30 +15,36 @@ public partial class Coordinator
         if (group.Phase == GroupPhase.PreparingRebalance) return TryComplete(s.With(group), group.Name, nowMs);
 
         var isFirst = group.Phase == GroupPhase.Empty && settings.InitialDelayMs > 0;
-        var due = nowMs + (isFirst ? Math.Min(settings.InitialDelayMs, group.RebalanceTimeoutMs)
-            : group.RebalanceTimeoutMs);
-        var syncing = group.Members.Values.Where(m => m.Sync is not null).ToList();
-        var next = syncing.Aggregate(group, (g, m) => g.With(m with { Sync = null })) with
+        var waitMs = isFirst ? Math.Min(settings.InitialDelayMs, group.RebalanceTimeoutMs) : group.RebalanceTimeoutMs;
+        var due = nowMs + waitMs;
+        var syncing = group.Members.Values.Where(m => m.SyncToken is not null).ToList();
+        var next = syncing.Aggregate(group, (g, m) => g.With(m with { SyncToken = null })) with
         {
-            Phase = GroupPhases.After(group.Phase, GroupTrigger.MembershipChanged), SinceMs = nowMs, RebalanceMs = due,
-            InitialUntilMs = isFirst ? nowMs + group.RebalanceTimeoutMs : null, Grew = false, Unsaved = false,
+            Phase = GroupPhases.After(group.Phase, GroupTrigger.MembershipChanged),
+            SinceMs = nowMs,
+            RebalanceDueMs = due,
+            InitialUntilMs = isFirst ? nowMs + group.RebalanceTimeoutMs : null,
+            HasNewMember = false,
+            Unsaved = false,
         };
-        var answered = new Step(s.With(next),
-            [.. syncing.Select(m => new Answer(m.Sync!.Value, new SyncAnswer(GroupError.RebalanceInProgress, default))),
-                new SetRebalanceAlarm(group.Name, due)]);
-        return syncing.Aggregate(answered, (step, m) => step.Then(after => Beat(after, group.Name, m.Id, nowMs)))
+        var refusals = syncing
+            .Select(m => new Answer(m.SyncToken!.Value, new SyncAnswer(GroupError.RebalanceInProgress, default)));
+        var answered = new Step(s.With(next), [.. refusals, new SetRebalanceAlarm(group.Name, due)]);
+        return syncing
+            .Aggregate(answered, (step, m) => step.Then(after => ExtendSession(after, group.Name, m.Id, nowMs)))
             .Then(after => TryComplete(after, group.Name, nowMs));
     }
 
-    /// <summary>Returns whether all members have joined, so that the group's next generation can start. The coordinator
-    /// also waits for new members that have received a member id but haven't used it yet.</summary>
+    /// <summary>Returns whether all members have joined, including new members that have only received their id so far.
+    /// The result is false while a previously empty group still waits for more members.</summary>
     [Rule("GROUP-REBALANCE-2")]
     protected virtual bool HasAllJoined(Group group) =>
-        group.InitialUntilMs is null && group.Pending.IsEmpty && group.Members.Values.All(m => m.Join is not null);
+        group.InitialUntilMs is null && group.Pending.IsEmpty && group.Members.Values.All(m => m.JoinToken is not null);
 
     private Step TryComplete(CoordinatorState s, string name, long nowMs) =>
         s.Groups[name] is { Phase: GroupPhase.PreparingRebalance } group && HasAllJoined(group)
-            ? Complete(s, group, nowMs) : new(s, []);
+            ? Complete(s, group, nowMs)
+            : new(s, []);
 
     /// <summary>A rebalance has reached its timeout. The coordinator removes the members that haven't joined again,
     /// except static members.</summary>
@@ -50,33 +56,35 @@ public partial class Coordinator
             return new(s, [], Ignored: "the coordinator has no such group");
         if (group is { Phase: GroupPhase.Empty, Unsaved: true }) return SaveEmptyAgain(s, group, i.NowMs);
         if (group.Phase is GroupPhase.Empty or GroupPhase.Stable) return new(s, [], Ignored: "not in a rebalance");
-        if (i.NowMs < group.RebalanceMs)
-            return new(s, [new SetRebalanceAlarm(group.Name, group.RebalanceMs)], Ignored: "the timer fired too early");
+        if (i.NowMs < group.RebalanceDueMs)
+            return new(s, [new SetRebalanceAlarm(group.Name, group.RebalanceDueMs)],
+                Ignored: "the timer fired too early");
         if (group.Phase == GroupPhase.CompletingRebalance) return OnSyncDue(s, group, i.NowMs);
-        if (group.InitialUntilMs is { } until && group.Grew && i.NowMs < until)
-            return Prolong(s, group, until, i.NowMs);
+        if (group.InitialUntilMs is { } until && group.HasNewMember && i.NowMs < until)
+            return ExtendInitialDelay(s, group, until, i.NowMs);
 
-        var late = group.Members.Values.Where(m => m.Join is null && m.Instance is null).Select(m => m.Id);
+        var late = group.Members.Values.Where(m => m.JoinToken is null && m.Instance is null).Select(m => m.Id);
         var joined = group with { Members = group.Members.RemoveRange(late), InitialUntilMs = null };
-        return joined.Members.IsEmpty || joined.Members.Values.Any(m => m.Join is not null)
-            ? Complete(s, joined, i.NowMs) : Await(s, joined, i.NowMs + joined.RebalanceTimeoutMs);
+        return joined.Members.IsEmpty || joined.Members.Values.Any(m => m.JoinToken is not null)
+            ? Complete(s, joined, i.NowMs)
+            : WaitUntil(s, joined, i.NowMs + joined.RebalanceTimeoutMs);
     }
 
     /// <summary>New members have just joined a group that was empty. The coordinator waits a little longer for more
     /// members, but never longer than the rebalance timeout.</summary>
     [Rule("GROUP-REBALANCE-1")]
-    protected virtual Step Prolong(CoordinatorState s, Group group, long until, long nowMs) =>
-        Await(s, group with { Grew = false }, Math.Min(until, nowMs + settings.InitialDelayMs));
+    protected virtual Step ExtendInitialDelay(CoordinatorState s, Group group, long until, long nowMs) =>
+        WaitUntil(s, group with { HasNewMember = false }, Math.Min(until, nowMs + settings.InitialDelayMs));
 
-    private static Step Await(CoordinatorState s, Group group, long due) =>
-        new(s.With(group with { RebalanceMs = due }), [new SetRebalanceAlarm(group.Name, due)]);
+    private static Step WaitUntil(CoordinatorState s, Group group, long due) =>
+        new(s.With(group with { RebalanceDueMs = due }), [new SetRebalanceAlarm(group.Name, due)]);
 
-    /// <summary>The coordinator removes all members that haven't sent SyncGroup in time, because they would block the
-    /// whole group. Static members are removed too.</summary>
+    /// <summary>The coordinator removes all members that haven't sent SyncGroup in time, even static members. If a
+    /// change of the group is still being written to the log, the coordinator waits longer instead.</summary>
     private Step OnSyncDue(CoordinatorState s, Group group, long nowMs)
     {
-        if (s.IsAppending(group.Name)) return Await(s, group, nowMs + group.RebalanceTimeoutMs);
-        var silent = group.Members.Values.Where(m => m.Sync is null).Select(m => m.Id).ToList();
+        if (s.IsAppending(group.Name)) return WaitUntil(s, group, nowMs + group.RebalanceTimeoutMs);
+        var silent = group.Members.Values.Where(m => m.SyncToken is null).Select(m => m.Id).ToList();
         return PrepareRebalance(s, group with { Members = group.Members.RemoveRange(silent) }, nowMs);
     }
 
@@ -91,35 +99,47 @@ public partial class Coordinator
     [Rule("GROUP-REBALANCE-5")]
     protected virtual Step EndGeneration(CoordinatorState s, Group group)
     {
-        var empty = group
-            with { Phase = GroupPhases.After(group.Phase, GroupTrigger.NobodyLeft), Protocol = null, Leader = null };
+        var empty = group with
+        {
+            Phase = GroupPhases.After(group.Phase, GroupTrigger.LastMemberLeft),
+            Protocol = null,
+            Leader = null,
+        };
         return SaveEmpty(s, empty);
     }
 
     /// <summary>Retries writing the log record that marks a group as empty. The retry is postponed while the group is
     /// being deleted, since writing the record would bring the group back.</summary>
     private Step SaveEmptyAgain(CoordinatorState s, Group empty, long nowMs) => empty.Deleting
-        ? new(s, [new SetRebalanceAlarm(empty.Name, nowMs + settings.StoreRetryMs)]) : SaveEmpty(s, empty);
+        ? new(s, [new SetRebalanceAlarm(empty.Name, nowMs + settings.StoreRetryMs)])
+        : SaveEmpty(s, empty);
 
     private Step SaveEmpty(CoordinatorState s, Group empty) =>
         Append(s.With(empty with { Unsaved = false }), new StoreEmpty(empty.Name),
-            [Stored(empty, ImmutableSortedDictionary<string, Opaque>.Empty)]);
+            [RecordOf(empty, ImmutableSortedDictionary<string, Opaque>.Empty)]);
 
     /// <summary>Starts a new generation of the group. The coordinator chooses the group's leader and assignment
     /// strategy, and responds to each member that has joined.</summary>
     [Rule("GROUP-REBALANCE-4")]
     protected virtual Step BeginGeneration(CoordinatorState s, Group group, long nowMs)
     {
-        var leader = group.Leader is { } former && group.Members.TryGetValue(former, out var m) && m.Join is not null
-            ? former : group.Members.Values.First(m => m.Join is not null).Id;
+        var leader =
+            group.Leader is { } former && group.Members.TryGetValue(former, out var m) && m.JoinToken is not null
+                ? former
+                : group.Members.Values.First(m => m.JoinToken is not null).Id;
         var due = nowMs + group.RebalanceTimeoutMs;
-        var next = group
-            with { Phase = GroupPhases.After(group.Phase, GroupTrigger.AllJoined), Leader = leader,
-                Protocol = ElectProtocol(group), RebalanceMs = due };
+        var next = group with
+        {
+            Phase = GroupPhases.After(group.Phase, GroupTrigger.AllJoined),
+            Leader = leader,
+            Protocol = ElectProtocol(group),
+            RebalanceDueMs = due,
+        };
         var step = new Step(s.With(next), [new SetRebalanceAlarm(group.Name, due)]);
-        foreach (var id in next.Members.Values.Where(m => m.Join is not null).Select(m => m.Id))
-            step = step.Then(after => AnswerJoin(after, after.Groups[group.Name], after.Groups[group.Name].Members[id]))
-                .Then(after => Beat(after, group.Name, id, nowMs));
+        foreach (var id in next.Members.Values.Where(m => m.JoinToken is not null).Select(m => m.Id))
+            step = step
+                .Then(after => AnswerJoin(after, after.Groups[group.Name], after.Groups[group.Name].Members[id]))
+                .Then(after => ExtendSession(after, group.Name, id, nowMs));
         return step;
     }
 
@@ -130,8 +150,11 @@ public partial class Coordinator
     {
         var known = group.Members.Values.First().Protocols.Select(p => p.Name)
             .Where(name => group.Members.Values.All(m => m.Protocols.Any(p => p.Name == name))).ToList();
-        return group.Members.Values.Select(m => m.Protocols.First(p => known.Contains(p.Name)).Name)
-            .GroupBy(name => name).OrderByDescending(votes => votes.Count())
-                .ThenBy(votes => votes.Key, StringComparer.Ordinal).First().Key;
+        return group.Members.Values
+            .Select(m => m.Protocols.First(p => known.Contains(p.Name)).Name)
+            .GroupBy(name => name)
+            .OrderByDescending(votes => votes.Count())
+            .ThenBy(votes => votes.Key, StringComparer.Ordinal)
+            .First().Key;
     }
 }

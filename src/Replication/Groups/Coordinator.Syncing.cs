@@ -11,8 +11,8 @@ public partial class Coordinator
     protected virtual GroupError? Fence(Group group, string member, string? instance)
     {
         if (instance is null) return group.Members.ContainsKey(member) ? null : GroupError.UnknownMemberId;
-        return group.OfInstance(instance) is not { } holder ? GroupError.UnknownMemberId : holder.Id == member ? null
-            : GroupError.FencedInstanceId;
+        if (group.OfInstance(instance) is not { } holder) return GroupError.UnknownMemberId;
+        return holder.Id == member ? null : GroupError.FencedInstanceId;
     }
 
     /// <summary>Returns an error if a request doesn't come from a member of the group's current generation. Otherwise,
@@ -31,16 +31,19 @@ public partial class Coordinator
         if (group.Phase == GroupPhase.PreparingRebalance) return Refuse(s, i, GroupError.RebalanceInProgress);
 
         var member = group.Members[i.Member];
-        var waiting = group.With(member with { Sync = i.Token });
-        var step = new Step(s.With(waiting), Dismiss(member, GroupError.RebalanceInProgress))
-            .Then(after => Beat(after, group.Name, i.Member, i.NowMs));
+        var waiting = group.With(member with { SyncToken = i.Token });
+        var step = new Step(s.With(waiting), RefuseWaiting(member, GroupError.RebalanceInProgress))
+            .Then(after => ExtendSession(after, group.Name, i.Member, i.NowMs));
         if (group.Phase == GroupPhase.Stable) return step.Then(after => AnswerSyncs(after, group.Name, i.NowMs));
-        if (group.Leader != i.Member
-            || s.Appends.Values.Any(p => p is StoreAssignment a && a.Group == group.Name
-                && a.Generation == group.Generation)) return step;
+        if (group.Leader != i.Member) return step;
+        var isStoring = s.Appends.Values
+            .Any(p => p is StoreAssignment a && a.Group == group.Name && a.Generation == group.Generation);
+        if (isStoring) return step;
 
-        return step.Then(after => Append(after, new StoreAssignment(group.Name, group.Generation, i.Assignments),
-            [Stored(waiting, i.Assignments)]));
+        return step.Then(after => Append(
+            after,
+            new StoreAssignment(group.Name, group.Generation, i.Assignments),
+            [RecordOf(waiting, i.Assignments)]));
     }
 
     /// <summary>The group leader's assignment is committed, so each member gets its partitions. If another rebalance
@@ -51,13 +54,10 @@ public partial class Coordinator
         if (group.Phase != GroupPhase.CompletingRebalance || group.Generation != p.Generation)
             return new(s, [], Ignored: "the assignment is for an earlier generation");
 
-        var assigned =
-            group.Members.Values.Aggregate(group,
-                (g, m) => g.With(m with { Assignment = p.Assignments.GetValueOrDefault(m.Id) }));
-        return AnswerSyncs(
-            s.With(assigned
-                with { Phase = GroupPhases.After(group.Phase, GroupTrigger.AssignmentCommitted), SinceMs = nowMs }),
-            group.Name, nowMs);
+        var assigned = group.Members.Values
+            .Aggregate(group, (g, m) => g.With(m with { Assignment = p.Assignments.GetValueOrDefault(m.Id) }));
+        var phase = GroupPhases.After(group.Phase, GroupTrigger.AssignmentCommitted);
+        return AnswerSyncs(s.With(assigned with { Phase = phase, SinceMs = nowMs }), group.Name, nowMs);
     }
 
     /// <summary>The coordinator sends each waiting member its partitions. Each of these members must then send a
@@ -65,19 +65,21 @@ public partial class Coordinator
     [Rule("GROUP-SYNC-2")]
     protected virtual Step AnswerSyncs(CoordinatorState s, string name, long nowMs)
     {
-        var waiting = s.Groups[name].Members.Values.Where(m => m.Sync is not null).ToList();
-        var next = waiting.Aggregate(s.Groups[name], (g, m) => g.With(m with { Sync = null }));
-        var answered =
-            new Step(s.With(next),
-                [.. waiting.Select(m => new Answer(m.Sync!.Value, new SyncAnswer(GroupError.None, m.Assignment)))]);
-        return waiting.Aggregate(answered, (step, m) => step.Then(after => Beat(after, name, m.Id, nowMs)));
+        var waiting = s.Groups[name].Members.Values.Where(m => m.SyncToken is not null).ToList();
+        var next = waiting.Aggregate(s.Groups[name], (g, m) => g.With(m with { SyncToken = null }));
+        var answered = new Step(s.With(next),
+            [.. waiting.Select(m => new Answer(m.SyncToken!.Value, new SyncAnswer(GroupError.None, m.Assignment)))]);
+        return waiting.Aggregate(answered, (step, m) => step.Then(after => ExtendSession(after, name, m.Id, nowMs)));
     }
 
-    private static GenerationRecord Stored(Group group, ImmutableSortedDictionary<string, Opaque> assignments) =>
-        new(group.Name, new(group.ProtocolType, group.Generation, group.Protocol, group.Leader, group.SinceMs,
-        [.. group.Members.Values.Select(m =>
-            new StoredMember(m.Id, m.Instance, m.ClientId, m.ClientHost, m.SessionTimeoutMs, m.RebalanceTimeoutMs,
-                m.MetadataFor(group.Protocol), assignments.GetValueOrDefault(m.Id)))]));
+    private static GenerationRecord RecordOf(Group group, ImmutableSortedDictionary<string, Opaque> assignments)
+    {
+        var members = group.Members.Values.Select(m => new StoredMember(
+            m.Id, m.Instance, m.ClientId, m.ClientHost, m.SessionTimeoutMs, m.RebalanceTimeoutMs,
+            m.MetadataFor(group.Protocol), assignments.GetValueOrDefault(m.Id)));
+        return new(group.Name,
+            new(group.ProtocolType, group.Generation, group.Protocol, group.Leader, group.SinceMs, [.. members]));
+    }
 
     /// <summary>A member's heartbeat extends its session. If the group is preparing a rebalance, the coordinator's
     /// response tells the member to join again.</summary>
@@ -87,13 +89,12 @@ public partial class Coordinator
         if (!s.Groups.TryGetValue(i.Group, out var group)) return Refuse(s, i, GroupError.UnknownMemberId);
         if (FenceGeneration(group, i.Member, i.Instance, i.Generation) is { } error) return Refuse(s, i, error);
 
-        var answer = new GroupAnswer(group.Phase == GroupPhase.PreparingRebalance ? GroupError.RebalanceInProgress
-            : GroupError.None);
-        return Beat(s, group.Name, i.Member, i.NowMs).Then(new Answer(i.Token, answer));
+        var answer = new GroupAnswer(
+            group.Phase == GroupPhase.PreparingRebalance ? GroupError.RebalanceInProgress : GroupError.None);
+        return ExtendSession(s, group.Name, i.Member, i.NowMs).Then(new Answer(i.Token, answer));
     }
 
-    /// <summary>Restarts the timeout of a member's session.</summary>
-    private static Step Beat(CoordinatorState s, string name, string id, long nowMs)
+    private static Step ExtendSession(CoordinatorState s, string name, string id, long nowMs)
     {
         var group = s.Groups[name];
         var member = group.Members[id];
@@ -105,7 +106,8 @@ public partial class Coordinator
     /// <summary>Returns whether a member's session has ended. The session can't end while a request of the member still
     /// waits for the coordinator's response.</summary>
     [Rule("GROUP-BEAT-2")]
-    protected virtual bool IsSilent(Member member, long nowMs) => !member.IsWaiting && nowMs >= member.DeadlineMs;
+    protected virtual bool IsSessionExpired(Member member, long nowMs) =>
+        !member.IsWaiting && nowMs >= member.DeadlineMs;
 
     private Step OnSessionDue(CoordinatorState s, SessionDue i)
     {
@@ -113,10 +115,10 @@ public partial class Coordinator
             return new(s, [], Ignored: "the coordinator has no such group");
         if (group.Pending.TryGetValue(i.Member, out var until)) return OnPendingDue(s, group, i, until);
         if (!group.Members.TryGetValue(i.Member, out var member)) return new(s, [], Ignored: "no such member");
-        if (IsSilent(member, i.NowMs)) return Remove(s, group, member, i.NowMs);
-        return member.IsWaiting && i.NowMs >= member.DeadlineMs ? Beat(s, group.Name, member.Id, i.NowMs)
-            : new(s, [new SetSessionAlarm(group.Name, member.Id, member.DeadlineMs)],
-                Ignored: "the session was extended");
+        if (IsSessionExpired(member, i.NowMs)) return Remove(s, group, member, i.NowMs);
+        if (member.IsWaiting && i.NowMs >= member.DeadlineMs) return ExtendSession(s, group.Name, member.Id, i.NowMs);
+        return new(s, [new SetSessionAlarm(group.Name, member.Id, member.DeadlineMs)],
+            Ignored: "the session was extended");
     }
 
     /// <summary>Removes a new member that received a member id but didn't use the id to join the group in
@@ -137,7 +139,7 @@ public partial class Coordinator
     protected virtual Step Remove(CoordinatorState s, Group group, Member member, long nowMs)
     {
         var next = group with { Members = group.Members.Remove(member.Id) };
-        return new Step(s, Dismiss(member, GroupError.UnknownMemberId))
+        return new Step(s, RefuseWaiting(member, GroupError.UnknownMemberId))
             .Then(after => PrepareRebalance(after, next, nowMs));
     }
 

@@ -21,8 +21,8 @@ public partial class Coordinator(GroupSettings settings)
         SessionDue i => OnSessionDue(s, i),
         RebalanceDue i => OnRebalanceDue(s, i),
         ExpiryDue i => OnExpiryDue(s, i),
-        GroupRequest i => Refusal(s, i) is { } error ? new(s, [new Answer(i.Token, Refused(i, error))])
-            : OnRequest(s, i),
+        GroupRequest i =>
+            Refusal(s, i) is { } error ? new(s, [new Answer(i.Token, Refused(i, error))]) : OnRequest(s, i),
         ListRequested i => OnListRequested(s, i),
         _ => throw new ArgumentException($"A coordinator can't handle the input {input}.", nameof(input)),
     };
@@ -70,7 +70,7 @@ public partial class Coordinator(GroupSettings settings)
     /// <summary>The coordinator writes a change to its log. When the change is committed, it takes effect, and the
     /// client gets a response.</summary>
     [Rule("GROUP-APPEND-1")]
-    protected virtual Step Append(CoordinatorState s, Purpose purpose, ImmutableArray<GroupRecord> records)
+    protected virtual Step Append(CoordinatorState s, PendingAppend purpose, ImmutableArray<GroupRecord> records)
     {
         var number = s.LastAppend + 1;
         return new(s with { LastAppend = number, Appends = s.Appends.Add(number, purpose) },
@@ -82,10 +82,10 @@ public partial class Coordinator(GroupSettings settings)
     [Rule("GROUP-APPEND-1")]
     protected virtual Step OnAppended(CoordinatorState s, Appended i)
     {
-        if (!s.Appends.TryGetValue(i.Append, out var purpose)) return new(s, [], Ignored: "from an earlier term");
+        if (!s.Appends.TryGetValue(i.Append, out var pending)) return new(s, [], Ignored: "from an earlier term");
         var next = s with { Appends = s.Appends.Remove(i.Append) };
-        var group = next.Groups.GetValueOrDefault(purpose.Group);
-        return purpose switch
+        var group = next.Groups.GetValueOrDefault(pending.Group);
+        return pending switch
         {
             StoreOffsets p => OnOffsetsStored(next, group ?? Group.New(p.Group, i.NowMs), p),
             StoreReplacement p => OnReplacementStored(next, group, p, i.NowMs),
@@ -105,16 +105,16 @@ public partial class Coordinator(GroupSettings settings)
     [Rule("GROUP-APPEND-2")]
     protected virtual Step OnAppendFailed(CoordinatorState s, AppendFailed i)
     {
-        if (!s.Appends.TryGetValue(i.Append, out var purpose)) return new(s, [], Ignored: "from an earlier term");
+        if (!s.Appends.TryGetValue(i.Append, out var pending)) return new(s, [], Ignored: "from an earlier term");
         var next = s with { Appends = s.Appends.Remove(i.Append) };
-        var group = next.Groups.GetValueOrDefault(purpose.Group);
-        return purpose switch
+        var group = next.Groups.GetValueOrDefault(pending.Group);
+        return pending switch
         {
             StoreOffsets p => new(next, [new Answer(p.Token, new(i.Error))]),
             StoreReplacement p => Refuse(next, p.Join, i.Error),
-            StoreDeletion p =>
-                new(group is null ? next
-                    : next.With(group with { Deleting = false }), [new Answer(p.Token, new(i.Error))]),
+            StoreDeletion p => new(
+                group is null ? next : next.With(group with { Deleting = false }),
+                [new Answer(p.Token, new(i.Error))]),
             _ when group is null => new(next, [], Ignored: "the group no longer exists"),
             StoreAssignment p when p.Generation == group.Generation && group.Phase == GroupPhase.CompletingRebalance =>
                 PrepareRebalance(next, group, i.NowMs),

@@ -40,8 +40,8 @@ public sealed record ExpiryDue(long NowMs) : GroupInput;
 public abstract record GroupRequest(long Token, string Group, long NowMs) : GroupInput;
 
 /// <summary>A member has sent a JoinGroup request.</summary>
-/// <remarks>A new member has no id, so <paramref name="Member"/> is empty. The host has drawn the id
-/// <paramref name="NewMember"/> for this case. From JoinGroup version 4 on, <paramref name="MustKnowId"/> is true: a
+/// <remarks>A new member has no id, so <paramref name="Member"/> is empty. <paramref name="NewMember"/> is an unused id
+/// that the broker has generated for this case. From JoinGroup version 4 on, <paramref name="MustKnowId"/> is true: a
 /// new dynamic member must first get its id, and then join again with this id. <paramref name="Instance"/> is the
 /// group.instance.id of a static member, or null.</remarks>
 public sealed partial record JoinRequested(
@@ -69,8 +69,8 @@ public sealed record LeaveRequested(long Token, string Group, ImmutableArray<(st
 public sealed record CommitRequested(long Token, string Group, int Generation, string Member, string? Instance,
     ImmutableSortedDictionary<TopicPartition, CommittedOffset> Offsets, long NowMs) : GroupRequest(Token, Group, NowMs);
 
-/// <summary>A client has sent an OffsetFetch request. If the request names no partitions, the client wants all offsets
-/// that the group has committed.</summary>
+/// <summary>A client has sent an OffsetFetch request. If <c>Partitions</c> is null, the client wants all offsets that
+/// the group has committed.</summary>
 public sealed record OffsetsRequested(long Token, string Group, ImmutableArray<TopicPartition>? Partitions, long NowMs)
     : GroupRequest(Token, Group, NowMs);
 

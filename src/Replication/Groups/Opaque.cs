@@ -32,8 +32,8 @@ public readonly partial record struct TopicPartition(string Topic, int Partition
     : IComparable<TopicPartition>, IFingerprinted
 {
     /// <inheritdoc/>
-    public int CompareTo(TopicPartition other) => string.CompareOrdinal(Topic, other.Topic) is not 0 and var order
-        ? order : Partition.CompareTo(other.Partition);
+    public int CompareTo(TopicPartition other) =>
+        string.CompareOrdinal(Topic, other.Topic) is not 0 and var order ? order : Partition.CompareTo(other.Partition);
 
     public static bool operator <(TopicPartition a, TopicPartition b) => a.CompareTo(b) < 0;
     public static bool operator >(TopicPartition a, TopicPartition b) => a.CompareTo(b) > 0;

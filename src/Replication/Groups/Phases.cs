@@ -30,7 +30,7 @@ public enum GroupTrigger
     AllJoined,
 
     /// <summary>The last member has left the group.</summary>
-    NobodyLeft,
+    LastMemberLeft,
 
     /// <summary>The group leader's assignment of partitions is committed.</summary>
     AssignmentCommitted,
@@ -39,7 +39,7 @@ public enum GroupTrigger
 /// <summary>The table of all allowed phase changes of a group. Any other change is an error.</summary>
 public static class GroupPhases
 {
-    private static readonly GroupPhase?[,] Table = Read();
+    private static readonly GroupPhase?[,] Table = BuildTable();
 
     /// <summary>Returns the next phase of a group, given its current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The phase table doesn't allow <paramref name="trigger"/> in this
@@ -58,7 +58,7 @@ public static class GroupPhases
         machine.Configure(GroupPhase.PreparingRebalance)
             .PermitReentry(GroupTrigger.MembershipChanged)
             .Permit(GroupTrigger.AllJoined, GroupPhase.CompletingRebalance)
-            .Permit(GroupTrigger.NobodyLeft, GroupPhase.Empty);
+            .Permit(GroupTrigger.LastMemberLeft, GroupPhase.Empty);
         machine.Configure(GroupPhase.CompletingRebalance)
             .Permit(GroupTrigger.AssignmentCommitted, GroupPhase.Stable)
             .Permit(GroupTrigger.MembershipChanged, GroupPhase.PreparingRebalance);
@@ -66,7 +66,7 @@ public static class GroupPhases
         return machine;
     }
 
-    private static GroupPhase?[,] Read()
+    private static GroupPhase?[,] BuildTable()
     {
         var table = new GroupPhase?[Enum.GetValues<GroupPhase>().Length, Enum.GetValues<GroupTrigger>().Length];
         foreach (var phase in Enum.GetValues<GroupPhase>())

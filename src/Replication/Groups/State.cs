@@ -3,7 +3,7 @@ namespace Reference.Replication.Groups;
 /// <summary>A member of a group, as the coordinator knows it.</summary>
 /// <param name="Id">The member's id, which no other member ever gets.</param>
 /// <param name="Instance">The group.instance.id of a static member, or null.</param>
-/// <param name="ClientId">The client's own name for itself.</param>
+/// <param name="ClientId">The client's setting <c>client.id</c>.</param>
 /// <param name="ClientHost">The address of the client.</param>
 /// <param name="SessionTimeoutMs">How long the member may be silent, in milliseconds.</param>
 /// <param name="RebalanceTimeoutMs">How long a rebalance waits for the member, in milliseconds. A consumer sends its
@@ -11,20 +11,19 @@ namespace Reference.Replication.Groups;
 /// <param name="Protocols">The protocols that the member supports, best first.</param>
 /// <param name="Assignment">The member's partitions in the current generation, once the assignment is
 /// committed.</param>
-/// <param name="Join">The token of the member's waiting JoinGroup request, or null.</param>
-/// <param name="Sync">The token of the member's waiting SyncGroup request, or null.</param>
+/// <param name="JoinToken">The token of the member's waiting JoinGroup request, or null.</param>
+/// <param name="SyncToken">The token of the member's waiting SyncGroup request, or null.</param>
 /// <param name="DeadlineMs">When the member's session ends unless it is extended.</param>
 public sealed partial record Member(string Id, string? Instance, string ClientId, string ClientHost,
-    int SessionTimeoutMs,
-    int RebalanceTimeoutMs, ImmutableArray<GroupProtocol> Protocols, Opaque Assignment,
-    long? Join, long? Sync, long DeadlineMs) : IFingerprinted
+    int SessionTimeoutMs, int RebalanceTimeoutMs, ImmutableArray<GroupProtocol> Protocols, Opaque Assignment,
+    long? JoinToken, long? SyncToken, long DeadlineMs) : IFingerprinted
 {
     /// <summary>Returns the metadata that the member has sent for the given protocol.</summary>
     public Opaque MetadataFor(string? protocol) => Protocols.FirstOrDefault(p => p.Name == protocol).Metadata;
 
     /// <summary>Whether a request of the member still waits for a response. During this time, the member's session
     /// doesn't end.</summary>
-    public bool IsWaiting => Join is not null || Sync is not null;
+    public bool IsWaiting => JoinToken is not null || SyncToken is not null;
 }
 
 /// <summary>A consumer group, as its coordinator knows it.</summary>
@@ -40,10 +39,11 @@ public sealed partial record Member(string Id, string? Instance, string ClientId
 /// which the group waits for the member (KIP-394).</param>
 /// <param name="Offsets">The committed offsets.</param>
 /// <param name="SinceMs">When the group entered its current phase.</param>
-/// <param name="RebalanceMs">When the time for the current phase of the rebalance is over.</param>
+/// <param name="RebalanceDueMs">When the current phase of the rebalance times out.</param>
 /// <param name="InitialUntilMs">The latest time until which an empty group waits for its first members. The value is
 /// null after this wait.</param>
-/// <param name="Grew">Whether a member has joined since this wait was last extended.</param>
+/// <param name="HasNewMember">Whether a new member has joined since the rebalance began, or since its initial delay was
+/// last extended.</param>
 /// <param name="Deleting">Whether the deletion of the group is being written to the log.</param>
 /// <param name="Unsaved">Whether the coordinator must write again that the group is empty, because the last write has
 /// failed.</param>
@@ -51,13 +51,13 @@ public sealed partial record Group(
     string Name, GroupPhase Phase, string? ProtocolType, int Generation, string? Protocol, string? Leader,
     [NotInFingerprint("each key is its member's id", Part = "Key")] ImmutableSortedDictionary<string, Member> Members,
     ImmutableSortedDictionary<string, long> Pending, ImmutableSortedDictionary<TopicPartition, CommittedOffset> Offsets,
-    long SinceMs, long RebalanceMs, long? InitialUntilMs, bool Grew, bool Deleting, bool Unsaved = false)
+    long SinceMs, long RebalanceDueMs, long? InitialUntilMs, bool HasNewMember, bool Deleting, bool Unsaved = false)
     : IFingerprinted
 {
     /// <summary>Returns a new group, which has no members yet.</summary>
     public static Group New(string name, long nowMs) =>
         new(name, GroupPhase.Empty, null, 0, null, null, ByName<Member>(), ByName<long>(),
-        ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty, nowMs, 0, null, false, false);
+            ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty, nowMs, 0, null, false, false);
 
     /// <summary>Returns an empty dictionary whose keys are sorted by their character codes. This order is the same on
     /// every machine.</summary>
@@ -78,33 +78,34 @@ public sealed partial record Group(
 
 /// <summary>A change that the coordinator is writing to its log. The change takes effect when its records are
 /// committed.</summary>
-public abstract partial record Purpose(string Group) : IFingerprinted;
+public abstract partial record PendingAppend(string Group) : IFingerprinted;
 
 /// <summary>The coordinator is storing the group leader's assignment in its log. The assignment says which member gets
 /// which partitions.</summary>
 public sealed partial record StoreAssignment(
-    string Group, int Generation, ImmutableSortedDictionary<string, Opaque> Assignments) : Purpose(Group);
+    string Group, int Generation, ImmutableSortedDictionary<string, Opaque> Assignments) : PendingAppend(Group);
 
 /// <summary>A pending write to the coordinator's log. It stores the new member id that a static member gets after a
 /// restart. The member's JoinGroup request waits until the write is committed.</summary>
 public sealed partial record StoreReplacement(string Group, int Generation, string Former, JoinRequested Join)
-    : Purpose(Group);
+    : PendingAppend(Group);
 
 /// <summary>A pending write to the coordinator's log, which records that a group's last member has left.</summary>
-public sealed partial record StoreEmpty(string Group) : Purpose(Group);
+public sealed partial record StoreEmpty(string Group) : PendingAppend(Group);
 
 /// <summary>The coordinator is writing offsets to its log. The client that committed these offsets waits for the
 /// response.</summary>
 public sealed partial record StoreOffsets(
-    string Group, long Token, ImmutableSortedDictionary<TopicPartition, CommittedOffset> Offsets) : Purpose(Group);
+    string Group, long Token, ImmutableSortedDictionary<TopicPartition, CommittedOffset> Offsets)
+    : PendingAppend(Group);
 
 /// <summary>A pending write to the coordinator's log, which deletes a group. A client is waiting for the
 /// result.</summary>
-public sealed partial record StoreDeletion(string Group, long Token) : Purpose(Group);
+public sealed partial record StoreDeletion(string Group, long Token) : PendingAppend(Group);
 
 /// <summary>A pending write to the coordinator's log, which removes a group's expired offsets. If no offsets remain,
 /// the group is deleted too.</summary>
-public sealed partial record StoreExpiry(string Group, ImmutableArray<TopicPartition> Offsets) : Purpose(Group);
+public sealed partial record StoreExpiry(string Group, ImmutableArray<TopicPartition> Offsets) : PendingAppend(Group);
 
 /// <summary>The phases of a coordinator.</summary>
 public enum CoordinatorPhase
@@ -123,7 +124,7 @@ public enum CoordinatorPhase
 /// <summary>The state of a coordinator, which is only in memory. A new coordinator restores this state from the
 /// log.</summary>
 /// <param name="Phase">The coordinator's current phase.</param>
-/// <param name="Epoch">The leader epoch of the coordinator's current or last term.</param>
+/// <param name="Epoch">The leader epoch in which this broker last became the coordinator or resigned.</param>
 /// <param name="Groups">The groups whose names belong to the coordinator's partition.</param>
 /// <param name="Appends">The changes that the coordinator is writing to its log, by append number.</param>
 /// <param name="LastAppend">The number of the latest append. A coordinator never uses a number twice.</param>
@@ -131,12 +132,12 @@ public sealed partial record CoordinatorState(
     CoordinatorPhase Phase, int Epoch,
     [NotInFingerprint("each key is its group's name", Part = "Key")] ImmutableSortedDictionary<string, Group> Groups,
     [NotInFingerprint("only the order of the appends matters, and the values are in this order", Part = "Key")]
-    ImmutableSortedDictionary<long, Purpose> Appends,
+    ImmutableSortedDictionary<long, PendingAppend> Appends,
     [NotInFingerprint("no rule depends on the number of appends")] long LastAppend) : IFingerprinted
 {
     /// <summary>The state of a coordinator whose broker has just started.</summary>
     public static readonly CoordinatorState Start =
-        new(CoordinatorPhase.Idle, -1, Group.ByName<Group>(), ImmutableSortedDictionary<long, Purpose>.Empty, 0);
+        new(CoordinatorPhase.Idle, -1, Group.ByName<Group>(), ImmutableSortedDictionary<long, PendingAppend>.Empty, 0);
 
     /// <summary>Adds a group, or replaces the group with the same name. Returns the coordinator's changed
     /// state.</summary>

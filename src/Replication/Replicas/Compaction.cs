@@ -36,8 +36,8 @@ public static class Compaction
         {
             var segment = segments[count];
             isDirty |= segment.EndOffset > dirtyFrom;
-            if (segment.EndOffset > upTo
-                || (isDirty && settings.MinLagMs > 0 && nowMs - segment.MaxTimestampMs < settings.MinLagMs)) break;
+            if (segment.EndOffset > upTo) break;
+            if (isDirty && settings.MinLagMs > 0 && nowMs - segment.MaxTimestampMs < settings.MinLagMs) break;
             all += segment.Bytes;
             if (isDirty) dirty += segment.Bytes;
         }

@@ -36,7 +36,7 @@ public sealed partial record WriteEpoch(LeaderEpoch Epoch, long StartOffset) : R
 
 /// <summary>The follower truncates its log to the offset <paramref name="End"/>. Leader epochs that start at this
 /// offset or later are removed too.</summary>
-/// <remarks>If an earlier flush is still in progress, the host doesn't report this flush.</remarks>
+/// <remarks>The host must not report a flush that began before the truncation.</remarks>
 public sealed partial record Truncate(long End) : ReplicaEffect
 {
     /// <inheritdoc/>
@@ -45,7 +45,7 @@ public sealed partial record Truncate(long End) : ReplicaEffect
 
 /// <summary>The follower deletes its whole log, and starts an empty log at the offset
 /// <paramref name="Start"/>.</summary>
-/// <remarks>If an earlier flush is still in progress, the host doesn't report this flush.</remarks>
+/// <remarks>The host must not report a flush that began before the truncation.</remarks>
 public sealed partial record TruncateFully(long Start) : ReplicaEffect
 {
     /// <inheritdoc/>
@@ -84,9 +84,9 @@ public sealed partial record CheckpointHighWatermark(long Offset) : ReplicaEffec
 
 /// <summary>Asks the broker to read the state of idempotent producers from the leader's log. The broker replies with
 /// the input <see cref="ProducersRead"/>. The replica never returns this effect together with other effects.</summary>
-/// <param name="Waiting">The producer's request that the leader can't judge yet.</param>
-/// <remarks>The replica gets no other input in the meantime. Otherwise, a later batch could overtake this
-/// one.</remarks>
+/// <param name="Waiting">The produce request whose sequence numbers the leader can't check yet.</param>
+/// <remarks>The replica gets no other input until the broker replies. Otherwise, a later batch could overtake the
+/// waiting batch.</remarks>
 public sealed partial record ReadProducers(ProduceReceived Waiting) : ReplicaEffect
 {
     /// <inheritdoc/>
@@ -100,8 +100,8 @@ public sealed partial record ReadProducers(ProduceReceived Waiting) : ReplicaEff
 public sealed partial record AnswerProduce(long Token, ReplicaError Error, long BaseOffset) : ReplicaEffect
 {
     /// <inheritdoc/>
-    public override string ToString() => Error == ReplicaError.None
-        ? $"answer #{Token} at {BaseOffset}" : $"answer #{Token} {Error}";
+    public override string ToString() =>
+        Error == ReplicaError.None ? $"answer #{Token} at {BaseOffset}" : $"answer #{Token} {Error}";
 }
 
 /// <summary>The leader responds to a follower's fetch. The response contains the records from the offset
@@ -109,12 +109,12 @@ public sealed partial record AnswerProduce(long Token, ReplicaError Error, long 
 /// <remarks>If there are no records yet, the host may let the follower wait. Before it responds later, it calls
 /// <see cref="Replica.FetchableBy"/> again.</remarks>
 public sealed partial record AnswerFetch(BrokerId Replica, LeaderEpoch LeaderEpoch, ReplicaError Error, long From,
-    long UpTo,
-    long HighWatermark, long LogStart) : ReplicaEffect
+    long UpTo, long HighWatermark, long LogStart) : ReplicaEffect
 {
     /// <inheritdoc/>
     public override string ToString() => Error == ReplicaError.None
-        ? $"→{Replica} records {From}..{UpTo - 1} hw {HighWatermark}" : $"→{Replica} {Error}";
+        ? $"→{Replica} records {From}..{UpTo - 1} hw {HighWatermark}"
+        : $"→{Replica} {Error}";
 }
 
 /// <summary>The high watermark is now <paramref name="Offset"/>. The broker can now respond to consumers that wait for
@@ -159,9 +159,9 @@ public sealed partial record AskEpochEnd(BrokerId Leader, LeaderEpoch LeaderEpoc
 /// <param name="Elr">The new eligible leader replicas.</param>
 /// <param name="ControllerEpoch">The controller epoch in the partition state, which doesn't change.</param>
 /// <param name="ExpectedVersion">The version that the stored partition state must have.</param>
-/// <param name="Joiner">The broker that joins the ISR, or None. The host must look for this broker's registration after
-/// it has received this effect. The write must fail if the registration isn't <paramref name="JoinerEpoch"/>.</param>
-/// <param name="JoinerEpoch">The registration in which the joining broker has caught up.</param>
+/// <param name="Joiner">The broker that joins the ISR, or None. The host must read this broker's registration after it
+/// has received this effect. The write must fail if the broker epoch isn't <paramref name="JoinerEpoch"/>.</param>
+/// <param name="JoinerEpoch">The broker epoch that the joining broker had when it caught up.</param>
 /// <remarks>After the write, the host notifies the controller through a znode below /isr_change_notification. The host
 /// then reports <see cref="IsrWritten"/> or <see cref="IsrWriteFailed"/>.</remarks>
 public sealed partial record WriteIsr(LeaderEpoch LeaderEpoch, BrokerSet Isr, BrokerSet Elr, int ControllerEpoch,
@@ -188,7 +188,7 @@ public sealed partial record RefuseOrder(ReplicaError Error, string Why) : Repli
     public override string ToString() => $"refuse: {Why}";
 }
 
-/// <summary>The replica sets a timer. When the timer fires, the input <see cref="AlarmRang"/> arrives. A new timer
+/// <summary>The replica sets a timer. When the timer fires, the input <see cref="AlarmFired"/> arrives. A new timer
 /// replaces an earlier timer of the same kind.</summary>
 public sealed partial record SetAlarm(ReplicaAlarm Alarm) : ReplicaEffect
 {

@@ -2,15 +2,16 @@ namespace Reference.Replication.Replicas;
 
 /// <summary>Says whether a simulated follower keeps up with a constant stream of records, and whether the leader
 /// removes it from the ISR.</summary>
-/// <param name="TakesAll">Whether the follower has fetched in each half of replica.lag.time.max.ms, and got every
+/// <param name="KeepsUp">Whether the follower has fetched in each half of replica.lag.time.max.ms, and got every
 /// record each time.</param>
-/// <param name="IsExpelled">Whether the leader writes an ISR without this follower.</param>
-public readonly record struct FollowerUnderLoad(bool TakesAll, bool IsExpelled)
+/// <param name="IsRemoved">Whether the leader writes an ISR without this follower.</param>
+public readonly record struct FollowerUnderLoad(bool KeepsUp, bool IsRemoved)
 {
     [Rule("REPL-INV-22")]
     public static readonly Invariant<FollowerUnderLoad> FollowersThatKeepUpStayInTheIsr = new("REPL-INV-22",
         "a follower stays in the ISR if it fetches everything there is at least twice in each "
-            + "replica.lag.time.max.ms, whatever the load", f => !(f.TakesAll && f.IsExpelled));
+            + "replica.lag.time.max.ms, whatever the load",
+        f => !(f.KeepsUp && f.IsRemoved));
 
     [Rule("REPL-INV-25")]
     public static readonly Invariant<(ReplicaState Leader, long Produced, long Confirmed)> OffsetsCountTheRecords = new(

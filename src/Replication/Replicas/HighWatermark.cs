@@ -15,12 +15,12 @@ public static class HighWatermark
     [Rule("REPL-HW-1")]
     public static long Of(long leaderEnd, BrokerId leader, BrokerSet maximalIsr, ImmutableArray<Follower> followers)
     {
-        var least = leaderEnd;
+        var min = leaderEnd;
         foreach (var broker in maximalIsr)
         {
-            if (broker != leader) least = Math.Min(least, EndOf(broker, followers));
+            if (broker != leader) min = Math.Min(min, EndOf(broker, followers));
         }
-        return least;
+        return min;
     }
 
     private static long EndOf(BrokerId broker, ImmutableArray<Follower> followers)

@@ -9,17 +9,17 @@ public abstract partial record ReplicaInput : IFingerprinted;
 /// <param name="NowMs">The host's clock, in milliseconds.</param>
 /// <remarks>The host refuses requests of an earlier controller, and requests for an earlier incarnation of this broker.
 /// The replica never sees them.</remarks>
-public sealed partial record StateTold(PartitionState State, BrokerSet Replicas, long NowMs) : ReplicaInput
+public sealed partial record LeaderAndIsrReceived(PartitionState State, BrokerSet Replicas, long NowMs) : ReplicaInput
 {
     /// <inheritdoc/>
     public override string ToString() => $"LEADERANDISR {State} replicas {Replicas}";
 }
 
 /// <summary>The controller has commanded the replica to stop, with a StopReplica request.</summary>
-/// <param name="LeaderEpoch">The leader epoch in which the controller decided this. The value is None if the whole
-/// partition is being deleted.</param>
+/// <param name="LeaderEpoch">The partition's leader epoch when the controller gave the command. With None, the replica
+/// stops whatever its leader epoch is, for example because its broker shuts down.</param>
 /// <param name="Delete">Whether the replica must also delete its log.</param>
-public sealed partial record StopTold(LeaderEpoch LeaderEpoch, bool Delete) : ReplicaInput
+public sealed partial record StopReplicaReceived(LeaderEpoch LeaderEpoch, bool Delete) : ReplicaInput
 {
     /// <inheritdoc/>
     public override string ToString() => $"STOPREPLICA epoch {LeaderEpoch}{(Delete ? " delete" : "")}";
@@ -36,14 +36,14 @@ public sealed partial record SettingsChanged(ReplicaSettings Settings) : Replica
 /// <param name="Token">The host's number for the request and its bytes. The effects <see cref="Append"/> and
 /// <see cref="AnswerProduce"/> repeat this number.</param>
 /// <param name="Records">How many offsets the batch needs, at least 1.</param>
-/// <param name="Acks">The copies that the producer waits for.</param>
-/// <param name="Numbered">The sequence numbers of the batch, or null if the producer isn't idempotent.</param>
-public sealed partial record ProduceReceived(long Token, int Records, Acks Acks, ProducerBatch? Numbered = null)
+/// <param name="Acks">Which replicas must have the batch before the producer gets a response.</param>
+/// <param name="Idempotent">The sequence numbers of the batch, or null if the producer isn't idempotent.</param>
+public sealed partial record ProduceReceived(long Token, int Records, Acks Acks, ProducerBatch? Idempotent = null)
     : ReplicaInput
 {
     /// <inheritdoc/>
     public override string ToString() =>
-        $"PRODUCE #{Token} {Records} records acks {Acks}{(Numbered is { } batch ? $" of {batch}" : "")}";
+        $"PRODUCE #{Token} {Records} records acks {Acks}{(Idempotent is { } batch ? $" of {batch}" : "")}";
 }
 
 /// <summary>The result of a <see cref="ReadProducers"/> effect: the broker has read information about idempotent
@@ -83,14 +83,13 @@ public sealed partial record LogStartMoved(long Offset) : ReplicaInput
 /// <summary>A follower has sent a fetch, which shows that the follower has every record below
 /// <paramref name="Offset"/>.</summary>
 /// <param name="Replica">The follower's broker.</param>
-/// <param name="BrokerEpoch">The registration of the follower's broker, as the fetch names it.</param>
+/// <param name="BrokerEpoch">The follower's broker epoch, according to the fetch request.</param>
 /// <param name="LeaderEpoch">The leader epoch that the follower is in.</param>
 /// <param name="Offset">The end of the follower's log, where it needs the next records.</param>
 /// <param name="NowMs">The host's clock, in milliseconds.</param>
 /// <remarks>The replica responds with <see cref="AnswerFetch"/>.</remarks>
-public sealed partial record FetchReceived(BrokerId Replica, BrokerEpoch BrokerEpoch, LeaderEpoch LeaderEpoch,
-    long Offset,
-    long NowMs) : ReplicaInput
+public sealed partial record FetchReceived(
+    BrokerId Replica, BrokerEpoch BrokerEpoch, LeaderEpoch LeaderEpoch, long Offset, long NowMs) : ReplicaInput
 {
     /// <summary>The follower's broker epoch, as last reported by the controller. <see cref="BrokerEpoch.Unknown"/> if
     /// the controller hasn't reported it.</summary>
@@ -123,9 +122,8 @@ public sealed partial record FetchAnswered(LeaderEpoch LeaderEpoch, long Offset,
 /// <param name="Error">The leader's error, or None.</param>
 /// <param name="End">The end of the requested epoch in the leader's log. If this offset is inside one of the
 /// follower's batches, the host passes the first offset of this batch instead.</param>
-public sealed partial record EpochEndAnswered(LeaderEpoch LeaderEpoch, LeaderEpoch Asked, ReplicaError Error,
-    EpochEnd End)
-    : ReplicaInput
+public sealed partial record EpochEndAnswered(
+    LeaderEpoch LeaderEpoch, LeaderEpoch Asked, ReplicaError Error, EpochEnd End) : ReplicaInput
 {
     /// <inheritdoc/>
     public override string ToString() =>
@@ -171,7 +169,7 @@ public sealed partial record StateRead(LeaderEpoch LeaderEpoch, PartitionState? 
 /// <summary>A timer of the replica has fired. The replica may no longer need this timer.</summary>
 /// <param name="Alarm">The purpose of the timer.</param>
 /// <param name="NowMs">The host's clock, in milliseconds.</param>
-public sealed partial record AlarmRang(ReplicaAlarm Alarm, long NowMs) : ReplicaInput
+public sealed partial record AlarmFired(ReplicaAlarm Alarm, long NowMs) : ReplicaInput
 {
     /// <inheritdoc/>
     public override string ToString() => $"ALARM {Alarm} at {NowMs} ms";

@@ -12,7 +12,7 @@ public static class ReplicaInvariants
     public static readonly Invariant<ReplicaState> EpochsIncrease = new("REPL-INV-2",
         "leader epochs and their start offsets increase, cover the whole log, and are not later than the replica's "
             + "epoch",
-        s => Increase(s.Log.Epochs.Entries)
+        s => AreIncreasing(s.Log.Epochs.Entries)
             && (s.Log.IsEmpty || (!s.Log.Epochs.Entries.IsEmpty && s.Log.Epochs.Entries[0].StartOffset <= s.Log.Start))
             && (s.Log.Epochs.Entries.IsEmpty || s.Log.Epochs.Entries[^1].StartOffset <= s.Log.End)
             && s.Log.Epochs.Last <= s.EnteredEpoch);
@@ -22,16 +22,18 @@ public static class ReplicaInvariants
         "a replica has a leader's state exactly while it leads, and the requests that wait for a commit are in log "
             + "order",
         s => s.Lead is not null == (s.Phase == ReplicaPhase.Leading)
-            && (s.Lead is null || Rise(s.Lead.ForCommit, s.HighWatermark, s.Log.End)));
+            && (s.Lead is null || AreInLogOrder(s.Lead.CommitWaiters, s.HighWatermark, s.Log.End)));
 
     [Rule("REPL-INV-4")]
     public static readonly Invariant<(ReplicaState Before, ReplicaState After)> HighWatermarkNeverGoesBack =
         new("REPL-INV-4",
-        "the high watermark goes back only when a follower truncates its log below it, or when the replica is deleted",
-        step => step.After.HighWatermark >= step.Before.HighWatermark || IsDeleted(step.After)
-            || (step.Before.Phase != ReplicaPhase.Leading
-                && step.After.Phase is ReplicaPhase.Truncating or ReplicaPhase.Fetching
-                && step.After.HighWatermark == step.After.Log.End));
+            "the high watermark goes back only when a follower truncates its log below it, "
+                + "or when the replica is deleted",
+            step => step.After.HighWatermark >= step.Before.HighWatermark
+                || IsDeleted(step.After)
+                || (step.Before.Phase != ReplicaPhase.Leading
+                    && step.After.Phase is ReplicaPhase.Truncating or ReplicaPhase.Fetching
+                    && step.After.HighWatermark == step.After.Log.End));
 
     [Rule("REPL-INV-5")]
     public static readonly Invariant<(ReplicaState Before, ReplicaState After)> LeadersOnlyAppend = new("REPL-INV-5",
@@ -45,7 +47,7 @@ public static class ReplicaInvariants
         "a replica's leader epoch never goes back, nor does the version of the partition state within an epoch, until "
             + "the replica is deleted",
         step => step.After.EnteredEpoch >= step.Before.EnteredEpoch
-            && !(SameTerm(step) && step.After.Partition!.Version < step.Before.Partition!.Version)
+            && !(IsSameEpoch(step) && step.After.Partition!.Version < step.Before.Partition!.Version)
             || IsDeleted(step.After));
 
     /// <summary>The invariants that must be true in every state of a replica.</summary>
@@ -58,11 +60,11 @@ public static class ReplicaInvariants
 
     private static bool IsDeleted(ReplicaState s) => s is { Phase: ReplicaPhase.Offline, Partition: null, Log.End: 0 };
 
-    private static bool SameTerm((ReplicaState Before, ReplicaState After) step) =>
+    private static bool IsSameEpoch((ReplicaState Before, ReplicaState After) step) =>
         step.Before.Partition is { } before && step.After.Partition is { } after
-            && before.LeaderEpoch == after.LeaderEpoch;
+        && before.LeaderEpoch == after.LeaderEpoch;
 
-    private static bool Increase(ImmutableArray<EpochStart> epochs)
+    private static bool AreIncreasing(ImmutableArray<EpochStart> epochs)
     {
         for (var i = 1; i < epochs.Length; i++)
             if (epochs[i].Epoch <= epochs[i - 1].Epoch || epochs[i].StartOffset <= epochs[i - 1].StartOffset)
@@ -70,7 +72,7 @@ public static class ReplicaInvariants
         return true;
     }
 
-    private static bool Rise(Sequence<Waiter> waiters, long above, long end)
+    private static bool AreInLogOrder(Sequence<Waiter> waiters, long above, long end)
     {
         if (waiters.IsEmpty) return true;
         var last = above + 1;

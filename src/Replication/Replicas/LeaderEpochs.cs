@@ -46,8 +46,9 @@ public sealed partial class LeaderEpochs : IEquatable<LeaderEpochs>, IFingerprin
         {
             if (entries[i].Epoch <= entries[i - 1].Epoch || entries[i].StartOffset <= entries[i - 1].StartOffset)
             {
-                throw new ArgumentException($"{entries[i]} can't follow {entries[i - 1]}: leader epochs and their "
-                    + "offsets must increase.", nameof(entries));
+                throw new ArgumentException(
+                    $"{entries[i]} can't follow {entries[i - 1]}: leader epochs and their offsets must increase.",
+                    nameof(entries));
             }
         }
         return entries.IsEmpty ? Empty : new([.. entries]);
@@ -59,8 +60,9 @@ public sealed partial class LeaderEpochs : IEquatable<LeaderEpochs>, IFingerprin
     public LeaderEpochs Enter(LeaderEpoch epoch, long startOffset) =>
         epoch <= Last ? this : new(TruncateTo(startOffset).Entries.Add(new(epoch, startOffset)));
 
-    /// <summary>Returns the offset at which a leader epoch ends in the log. If the log has no records of this epoch,
-    /// returns the end of the latest earlier epoch.</summary>
+    /// <summary>Returns the offset at which a leader epoch ends in the log. If the log has skipped this epoch, returns
+    /// the end of the latest earlier epoch. The result is <see cref="EpochEnd.Undefined"/> for an epoch later than all
+    /// epochs in the log.</summary>
     [Rule("REPL-EPOCH-2")]
     public EpochEnd EndOffsetFor(LeaderEpoch epoch, long logEnd)
     {
@@ -80,8 +82,9 @@ public sealed partial class LeaderEpochs : IEquatable<LeaderEpochs>, IFingerprin
     {
         var later = Entries.Length;
         while (later > 0 && Entries[later - 1].Epoch > epoch) later--;
-        return new(later == 0 ? LeaderEpoch.None : Entries[later - 1].Epoch, later == Entries.Length ? logEnd
-            : Entries[later].StartOffset);
+        return new(
+            later == 0 ? LeaderEpoch.None : Entries[later - 1].Epoch,
+            later == Entries.Length ? logEnd : Entries[later].StartOffset);
     }
 
     /// <summary>Returns the list of leader epochs after the log was truncated to the given offset. Epochs that start at

@@ -18,7 +18,8 @@ public sealed partial record HistoryReplica(ReplicaState State, Sequence<History
 {
     /// <summary>Returns the record at an offset, or null if the log has no record there.</summary>
     public HistoryRecord? At(long offset) => offset >= State.Log.Start && offset < State.Log.Start + Records.Count
-        ? Records[(int)(offset - State.Log.Start)] : null;
+        ? Records[(int)(offset - State.Log.Start)]
+        : null;
 }
 
 /// <summary>A record that must never be lost, because a leader has acknowledged the record or a consumer has read
@@ -28,9 +29,9 @@ public sealed partial record HistoryReplica(ReplicaState State, Sequence<History
 /// <param name="Epoch">The epoch of the leader that acknowledged the record or sent it to a consumer.</param>
 /// <param name="Copies">How many replicas had the record at that moment. A copy that a power failure had just removed
 /// still counts.</param>
-/// <param name="Wanted">How many copies there must be. For a producer with acks=all, this is min.insync.replicas. For a
-/// consumer, it is 1.</param>
-public sealed partial record Promise(long Offset, HistoryRecord Record, LeaderEpoch Epoch, int Copies, int Wanted)
+/// <param name="MinCopies">How many copies there must be. For a producer with acks=all, this is min.insync.replicas.
+/// For a consumer, it is 1.</param>
+public sealed partial record Promise(long Offset, HistoryRecord Record, LeaderEpoch Epoch, int Copies, int MinCopies)
     : IFingerprinted
 {
     /// <inheritdoc/>
@@ -44,12 +45,13 @@ public sealed partial record Promise(long Offset, HistoryRecord Record, LeaderEp
 /// <param name="Leaders">The brokers that have led the partition, for each leader epoch.</param>
 /// <param name="Acknowledged">The records that leaders have acknowledged to producers with acks=all.</param>
 /// <param name="Consumed">The records that consumers have read.</param>
-/// <param name="FarthestEndTold">The highest end offset that a leader has ever reported to a consumer.</param>
-/// <param name="LastEndTold">The end offset that a leader has most recently reported to a consumer.</param>
+/// <param name="MaxReportedEnd">The highest end offset that a leader has ever reported to a consumer.</param>
+/// <param name="LastReportedEnd">The end offset that a leader has most recently reported to a consumer.</param>
 public sealed partial record PartitionHistory(
     ImmutableArray<HistoryReplica> Replicas, PartitionState Stored,
-        ImmutableSortedDictionary<LeaderEpoch, BrokerSet> Leaders,
-    Sequence<Promise> Acknowledged, Sequence<Promise> Consumed, long FarthestEndTold, long LastEndTold) : IFingerprinted
+    ImmutableSortedDictionary<LeaderEpoch, BrokerSet> Leaders,
+    Sequence<Promise> Acknowledged, Sequence<Promise> Consumed,
+    long MaxReportedEnd, long LastReportedEnd) : IFingerprinted
 {
     [Rule("REPL-INV-10")]
     public static readonly Invariant<PartitionHistory> CommittedIsNeverLost = new("REPL-INV-10",
@@ -64,16 +66,14 @@ public sealed partial record PartitionHistory(
     [Rule("REPL-INV-12")]
     public static readonly Invariant<PartitionHistory> LogsAgreeBelowTheHighWatermarks = new("REPL-INV-12",
         "two replicas have the same record at every offset below both high watermarks",
-        p =>
-            p.Pairs((a, b, offset) => offset >= Math.Min(a.State.HighWatermark, b.State.HighWatermark)
-                || a.At(offset) == b.At(offset)));
+        p => p.AllPairs((a, b, offset) =>
+            offset >= Math.Min(a.State.HighWatermark, b.State.HighWatermark) || a.At(offset) == b.At(offset)));
 
     [Rule("REPL-INV-13")]
     public static readonly Invariant<PartitionHistory> OneRecordPerEpochAndOffset = new("REPL-INV-13",
         "a leader epoch has only one record at an offset, on whatever replica",
-        p =>
-            p.Pairs((a, b, offset) => a.At(offset)!.Value.Epoch != b.At(offset)!.Value.Epoch
-                || a.At(offset) == b.At(offset)));
+        p => p.AllPairs((a, b, offset) =>
+            a.At(offset)!.Value.Epoch != b.At(offset)!.Value.Epoch || a.At(offset) == b.At(offset)));
 
     [Rule("REPL-INV-14")]
     public static readonly Invariant<PartitionHistory> OneLeaderPerEpoch = new("REPL-INV-14",
@@ -84,19 +84,19 @@ public sealed partial record PartitionHistory(
     public static readonly Invariant<PartitionHistory> AcknowledgedRecordsAreReplicated = new("REPL-INV-15",
         "when a record was acknowledged with acks=all, min.insync.replicas replicas had it, or had just lost it in a "
             + "power failure",
-        p => p.Acknowledged.All(promise => promise.Copies >= promise.Wanted));
+        p => p.Acknowledged.All(promise => promise.Copies >= promise.MinCopies));
 
     [Rule("REPL-INV-16")]
     public static readonly Invariant<PartitionHistory> ReportedEndNeverGoesBack = new("REPL-INV-16",
         "the end offset that leaders report to consumers never goes back",
-        p => p.LastEndTold >= p.FarthestEndTold);
+        p => p.LastReportedEnd >= p.MaxReportedEnd);
 
     [Rule("REPL-INV-17")]
     public static readonly Invariant<(PartitionHistory Before, PartitionHistory After)> StoredEpochNeverGoesBack =
         new("REPL-INV-17",
-        "an earlier leader epoch never overwrites a later one in the ensemble",
-        step => step.After.Stored.LeaderEpoch >= step.Before.Stored.LeaderEpoch
-            && step.After.Stored.Version >= step.Before.Stored.Version);
+            "an earlier leader epoch never overwrites a later one in the ensemble",
+            step => step.After.Stored.LeaderEpoch >= step.Before.Stored.LeaderEpoch
+                && step.After.Stored.Version >= step.Before.Stored.Version);
 
     [Rule("REPL-INV-18")]
     public static readonly Invariant<PartitionHistory> LogsMatchTheirEpochHistory = new("REPL-INV-18",
@@ -110,8 +110,10 @@ public sealed partial record PartitionHistory(
 
     /// <summary>The invariants that must be true in every state of a partition.</summary>
     public static readonly ImmutableArray<Invariant<PartitionHistory>> Invariants =
-        [CommittedIsNeverLost, ConsumedIsNeverLost, LogsAgreeBelowTheHighWatermarks, OneRecordPerEpochAndOffset,
-            OneLeaderPerEpoch, AcknowledgedRecordsAreReplicated, ReportedEndNeverGoesBack, LogsMatchTheirEpochHistory];
+    [
+        CommittedIsNeverLost, ConsumedIsNeverLost, LogsAgreeBelowTheHighWatermarks, OneRecordPerEpochAndOffset,
+        OneLeaderPerEpoch, AcknowledgedRecordsAreReplicated, ReportedEndNeverGoesBack, LogsMatchTheirEpochHistory,
+    ];
 
     /// <summary>The invariants that compare a partition before and after each step of the simulation.</summary>
     public static readonly ImmutableArray<Invariant<(PartitionHistory Before, PartitionHistory After)>> StepInvariants =
@@ -129,26 +131,26 @@ public sealed partial record PartitionHistory(
         new("expanded", step => step.After.Stored.Isr.Count > step.Before.Stored.Isr.Count),
         new("left behind", step => !step.After.Stored.Elr.IsEmpty && step.Before.Stored.Elr.IsEmpty),
         new("failed over", step => step.After.Leaders.Count > step.Before.Leaders.Count
-            && step.After.Acknowledged.Count > 0 && step.After.Leaders.Values.SelectMany(l => l).Distinct().Skip(1)
-            .Any()),
+            && step.After.Acknowledged.Count > 0
+            && step.After.Leaders.Values.SelectMany(l => l).Distinct().Skip(1).Any()),
     ];
 
-    /// <summary>Returns whether the given record is in the log of every leader whose leader epoch is at least
+    /// <summary>Returns whether a record is in the log of every running leader whose leader epoch is at least
     /// <c>promise.Epoch</c>. A record that was deleted by retention counts as present.</summary>
     private bool IsKept(Promise promise) => Replicas.All(r =>
         !r.IsUp || r.State.Lead is null || r.State.Partition!.LeaderEpoch < promise.Epoch
-            || promise.Offset < r.State.Log.Start || r.At(promise.Offset) == promise.Record);
+        || promise.Offset < r.State.Log.Start || r.At(promise.Offset) == promise.Record);
 
-    private bool Pairs(Func<HistoryReplica, HistoryReplica, long, bool> holds)
+    private bool AllPairs(Func<HistoryReplica, HistoryReplica, long, bool> holds)
     {
         var replicas = Replicas;
         for (var i = 0; i < replicas.Length; i++)
         {
             for (var j = i + 1; j < replicas.Length; j++)
             {
+                var start = Math.Max(replicas[i].State.Log.Start, replicas[j].State.Log.Start);
                 var end = Math.Min(replicas[i].State.Log.End, replicas[j].State.Log.End);
-                for (var offset = Math.Max(replicas[i].State.Log.Start,
-                    replicas[j].State.Log.Start); offset < end; offset++)
+                for (var offset = start; offset < end; offset++)
                 {
                     if (!holds(replicas[i], replicas[j], offset)) return false;
                 }

@@ -40,7 +40,7 @@ public enum ReplicaTrigger
     LogsAgree,
 
     /// <summary>The follower's log doesn't match the leader's log.</summary>
-    LogsPart,
+    LogsDiverge,
 
     /// <summary>The controller has stopped the replica.</summary>
     Stopped,
@@ -50,7 +50,7 @@ public enum ReplicaTrigger
 /// table.</summary>
 public static class ReplicaPhases
 {
-    private static readonly ReplicaPhase?[,] Table = Read();
+    private static readonly ReplicaPhase?[,] Table = BuildTable();
 
     /// <summary>Returns the next phase of a replica, given its current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The phase table doesn't allow <paramref name="trigger"/> in this
@@ -73,9 +73,10 @@ public static class ReplicaPhases
             Permit(configuration, each, ReplicaTrigger.LeaderMissing, ReplicaPhase.Leaderless);
             Permit(configuration, each, ReplicaTrigger.Stopped, ReplicaPhase.Offline);
         }
-        machine.Configure(ReplicaPhase.Truncating).Permit(ReplicaTrigger.LogsAgree, ReplicaPhase.Fetching)
-            .PermitReentry(ReplicaTrigger.LogsPart);
-        machine.Configure(ReplicaPhase.Fetching).Permit(ReplicaTrigger.LogsPart, ReplicaPhase.Truncating);
+        machine.Configure(ReplicaPhase.Truncating)
+            .Permit(ReplicaTrigger.LogsAgree, ReplicaPhase.Fetching)
+            .PermitReentry(ReplicaTrigger.LogsDiverge);
+        machine.Configure(ReplicaPhase.Fetching).Permit(ReplicaTrigger.LogsDiverge, ReplicaPhase.Truncating);
         return machine;
     }
 
@@ -86,7 +87,7 @@ public static class ReplicaPhases
         else from.Permit(trigger, to);
     }
 
-    private static ReplicaPhase?[,] Read()
+    private static ReplicaPhase?[,] BuildTable()
     {
         var phases = Enum.GetValues<ReplicaPhase>();
         var triggers = Enum.GetValues<ReplicaTrigger>();

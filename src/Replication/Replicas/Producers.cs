@@ -61,7 +61,8 @@ public sealed partial record Producers(ImmutableSortedDictionary<long, ProducerS
     [Rule("REPL-IDEM-6")]
     public Producers With(ProducerBatch batch)
     {
-        var known = States.TryGetValue(batch.ProducerId, out var state) && state.Epoch == batch.Epoch ? state.Batches
+        var known = States.TryGetValue(batch.ProducerId, out var state) && state.Epoch == batch.Epoch
+            ? state.Batches
             : [];
         if (known.Length == ProducerState.BatchesKept) known = known.RemoveAt(0);
         return new(States.SetItem(batch.ProducerId, new(batch.Epoch, known.Add(batch))));
@@ -88,29 +89,34 @@ public class ProducerRules
     /// log already contains it.</summary>
     /// <param name="producers">The producers that the log already contains.</param>
     /// <param name="batch">The new batch.</param>
-    /// <param name="isWhole">Whether the log still has every record that was ever appended to it.</param>
-    public ProducerVerdict Judge(Producers producers, ProducerBatch batch, bool isWhole)
+    /// <param name="isWholeLog">Whether the log still has every record that was ever appended to it.</param>
+    public ProducerVerdict Check(Producers producers, ProducerBatch batch, bool isWholeLog)
     {
-        if (!producers.States.TryGetValue(batch.ProducerId, out var state)) return OfUnknown(batch, isWhole);
-        if (batch.Epoch != state.Epoch) return OfOtherEpoch(state, batch);
-        if (DuplicateOf(state, batch) is { } there) return new(ReplicaError.None, there);
-        return Continues(state, batch) ? ProducerVerdict.Append
+        if (!producers.States.TryGetValue(batch.ProducerId, out var state))
+            return CheckUnknownProducer(batch, isWholeLog);
+        if (batch.Epoch != state.Epoch) return CheckOtherEpoch(state, batch);
+        if (DuplicateOf(state, batch) is { } original) return new(ReplicaError.None, original);
+        return Continues(state, batch)
+            ? ProducerVerdict.Append
             : ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence);
     }
 
     /// <summary>Decides whether to accept a batch from an unknown producer, which has no earlier batches in the log.
     /// Such a producer must start at sequence number 0, unless the log's oldest records have been deleted.</summary>
     [Rule("REPL-IDEM-4")]
-    protected virtual ProducerVerdict OfUnknown(ProducerBatch batch, bool isWhole) => isWhole
-        && batch.FirstSequence != 0 ? ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence) : ProducerVerdict.Append;
+    protected virtual ProducerVerdict CheckUnknownProducer(ProducerBatch batch, bool isWholeLog) =>
+        isWholeLog && batch.FirstSequence != 0
+            ? ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence)
+            : ProducerVerdict.Append;
 
     /// <summary>The leader refuses a batch from an old producer epoch. The first batch of a new producer epoch must
     /// start at sequence number 0.</summary>
     [Rule("REPL-IDEM-3")]
-    protected virtual ProducerVerdict OfOtherEpoch(ProducerState state, ProducerBatch batch)
+    protected virtual ProducerVerdict CheckOtherEpoch(ProducerState state, ProducerBatch batch)
     {
         if (batch.Epoch < state.Epoch) return ProducerVerdict.Refuse(ReplicaError.InvalidProducerEpoch);
-        return batch.FirstSequence == 0 ? ProducerVerdict.Append
+        return batch.FirstSequence == 0
+            ? ProducerVerdict.Append
             : ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence);
     }
 
@@ -119,8 +125,8 @@ public class ProducerRules
     [Rule("REPL-IDEM-2")]
     protected virtual ProducerBatch? DuplicateOf(ProducerState state, ProducerBatch batch)
     {
-        foreach (var there in state.Batches)
-            if (there.FirstSequence == batch.FirstSequence && there.Records == batch.Records) return there;
+        foreach (var original in state.Batches)
+            if (original.FirstSequence == batch.FirstSequence && original.Records == batch.Records) return original;
         return null;
     }
 
@@ -144,11 +150,11 @@ public static class ProducerInvariants
         log => Each(log, (log, at) => log[at].FirstSequence == SequenceDueAt(log, at)));
 
     [Rule("REPL-INV-21")]
-    public static readonly Invariant<(IReadOnlyList<ProducerBatch> Log,
-        IReadOnlyCollection<(short Epoch, int FirstSequence)> Acknowledged)> AcknowledgedRecordsAreInTheLog = new(
-        "REPL-INV-21",
-        "every record that was acknowledged to a producer is in the log, however often the producer sent it",
-        seen => seen.Acknowledged.All(told => Has(seen.Log, told.Epoch, told.FirstSequence)));
+    public static readonly Invariant<
+        (IReadOnlyList<ProducerBatch> Log, IReadOnlyCollection<(short Epoch, int FirstSequence)> Acknowledged)>
+        AcknowledgedRecordsAreInTheLog = new("REPL-INV-21",
+            "every record that was acknowledged to a producer is in the log, however often the producer sent it",
+            seen => seen.Acknowledged.All(acked => Has(seen.Log, acked.Epoch, acked.FirstSequence)));
 
     [Rule("REPL-INV-23")]
     public static readonly Invariant<IReadOnlyList<ProducerBatch>> FencedProducersStayOut = new("REPL-INV-23",

@@ -13,16 +13,17 @@ public partial class Replica
     /// this hole.</remarks>
     [Rule("REPL-DISK-1")]
     protected virtual Step DropIncomplete(ReplicaState s) =>
-        s.IsIncomplete ? BeginAnew(s with { IsIncomplete = false }, 0) : new(s, []);
+        s.IsIncomplete ? ResetLog(s with { IsIncomplete = false }, 0) : new(s, []);
 
     /// <summary>A follower starts to compare its log with the leader's log. It asks the leader for the end offset of
     /// the follower's last epoch. The follower deletes no records until the response arrives.</summary>
     [Rule("REPL-TRUNC-1")]
-    protected virtual Step BeginTruncation(ReplicaState s) => s.Log.Epochs.Last == LeaderEpoch.None ? Agree(s) : Ask(s);
+    protected virtual Step BeginTruncation(ReplicaState s) =>
+        s.Log.Epochs.Last == LeaderEpoch.None ? StartFetching(s) : RequestEpochEnd(s);
 
     /// <summary>Takes the last leader epoch in the follower's log, and asks the leader where this epoch ends in the
     /// leader's log.</summary>
-    protected Step Ask(ReplicaState s)
+    protected Step RequestEpochEnd(ReplicaState s)
     {
         var last = s.Log.Epochs.Last;
         return new(s with { AskedEpoch = last }, [new AskEpochEnd(s.Partition!.Leader, s.Partition.LeaderEpoch, last)]);
@@ -44,62 +45,71 @@ public partial class Replica
     /// might still differ from the leader's, the follower asks the leader for the end offset of an earlier
     /// epoch.</summary>
     [Rule("REPL-TRUNC-2")]
-    protected virtual Step TruncateBy(ReplicaState s, EpochEnd leaders)
+    protected virtual Step TruncateBy(ReplicaState s, EpochEnd leaderEnd)
     {
-        if (leaders == EpochEnd.Undefined) return TruncateBlindly(s);
+        if (leaderEnd == EpochEnd.Undefined) return TruncateToCommitted(s);
 
         // The logs can only be the same up to the earlier of the two ends.
-        var mine = s.Log.Epochs.Floor(leaders.Epoch, s.Log.End);
-        var cut = CutTo(s, Math.Min(leaders.EndOffset, mine.EndOffset));
+        var mine = s.Log.Epochs.Floor(leaderEnd.Epoch, s.Log.End);
+        var cut = TruncateTo(s, Math.Min(leaderEnd.EndOffset, mine.EndOffset));
         var last = cut.State.Log.Epochs.Last;
-        return last == leaders.Epoch || last == LeaderEpoch.None ? cut.Then(Agree) : cut.Then(Ask);
+        return last == leaderEnd.Epoch || last == LeaderEpoch.None
+            ? cut.Then(StartFetching)
+            : cut.Then(RequestEpochEnd);
     }
 
     /// <summary>Truncates a follower's log to its high watermark when the leader can't say where the follower's last
     /// epoch ends. With a correct leader, this never happens (REPL-LEAD-1).</summary>
     [Rule("REPL-TRUNC-5")]
-    protected virtual Step TruncateBlindly(ReplicaState s) => CutTo(s, s.HighWatermark).Then(Agree);
+    protected virtual Step TruncateToCommitted(ReplicaState s) => TruncateTo(s, s.HighWatermark).Then(StartFetching);
 
     /// <summary>Truncates the follower's log to the given offset. If the log starts after this offset, the whole log is
     /// deleted.</summary>
     [Rule("REPL-TRUNC-3")]
-    protected Step CutTo(ReplicaState s, long end)
+    protected Step TruncateTo(ReplicaState s, long end)
     {
-        if (end < s.Log.Start) return BeginAnew(s, end);
+        if (end < s.Log.Start) return ResetLog(s, end);
 
         var kept = Math.Min(end, s.Log.End);
         var epochs = s.Log.Epochs.TruncateTo(kept);
         if (kept == s.Log.End && epochs.Equals(s.Log.Epochs)) return new(s, []);
 
-        var log = s.Log
-            with { Epochs = epochs, End = kept, Flushed = Math.Min(kept, s.Log.Flushed),
-                CheckpointedHighWatermark = Math.Min(kept, s.Log.CheckpointedHighWatermark) };
+        var log = s.Log with
+        {
+            Epochs = epochs,
+            End = kept,
+            Flushed = Math.Min(kept, s.Log.Flushed),
+            CheckpointedHighWatermark = Math.Min(kept, s.Log.CheckpointedHighWatermark),
+        };
         return new(s with { Log = log, HighWatermark = Math.Min(kept, s.HighWatermark) },
             WithCheckpoint(s, kept, new Truncate(kept)));
     }
 
     /// <summary>Deletes the follower's whole log, and starts an empty log at the given offset.</summary>
     [Rule("REPL-TRUNC-4")]
-    protected Step BeginAnew(ReplicaState s, long start) =>
+    protected Step ResetLog(ReplicaState s, long start) =>
         new(s with { Log = new(LeaderEpochs.Empty, start, start, start, start), HighWatermark = start },
             WithCheckpoint(s, start, new TruncateFully(start)));
 
-    /// <summary>If a truncation removes records below the high watermark, the follower first lowers the high watermark
-    /// on disk. Otherwise, new records could wrongly count as committed after a crash.</summary>
+    /// <summary>Returns the effects of a truncation. If the high watermark on disk is above the new log end, the
+    /// follower lowers it first. Otherwise, new records could wrongly count as committed after a crash.</summary>
     private static ImmutableArray<ReplicaEffect> WithCheckpoint(ReplicaState s, long end, ReplicaEffect cut) =>
         end < s.Log.CheckpointedHighWatermark ? [new CheckpointHighWatermark(end), cut] : [cut];
 
     /// <summary>The leader has every record in the follower's log, so the follower starts to fetch more
     /// records.</summary>
-    protected Step Agree(ReplicaState s) =>
-        FetchNext(s
-            with { Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.LogsAgree), AskedEpoch = LeaderEpoch.None });
+    protected Step StartFetching(ReplicaState s) => FetchNext(s with
+    {
+        Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.LogsAgree),
+        AskedEpoch = LeaderEpoch.None,
+    });
 
     /// <summary>The follower fetches the next records. With flush.messages=1, the follower first flushes its log to
     /// disk.</summary>
     [Rule("REPL-ACK-4")]
     protected virtual Step FetchNext(ReplicaState s) =>
-        new(s, [AcknowledgedEnd(s) < s.Log.End ? new Flush(s.Log.End)
+        new(s, [AcknowledgedEnd(s) < s.Log.End
+            ? new Flush(s.Log.End)
             : new Fetch(s.Partition!.Leader, s.Partition.LeaderEpoch, s.Log.End)]);
 
     /// <summary>The follower appends the fetched batches if they continue its log. Otherwise, the follower compares its
@@ -112,42 +122,45 @@ public partial class Replica
         if (i.Error == ReplicaError.OffsetOutOfRange) return OnOutOfRange(s, i.LogStart);
         if (i.Error != ReplicaError.None) return new(s, [new SetAlarm(ReplicaAlarm.Retry)]);
         if (i.LogStart == s.Log.End && i.Batches is [var first, ..] && first.BaseOffset < i.LogStart)
-            return BeginAtBatch(s, i, first.BaseOffset);
-        if (!Continue(s, i.Batches)) return OnOutOfRange(s, i.LogStart);
+            return ResetLogToBatch(s, i, first.BaseOffset);
+        if (!ContinuesLog(s, i.Batches)) return OnOutOfRange(s, i.LogStart);
 
-        return Receive(s, i.Batches).Then(next => Learn(next, i.HighWatermark, i.LogStart)).Then(FetchNext);
+        return AppendBatches(s, i.Batches)
+            .Then(next => AdoptLeaderOffsets(next, i.HighWatermark, i.LogStart))
+            .Then(FetchNext);
     }
 
     /// <summary>Discards the follower's log, and starts a new log where the fetched batch begins. This is needed
     /// because followers can append only whole batches. After a DeleteRecords request, the leader's start offset may be
     /// in the middle of a batch.</summary>
     [Rule("REPL-TRUNC-4")]
-    private Step BeginAtBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
-        BeginAnew(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
+    private Step ResetLogToBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
+        ResetLog(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
 
-    /// <summary>Called when a follower has tried to fetch an offset outside the leader's log. If the follower's log is
-    /// empty or ends before <c>leaderStart</c>, the follower starts a new log at <c>leaderStart</c>.</summary>
+    /// <summary>Called when a follower's fetch offset is outside the leader's log, or the fetched batches don't
+    /// continue the follower's log. If the follower's log is empty or ends before <c>leaderStart</c>, the follower
+    /// starts a new log at <c>leaderStart</c>.</summary>
     /// <remarks>If the follower's log is neither empty nor too old, the follower compares it with the leader's log
     /// again.</remarks>
     [Rule("REPL-TRUNC-4")]
     protected virtual Step OnOutOfRange(ReplicaState s, long leaderStart) =>
-        leaderStart > s.Log.End || s.Log.IsEmpty ? BeginAnew(s, leaderStart).Then(FetchNext) : PartFromLeader(s);
+        leaderStart > s.Log.End || s.Log.IsEmpty ? ResetLog(s, leaderStart).Then(FetchNext) : RestartTruncation(s);
 
     /// <summary>The follower's log doesn't match the leader's log, so the follower compares the two logs
     /// again.</summary>
-    private Step PartFromLeader(ReplicaState s) =>
-        BeginTruncation(s with { Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.LogsPart) });
+    private Step RestartTruncation(ReplicaState s) =>
+        BeginTruncation(s with { Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.LogsDiverge) });
 
     /// <summary>Returns whether the fetched batches continue the follower's log. Their offsets and their leader epochs
     /// must be in order.</summary>
-    private static bool Continue(ReplicaState s, ImmutableArray<Batch> batches)
+    private static bool ContinuesLog(ReplicaState s, ImmutableArray<Batch> batches)
     {
         var end = s.Log.End;
         var epoch = s.Log.Epochs.Last;
         foreach (var batch in batches)
         {
-            if (batch.BaseOffset < end || batch.LastOffset < batch.BaseOffset || batch.Epoch < epoch
-                || batch.Epoch > s.Partition!.LeaderEpoch) return false;
+            if (batch.BaseOffset < end || batch.LastOffset < batch.BaseOffset) return false;
+            if (batch.Epoch < epoch || batch.Epoch > s.Partition!.LeaderEpoch) return false;
             end = batch.LastOffset + 1;
             epoch = batch.Epoch;
         }
@@ -156,7 +169,7 @@ public partial class Replica
 
     /// <summary>Appends fetched batches to the follower's log. If a batch has a new leader epoch, that epoch starts
     /// where the previous batch ends. This holds even if compaction has left a gap between the two batches.</summary>
-    private static Step Receive(ReplicaState s, ImmutableArray<Batch> batches)
+    private static Step AppendBatches(ReplicaState s, ImmutableArray<Batch> batches)
     {
         if (batches.IsEmpty) return new(s, []);
 
@@ -174,12 +187,13 @@ public partial class Replica
     /// <summary>The follower adopts the leader's high watermark, but never beyond the end of its own log. The follower
     /// also deletes old records that the leader has deleted.</summary>
     [Rule("REPL-HW-4")]
-    protected virtual Step Learn(ReplicaState s, long leaderHighWatermark, long leaderStart)
+    protected virtual Step AdoptLeaderOffsets(ReplicaState s, long leaderHighWatermark, long leaderStart)
     {
         var highWatermark = Math.Max(s.HighWatermark, Math.Min(leaderHighWatermark, s.Log.End));
         var next = highWatermark == s.HighWatermark ? s : s with { HighWatermark = highWatermark };
         return leaderStart > s.Log.Start && leaderStart <= highWatermark
-            ? new(StartLogAt(next, leaderStart), [new MoveLogStart(leaderStart)]) : new(next, []);
+            ? new(StartLogAt(next, leaderStart), [new MoveLogStart(leaderStart)])
+            : new(next, []);
     }
 
     /// <summary>The leader hasn't responded, so the follower sends its request again after a short time.</summary>
@@ -193,7 +207,7 @@ public partial class Replica
     [Rule("REPL-FETCH-3")]
     protected virtual Step OnRetry(ReplicaState s) => s.Phase switch
     {
-        ReplicaPhase.Truncating => Ask(s),
+        ReplicaPhase.Truncating => RequestEpochEnd(s),
         ReplicaPhase.Fetching => FetchNext(s),
         _ => new(s, [], Ignored: "the replica does not follow a leader"),
     };

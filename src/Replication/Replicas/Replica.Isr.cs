@@ -9,13 +9,14 @@ public partial class Replica
 {
     /// <summary>Returns whether the leader can add a follower to the ISR now. The leader never makes two ISR changes at
     /// the same time.</summary>
-    /// <remarks>The leader must know the registration of the follower's broker. The ISR write names this registration,
-    /// and fails if the broker has restarted since. A broker that restarted may lack records that it had
-    /// before.</remarks>
+    /// <remarks>The leader must know the follower's broker epoch. The ISR write includes this epoch, and fails if the
+    /// broker has registered again since. A broker that restarted may lack records that it had before.</remarks>
     [Rule("REPL-ISR-1")]
     protected virtual bool MayJoin(ReplicaState s, Follower follower) =>
-        !s.Partition!.Isr.Contains(follower.Broker) && s.Lead!.Change is null
-            && follower.BrokerEpoch != BrokerEpoch.Unknown && HasAllCommitted(s, follower);
+        !s.Partition!.Isr.Contains(follower.Broker)
+        && s.Lead!.Change is null
+        && follower.BrokerEpoch != BrokerEpoch.Unknown
+        && HasAllCommitted(s, follower);
 
     /// <summary>Returns whether the follower has every record that may already be committed, including all records from
     /// before the leader's election.</summary>
@@ -33,7 +34,7 @@ public partial class Replica
 
         var isr = s.Partition!.Isr;
         foreach (var follower in lead.Followers) if (IsLagging(s, follower, nowMs)) isr = isr.Remove(follower.Broker);
-        var step = lead.Change is not null || isr.Equals(s.Partition.Isr) ? ForgetEligible(s) : ChangeIsr(s, isr, null);
+        var step = lead.Change is not null || isr.Equals(s.Partition.Isr) ? ClearElrIfDue(s) : ChangeIsr(s, isr, null);
         return step.Then(new SetAlarm(ReplicaAlarm.LagCheck));
     }
 
@@ -48,7 +49,7 @@ public partial class Replica
     [Rule("REPL-ISR-5")]
     protected virtual Step ChangeIsr(ReplicaState s, BrokerSet isr, Follower? joiner)
     {
-        var elr = EligibleBeside(s, isr);
+        var elr = ElrFor(s, isr);
         return new(s with { Lead = s.Lead! with { Change = new(isr, elr, IsUnknown: false) } },
         [
             new WriteIsr(s.Partition!.LeaderEpoch, isr, elr, s.Partition.ControllerEpoch, ExpectedVersion(s),
@@ -66,27 +67,29 @@ public partial class Replica
     /// <remarks>While the ISR is smaller than min.insync.replicas, nothing is committed. So a replica that leaves such
     /// an ISR still has every committed record.</remarks>
     [Rule("REPL-ISR-6")]
-    protected virtual BrokerSet EligibleBeside(ReplicaState s, BrokerSet isr) =>
+    protected virtual BrokerSet ElrFor(ReplicaState s, BrokerSet isr) =>
         isr.Count >= EffectiveMinInSync(s) ? BrokerSet.Empty : s.Partition!.Isr.Union(s.Partition.Elr).Except(isr);
 
     /// <summary>Once the ISR has enough members for <c>min.insync.replicas</c>, the leader clears the list of replicas
     /// that may be elected from outside the ISR. The leader commits no records until this list is empty.</summary>
     [Rule("REPL-ISR-6")]
-    protected virtual Step ForgetEligible(ReplicaState s) =>
-        s.Lead!.Change is null && !EligibleBeside(s, s.Partition!.Isr).Equals(s.Partition.Elr)
-            ? ChangeIsr(s, s.Partition.Isr, null) : new(s, []);
+    protected virtual Step ClearElrIfDue(ReplicaState s) =>
+        s.Lead!.Change is null && !ElrFor(s, s.Partition!.Isr).Equals(s.Partition.Elr)
+            ? ChangeIsr(s, s.Partition.Isr, null)
+            : new(s, []);
 
     /// <summary>The metadata store has accepted the new ISR. From now on, a record is committed when every member of
     /// the new ISR has it.</summary>
     [Rule("REPL-ISR-5")]
     protected virtual Step OnIsrWritten(ReplicaState s, IsrWritten i)
     {
-        if (!IsOfMyTerm(s, i.LeaderEpoch) || s.Lead!.Change is not { IsUnknown: false } change)
+        if (!LeadsInEpoch(s, i.LeaderEpoch) || s.Lead!.Change is not { IsUnknown: false } change)
             return new(s, [], Ignored: "no such ISR write is in flight");
 
         var partition = i.Version > s.Partition!.Version
-            ? s.Partition with { Isr = change.Isr, Elr = change.Elr, Version = i.Version } : s.Partition;
-        return Settle(s, partition);
+            ? s.Partition with { Isr = change.Isr, Elr = change.Elr, Version = i.Version }
+            : s.Partition;
+        return FinishIsrChange(s, partition);
     }
 
     /// <summary>The leader's write of a new ISR has failed or got no response. The leader reads the stored partition
@@ -94,7 +97,7 @@ public partial class Replica
     [Rule("REPL-ISR-7")]
     protected virtual Step OnIsrWriteFailed(ReplicaState s, IsrWriteFailed i)
     {
-        if (!IsOfMyTerm(s, i.LeaderEpoch) || s.Lead!.Change is not { IsUnknown: false } change)
+        if (!LeadsInEpoch(s, i.LeaderEpoch) || s.Lead!.Change is not { IsUnknown: false } change)
             return new(s, [], Ignored: "no such ISR write is in flight");
 
         return new(s with { Lead = s.Lead with { Change = change with { IsUnknown = true } } },
@@ -102,25 +105,25 @@ public partial class Replica
     }
 
     /// <summary>The leader has read the partition state from the metadata store. The leader adopts this state, unless
-    /// the state belongs to a later leader epoch.</summary>
+    /// it belongs to another leader epoch or is older than the leader's own copy.</summary>
     [Rule("REPL-ISR-7")]
     protected virtual Step OnStateRead(ReplicaState s, StateRead i)
     {
-        if (!IsOfMyTerm(s, i.LeaderEpoch) || s.Lead!.Change is not { IsUnknown: true })
+        if (!LeadsInEpoch(s, i.LeaderEpoch) || s.Lead!.Change is not { IsUnknown: true })
             return new(s, [], Ignored: "the leader is not waiting for the partition state");
         if (i.State is null) return new(s, [], Ignored: "the partition is being deleted");
         if (i.State.LeaderEpoch != i.LeaderEpoch) return new(s, [], Ignored: "a later leader epoch has started");
         if (i.State.Version < s.Partition!.Version)
             return new(s, [new ReadState(i.LeaderEpoch)], Ignored: "the controller has sent a newer state");
 
-        return Settle(s, i.State);
+        return FinishIsrChange(s, i.State);
     }
 
     /// <summary>Ends the leader's attempt to change the ISR, once the outcome is known. The leader adopts the ISR from
     /// the metadata store.</summary>
-    private Step Settle(ReplicaState s, PartitionState partition) =>
-        Advance(s with { Partition = partition, Lead = s.Lead! with { Change = null } }).Then(ForgetEligible);
+    private Step FinishIsrChange(ReplicaState s, PartitionState partition) =>
+        Advance(s with { Partition = partition, Lead = s.Lead! with { Change = null } }).Then(ClearElrIfDue);
 
-    private static bool IsOfMyTerm(ReplicaState s, LeaderEpoch epoch) =>
+    private static bool LeadsInEpoch(ReplicaState s, LeaderEpoch epoch) =>
         s.Lead is not null && s.Partition!.LeaderEpoch == epoch;
 }

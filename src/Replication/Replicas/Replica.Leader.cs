@@ -15,10 +15,9 @@ public partial class Replica
         if (s.Lead is null) return RefuseProduce(s, i, ReplicaError.NotLeader);
         if (i.Acks == Acks.All && !MayAppend(s)) return RefuseProduce(s, i, ReplicaError.NotEnoughReplicas);
 
-        return i.Numbered is { } batch ? TakeNumbered(s, i, batch) : AppendBatch(s, i);
+        return i.Idempotent is { } batch ? OnIdempotentBatch(s, i, batch) : AppendBatch(s, i);
     }
 
-    /// <summary>Appends a batch at the end of the leader's log.</summary>
     private Step AppendBatch(ReplicaState s, ProduceReceived i)
     {
         var epoch = s.Partition!.LeaderEpoch;
@@ -26,9 +25,10 @@ public partial class Replica
         var next = s with
         {
             Log = s.Log with { End = batch.LastOffset + 1, Epochs = s.Log.Epochs.Enter(epoch, batch.BaseOffset) },
-            Lead = Await(s.Lead!, i, batch.BaseOffset, batch.LastOffset),
+            Lead = WithWaiter(s.Lead!, i, batch.BaseOffset, batch.LastOffset),
         };
-        var step = new Step(next, next.Log.Epochs.Last == s.Log.Epochs.Last ? [new Append(i.Token, batch)]
+        var step = new Step(next, next.Log.Epochs.Last == s.Log.Epochs.Last
+            ? [new Append(i.Token, batch)]
             : [new WriteEpoch(epoch, batch.BaseOffset), new Append(i.Token, batch)]);
         if (AcknowledgedEnd(next) < next.Log.End) step = step.Then(new Flush(next.Log.End));
         return step.Then(Advance);
@@ -52,7 +52,7 @@ public partial class Replica
         if (at < 0)
             return new(s, [AnswerTo(s, i, fetchable with { Error = ReplicaError.UnknownTopicOrPartition })],
                 Ignored: "the sender has no replica of this partition");
-        if (!IsFromThatBroker(i))
+        if (!HasCurrentBrokerEpoch(i))
             return new(s, [AnswerTo(s, i, fetchable with { Error = ReplicaError.StaleBrokerEpoch })],
                 Ignored: "the fetch does not name the broker's current registration");
         var before = lead.Followers[at];
@@ -62,13 +62,14 @@ public partial class Replica
         var step = Advance(s with { Lead = lead with { Followers = lead.Followers.SetItem(at, after) } });
         step = step.Then(AnswerTo(step.State, i, FetchableBy(step.State, i.LeaderEpoch, i.Offset)));
         return MayJoin(step.State, after)
-            ? step.Then(next => ChangeIsr(next, next.Partition!.Isr.Add(i.Replica), after)) : step;
+            ? step.Then(next => ChangeIsr(next, next.Partition!.Isr.Add(i.Replica), after))
+            : step;
     }
 
     /// <summary>Returns whether a fetch request contains the follower's current broker epoch. Without this check, any
     /// client could pretend to be the follower.</summary>
     [Rule("REPL-FENCE-4")]
-    protected virtual bool IsFromThatBroker(FetchReceived i) =>
+    protected virtual bool HasCurrentBrokerEpoch(FetchReceived i) =>
         i.BrokerEpoch != BrokerEpoch.Unknown && i.BrokerEpoch == i.Registered;
 
     /// <summary>Returns the time at which the follower last had every record of the leader. The time is in milliseconds
@@ -99,7 +100,8 @@ public partial class Replica
     protected virtual Step Commit(ReplicaState s)
     {
         var highWatermark = HasMinInSync(s) ? HighWatermarkOf(s) : s.HighWatermark;
-        return highWatermark <= s.HighWatermark ? new(s, [])
+        return highWatermark <= s.HighWatermark
+            ? new(s, [])
             : new(s with { HighWatermark = highWatermark }, [new HighWatermarkAdvanced(highWatermark)]);
     }
 

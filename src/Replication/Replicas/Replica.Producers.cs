@@ -20,26 +20,26 @@ public partial class Replica
 
     /// <summary>Handles a batch from an idempotent producer. The leader appends the batch, refuses it, or recognises it
     /// as a duplicate. If necessary, the broker first loads the producers' sequence numbers from the log.</summary>
-    private Step TakeNumbered(ReplicaState s, ProduceReceived i, ProducerBatch batch)
+    private Step OnIdempotentBatch(ReplicaState s, ProduceReceived i, ProducerBatch batch)
     {
         if (s.Lead!.Producers is not { } known) return new(s, [new ReadProducers(i)]);
 
-        var verdict = producers.Judge(known, batch, isWhole: s.Log.Start == 0);
+        var verdict = producers.Check(known, batch, isWholeLog: s.Log.Start == 0);
         if (verdict.Error != ReplicaError.None) return RefuseProduce(s, i, verdict.Error);
-        return verdict.Duplicate is { } first ? Repeat(s, i, first) : AppendBatch(Remember(s, batch), i);
+        return verdict.Duplicate is { } first ? OnDuplicate(s, i, first) : AppendBatch(RememberBatch(s, batch), i);
     }
 
     /// <summary>Before the leader appends a batch, it adds the batch to the producer's state. The leader uses this
     /// state to recognise duplicates.</summary>
     [Rule("REPL-IDEM-6")]
-    protected virtual ReplicaState Remember(ReplicaState s, ProducerBatch batch) =>
+    protected virtual ReplicaState RememberBatch(ReplicaState s, ProducerBatch batch) =>
         s with { Lead = s.Lead! with { Producers = s.Lead.Producers!.With(batch with { BaseOffset = s.Log.End }) } };
 
     /// <summary>Handles a duplicate of a batch that is already in the log. The leader appends nothing, and responds
     /// with the offset of the original batch.</summary>
-    /// <remarks>The response waits until the first copy meets the producer's acks setting. So it promises as much as
-    /// the first response.</remarks>
+    /// <remarks>The response waits until the original batch is stored as the producer's <c>acks</c> setting demands. A
+    /// retry therefore gets the same guarantee as the first attempt.</remarks>
     [Rule("REPL-IDEM-2")]
-    protected virtual Step Repeat(ReplicaState s, ProduceReceived i, ProducerBatch first) =>
-        Advance(s with { Lead = Await(s.Lead!, i, first.BaseOffset, first.LastOffset) });
+    protected virtual Step OnDuplicate(ReplicaState s, ProduceReceived i, ProducerBatch first) =>
+        Advance(s with { Lead = WithWaiter(s.Lead!, i, first.BaseOffset, first.LastOffset) });
 }

@@ -70,7 +70,8 @@ public partial class Replica
     {
         var error = EpochError(s, epoch);
         if (error == ReplicaError.None && !EndIsKnown(s)) error = ReplicaError.OffsetNotAvailable;
-        return error == ReplicaError.None ? new(error, ReadableUpTo(s), s.Partition!.LeaderEpoch)
+        return error == ReplicaError.None
+            ? new(error, ReadableUpTo(s), s.Partition!.LeaderEpoch)
             : new(error, -1, LeaderEpoch.None);
     }
 
@@ -87,7 +88,7 @@ public partial class Replica
     /// <param name="asked">The epoch whose end is requested.</param>
     public EpochEndAnswer EpochEndOffset(ReplicaState s, LeaderEpoch epoch, LeaderEpoch asked)
     {
-        var error = QuestionEpochError(s, epoch);
+        var error = EpochEndRequestError(s, epoch);
         return new(error, error == ReplicaError.None ? EndOffsetFor(s, asked) : EpochEnd.Undefined);
     }
 
@@ -96,15 +97,16 @@ public partial class Replica
     protected virtual EpochEnd EndOffsetFor(ReplicaState s, LeaderEpoch asked) =>
         s.Log.Epochs.EndOffsetFor(asked, s.Log.End);
 
-    /// <summary>Returns an error if a follower's fetch doesn't name the leader's current epoch.</summary>
+    /// <summary>Returns an error if this replica isn't the leader, or if a follower's fetch doesn't contain the current
+    /// leader epoch.</summary>
     [Rule("REPL-FENCE-1")]
     protected virtual ReplicaError FetchEpochError(ReplicaState s, LeaderEpoch epoch) =>
         epoch == LeaderEpoch.None ? ReplicaError.FencedLeaderEpoch : EpochError(s, epoch);
 
-    /// <summary>Checks a follower's request for the end offset of an epoch. Returns an error unless this replica is the
-    /// leader and has the same leader epoch as the follower.</summary>
+    /// <summary>Checks a request for the end offset of an epoch. Returns an error if this replica isn't the leader, or
+    /// if the sender reports a different current leader epoch.</summary>
     [Rule("REPL-FENCE-2")]
-    protected virtual ReplicaError QuestionEpochError(ReplicaState s, LeaderEpoch epoch) => EpochError(s, epoch);
+    protected virtual ReplicaError EpochEndRequestError(ReplicaState s, LeaderEpoch epoch) => EpochError(s, epoch);
 
     /// <summary>Returns an error if this replica isn't the leader, or if the request's leader epoch differs from the
     /// replica's. Older consumer versions send no leader epoch, so the comparison is skipped for them.</summary>

@@ -10,13 +10,13 @@ public partial class Replica
 {
     /// <summary>Records that a producer is waiting for a response. Does nothing for <c>acks=0</c>, because such
     /// requests get no response.</summary>
-    private static Leadership Await(Leadership lead, ProduceReceived i, long baseOffset, long lastOffset)
+    private static Leadership WithWaiter(Leadership lead, ProduceReceived i, long baseOffset, long lastOffset)
     {
         var waiter = new Waiter(i.Token, baseOffset, lastOffset + 1);
         return i.Acks switch
         {
-            Acks.All => lead with { ForCommit = InOrder(lead.ForCommit, waiter) },
-            Acks.Leader => lead with { ForLeader = InOrder(lead.ForLeader, waiter) },
+            Acks.All => lead with { CommitWaiters = InsertSorted(lead.CommitWaiters, waiter) },
+            Acks.Leader => lead with { LocalWaiters = InsertSorted(lead.LocalWaiters, waiter) },
             _ => lead,
         };
     }
@@ -27,10 +27,11 @@ public partial class Replica
     {
         var (lead, end) = (step.State.Lead!, AcknowledgedEnd(step.State));
         var count = 0;
-        while (count < lead.ForLeader.Count && lead.ForLeader[count].RequiredOffset <= end) count++;
-        return count == 0 ? step
-            : Respond(step, lead.ForLeader, count, ReplicaError.None,
-                lead with { ForLeader = lead.ForLeader.RemoveFirst(count) });
+        while (count < lead.LocalWaiters.Count && lead.LocalWaiters[count].RequiredOffset <= end) count++;
+        return count == 0
+            ? step
+            : Respond(step, lead.LocalWaiters, count, ReplicaError.None,
+                lead with { LocalWaiters = lead.LocalWaiters.RemoveFirst(count) });
     }
 
     /// <summary>Producers with acks=all get their responses when their records are committed.</summary>
@@ -39,10 +40,11 @@ public partial class Replica
     {
         var lead = step.State.Lead!;
         var count = 0;
-        while (count < lead.ForCommit.Count && IsCommitted(step.State, lead.ForCommit[count])) count++;
-        return count == 0 ? step
-            : Respond(step, lead.ForCommit, count, ReplicaError.None,
-                lead with { ForCommit = lead.ForCommit.RemoveFirst(count) });
+        while (count < lead.CommitWaiters.Count && IsCommitted(step.State, lead.CommitWaiters[count])) count++;
+        return count == 0
+            ? step
+            : Respond(step, lead.CommitWaiters, count, ReplicaError.None,
+                lead with { CommitWaiters = lead.CommitWaiters.RemoveFirst(count) });
     }
 
     /// <summary>Returns whether the high watermark has passed the producer's batch, so that the leader can acknowledge
@@ -56,9 +58,10 @@ public partial class Replica
     private Step FailWaiting(Step step)
     {
         var (s, lead) = (step.State, step.State.Lead!);
-        return lead.ForCommit.IsEmpty || HasMinInSync(s) || MayAppend(s) ? step
-            : Respond(step, lead.ForCommit, lead.ForCommit.Count, ReplicaError.NotEnoughReplicasAfterAppend,
-                lead with { ForCommit = [] });
+        return lead.CommitWaiters.IsEmpty || HasMinInSync(s) || MayAppend(s)
+            ? step
+            : Respond(step, lead.CommitWaiters, lead.CommitWaiters.Count, ReplicaError.NotEnoughReplicasAfterAppend,
+                lead with { CommitWaiters = [] });
     }
 
     /// <summary>A producer's request has timed out. The producer gets an error, but the records stay in the
@@ -67,11 +70,12 @@ public partial class Replica
     protected virtual Step OnProduceExpired(ReplicaState s, ProduceExpired i)
     {
         if (s.Lead is not { } lead) return new(s, [], Ignored: "the producer already has its response");
-        Sequence<Waiter> forCommit = Without(lead.ForCommit, i.Token), forLeader = Without(lead.ForLeader, i.Token);
-        if (forCommit.Count + forLeader.Count == lead.ForCommit.Count + lead.ForLeader.Count)
+        var commitWaiters = Without(lead.CommitWaiters, i.Token);
+        var localWaiters = Without(lead.LocalWaiters, i.Token);
+        if (commitWaiters.Count + localWaiters.Count == lead.CommitWaiters.Count + lead.LocalWaiters.Count)
             return new(s, [], Ignored: "the producer already has its response");
 
-        return new(s with { Lead = lead with { ForCommit = forCommit, ForLeader = forLeader } },
+        return new(s with { Lead = lead with { CommitWaiters = commitWaiters, LocalWaiters = localWaiters } },
             [new AnswerProduce(i.Token, ReplicaError.RequestTimedOut, -1)]);
     }
 
@@ -93,8 +97,9 @@ public partial class Replica
 
     /// <summary>Inserts a produce request into the list of waiting requests, which is sorted by offset. A new batch
     /// goes at the end, but a retried batch may go earlier.</summary>
-    private static Sequence<Waiter> InOrder(Sequence<Waiter> waiters, Waiter waiter) =>
-        waiters.IsEmpty || waiters[^1].RequiredOffset <= waiter.RequiredOffset ? waiters.Add(waiter)
+    private static Sequence<Waiter> InsertSorted(Sequence<Waiter> waiters, Waiter waiter) =>
+        waiters.IsEmpty || waiters[^1].RequiredOffset <= waiter.RequiredOffset
+            ? waiters.Add(waiter)
             : [.. waiters.Append(waiter).OrderBy(w => w.RequiredOffset)];
 
     private static Sequence<Waiter> Without(Sequence<Waiter> waiters, long token)

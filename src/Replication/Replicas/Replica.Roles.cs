@@ -9,9 +9,9 @@ public partial class Replica
 {
     /// <summary>Handles a partition state from the controller. If the leader epoch has risen, the replica becomes the
     /// leader or a follower, as the controller has decided.</summary>
-    /// <remarks>An offline replica also takes its role from a state of its current leader epoch.</remarks>
+    /// <remarks>An offline replica becomes a leader or a follower even if the leader epoch is unchanged.</remarks>
     [Rule("REPL-ROLE-1")]
-    protected virtual Step OnStateTold(ReplicaState s, StateTold i)
+    protected virtual Step OnLeaderAndIsr(ReplicaState s, LeaderAndIsrReceived i)
     {
         if (IsStale(s, i.State.LeaderEpoch))
             return Refuse(s, ReplicaError.StaleControllerEpoch, "the order is from an earlier leader epoch");
@@ -29,8 +29,8 @@ public partial class Replica
                 && (i.State.Isr.Contains(me) || i.State.Elr.Contains(me)),
             AskedEpoch = LeaderEpoch.None,
         };
-        if (i.State.Leader == me) return i.State.LeaderEpoch == s.EnteredEpoch ? Resume(next, i.NowMs)
-            : Lead(next, i.NowMs, null);
+        if (i.State.Leader == me)
+            return i.State.LeaderEpoch == s.EnteredEpoch ? Resume(next, i.NowMs) : Lead(next, i.NowMs, null);
         return i.State.Leader == BrokerId.None ? AwaitLeader(next) : Follow(next);
     }
 
@@ -39,8 +39,8 @@ public partial class Replica
     [Rule("REPL-ROLE-2")]
     protected virtual bool IsStale(ReplicaState s, LeaderEpoch epoch) => epoch < s.EnteredEpoch;
 
-    /// <summary>Returns whether the replica may become the partition's leader. A replica that has lost records must
-    /// drop out of the ISR before it can be trusted to lead again.</summary>
+    /// <summary>Returns whether the replica may become the partition's leader. A replica that may have lost records
+    /// must drop out of the ISR before it can be trusted to lead again.</summary>
     /// <remarks>As an exception, such a replica may lead if no other replica is in the ISR or eligible. Even then, the
     /// replica needs a new leader epoch. In its old epoch, the replica would give the offsets of lost records to other
     /// records.</remarks>
@@ -51,17 +51,20 @@ public partial class Replica
     /// <summary>Handles a partition state from the controller when the leader epoch hasn't changed. The replica updates
     /// its copy of the state, but doesn't switch between leading and following.</summary>
     [Rule("REPL-ROLE-1")]
-    protected virtual Step Refresh(ReplicaState s, StateTold i)
+    protected virtual Step Refresh(ReplicaState s, LeaderAndIsrReceived i)
     {
         if (i.State.Leader != s.Partition!.Leader) return new(s, [], Ignored: "this epoch has another leader");
         if (i.State.Version <= s.Partition.Version && i.Replicas.Equals(s.Replicas))
             return new(s, [], Ignored: "the replica already knows this state");
 
-        var next = s
-            with { Partition = i.State.Version > s.Partition.Version ? i.State : s.Partition, Replicas = i.Replicas };
+        var next = s with
+        {
+            Partition = i.State.Version > s.Partition.Version ? i.State : s.Partition,
+            Replicas = i.Replicas,
+        };
         if (next.Lead is not { } lead) return new(next, []);
         return Advance(next with { Lead = lead with { Followers = FollowersOf(next, i.NowMs, lead.Followers) } })
-            .Then(ForgetEligible);
+            .Then(ClearElrIfDue);
     }
 
     /// <summary>A new leader stores where its leader epoch starts, before it appends any record. The leader doesn't
@@ -70,11 +73,15 @@ public partial class Replica
     protected virtual Step Lead(ReplicaState s, long nowMs, IsrChange? change)
     {
         var epochs = EpochsOnElection(s);
-        var lead = new Leadership(s.Log.End, FollowersOf(s, nowMs, []), s.Lead?.ForCommit ?? [],
-            s.Lead?.ForLeader ?? [], change, s.Lead?.Producers);
-        var next = s
-            with { Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.Elected), Log = s.Log with { Epochs = epochs },
-                Lead = lead, IsIncomplete = false };
+        var lead = new Leadership(s.Log.End, FollowersOf(s, nowMs, []),
+            s.Lead?.CommitWaiters ?? [], s.Lead?.LocalWaiters ?? [], change, s.Lead?.Producers);
+        var next = s with
+        {
+            Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.Elected),
+            Log = s.Log with { Epochs = epochs },
+            Lead = lead,
+            IsIncomplete = false,
+        };
 
         var effects = ImmutableArray.CreateBuilder<ReplicaEffect>();
         if (s.Lead is null) effects.Add(new StopFetching());
@@ -82,7 +89,7 @@ public partial class Replica
         effects.Add(new SetAlarm(ReplicaAlarm.LagCheck));
         effects.Add(new SetAlarm(ReplicaAlarm.Checkpoint));
         if (AcknowledgedEnd(next) < next.Log.End) effects.Add(new Flush(next.Log.End));
-        return new Step(next, effects.ToImmutable()).Then(ForgetEligible).Then(Advance);
+        return new Step(next, effects.ToImmutable()).Then(ClearElrIfDue).Then(Advance);
     }
 
     /// <summary>Called when a leader has restarted and its leader epoch hasn't changed. The leader reads the partition
@@ -103,7 +110,9 @@ public partial class Replica
     /// leader's log.</summary>
     [Rule("REPL-ROLE-3")]
     protected virtual Step Follow(ReplicaState s) =>
-        StepDown(s, ReplicaTrigger.LeaderNamed).Then(new SetAlarm(ReplicaAlarm.Checkpoint)).Then(DropIncomplete)
+        StepDown(s, ReplicaTrigger.LeaderNamed)
+            .Then(new SetAlarm(ReplicaAlarm.Checkpoint))
+            .Then(DropIncomplete)
             .Then(BeginTruncation);
 
     /// <summary>The partition has no leader, so the replica waits for the next leader epoch.</summary>
@@ -116,14 +125,15 @@ public partial class Replica
     /// <remarks>The replica refuses a command of an earlier leader epoch, because the controller may have assigned the
     /// replica again since.</remarks>
     [Rule("REPL-ROLE-4")]
-    protected virtual Step OnStopTold(ReplicaState s, StopTold i)
+    protected virtual Step OnStopReplica(ReplicaState s, StopReplicaReceived i)
     {
         if (i.LeaderEpoch != LeaderEpoch.None && IsStale(s, i.LeaderEpoch))
             return Refuse(s, ReplicaError.FencedLeaderEpoch, "the order is from an earlier leader epoch");
 
         var stopped = StepDown(s, ReplicaTrigger.Stopped).Then(new StopFetching());
-        return i.Delete ? stopped.Then(new DeleteLog())
-            with { State = Recover(ReplicaLog.Empty, s.Settings, cleanly: true) } : stopped;
+        return i.Delete
+            ? stopped.Then(new DeleteLog()) with { State = Recover(ReplicaLog.Empty, s.Settings, cleanly: true) }
+            : stopped;
     }
 
     /// <summary>The replica gives up its role. A former leader responds to all waiting producers with
@@ -132,9 +142,9 @@ public partial class Replica
     protected virtual Step StepDown(ReplicaState s, ReplicaTrigger why)
     {
         var next = s with { Phase = ReplicaPhases.After(s.Phase, why), Lead = null, AskedEpoch = LeaderEpoch.None };
-        return new(next, s.Lead is { } lead
-            ? [.. lead.ForLeader.Concat(lead.ForCommit)
-                .Select(w => new AnswerProduce(w.Token, ReplicaError.NotLeader, -1))] : []);
+        if (s.Lead is not { } lead) return new(next, []);
+        var waiters = lead.LocalWaiters.Concat(lead.CommitWaiters);
+        return new(next, [.. waiters.Select(w => new AnswerProduce(w.Token, ReplicaError.NotLeader, -1))]);
     }
 
     private static Step Refuse(ReplicaState s, ReplicaError error, string why) =>
@@ -147,7 +157,7 @@ public partial class Replica
         .. from broker in s.Replicas
            where broker != me
            select known.FirstOrDefault(f => f.Broker == broker)
-               ?? new Follower(broker, BrokerEpoch.Unknown, -1, s.Partition!.Isr.Contains(broker) ? nowMs
-                   : long.MinValue / 2, 0, long.MaxValue),
+               ?? new Follower(broker, BrokerEpoch.Unknown, -1,
+                   s.Partition!.Isr.Contains(broker) ? nowMs : long.MinValue / 2, 0, long.MaxValue),
     ];
 }

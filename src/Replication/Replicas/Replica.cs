@@ -30,7 +30,8 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
     /// <param name="log">The log as the broker finds it on disk. A crash may have removed records that weren't flushed.
     /// The leader epochs come from the checkpoint, so some of them may start at or after the end of the log.</param>
     /// <param name="settings">The topic's settings.</param>
-    /// <param name="cleanly">Whether the broker has left a clean-shutdown mark, or the partition is new.</param>
+    /// <param name="cleanly">Whether no unflushed record can have been lost, for example because the broker stopped
+    /// cleanly or the machine hasn't rebooted.</param>
     /// <param name="isIncomplete">Whether the disk has lost records of this log.</param>
     [Rule("REPL-LEAD-2")]
     public ReplicaState Recover(ReplicaLog log, ReplicaSettings settings, bool cleanly, bool isIncomplete = false)
@@ -38,8 +39,11 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
         // The replica still remembers its last epoch if the records of this epoch are lost.
         var kept = log with { Epochs = log.Epochs.TruncateTo(log.End) };
         var highWatermark = Math.Clamp(log.CheckpointedHighWatermark, log.Start, log.End);
-        return new(kept, settings, ReplicaPhase.Offline, highWatermark, null, BrokerSet.Empty, log.Epochs.Last, !cleanly
-            || isIncomplete, null, LeaderEpoch.None) { IsIncomplete = isIncomplete };
+        return new(kept, settings, ReplicaPhase.Offline, highWatermark, null, BrokerSet.Empty, log.Epochs.Last,
+            !cleanly || isIncomplete, null, LeaderEpoch.None)
+        {
+            IsIncomplete = isIncomplete,
+        };
     }
 
     /// <summary>Returns the replica's state after an input, and the effects that the broker must carry out.</summary>
@@ -50,7 +54,7 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
         FetchReceived i => OnFetchReceived(s, i),
         FetchAnswered i => OnFetchAnswered(s, i),
         Flushed i => OnFlushed(s, i),
-        StateTold i => OnStateTold(s, i),
+        LeaderAndIsrReceived i => OnLeaderAndIsr(s, i),
         EpochEndAnswered i => OnEpochEndAnswered(s, i),
         IsrWritten i => OnIsrWritten(s, i),
         IsrWriteFailed i => OnIsrWriteFailed(s, i),
@@ -59,10 +63,10 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
         ProduceExpired i => OnProduceExpired(s, i),
         LogStartMoved i => OnLogStartMoved(s, i),
         SettingsChanged i => OnSettingsChanged(s, i),
-        StopTold i => OnStopTold(s, i),
-        AlarmRang { Alarm: ReplicaAlarm.LagCheck } i => OnLagCheck(s, i.NowMs),
-        AlarmRang { Alarm: ReplicaAlarm.Retry } => OnRetry(s),
-        AlarmRang { Alarm: ReplicaAlarm.Checkpoint } => OnCheckpoint(s),
+        StopReplicaReceived i => OnStopReplica(s, i),
+        AlarmFired { Alarm: ReplicaAlarm.LagCheck } i => OnLagCheck(s, i.NowMs),
+        AlarmFired { Alarm: ReplicaAlarm.Retry } => OnRetry(s),
+        AlarmFired { Alarm: ReplicaAlarm.Checkpoint } => OnCheckpoint(s),
         _ => throw new ArgumentException($"A replica can't handle the input {input}.", nameof(input)),
     };
 
@@ -82,8 +86,8 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
 
         var next = s with { Log = s.Log with { Flushed = flushed } };
         if (next.Lead is not null) return Advance(next);
-        return next.Phase == ReplicaPhase.Fetching && AcknowledgedEnd(s) < s.Log.End
-            && AcknowledgedEnd(next) == s.Log.End ? FetchNext(next) : new(next, []);
+        var wasWaiting = next.Phase == ReplicaPhase.Fetching && AcknowledgedEnd(s) < s.Log.End;
+        return wasWaiting && AcknowledgedEnd(next) == s.Log.End ? FetchNext(next) : new(next, []);
     }
 
     /// <summary>The replica regularly writes its high watermark to disk. After a restart, the replica then knows which
@@ -96,7 +100,8 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
         if (s.HighWatermark == s.Log.CheckpointedHighWatermark) return new(s, [new SetAlarm(ReplicaAlarm.Checkpoint)]);
 
         return new(s with { Log = s.Log with { CheckpointedHighWatermark = s.HighWatermark } },
-            s.Phase == ReplicaPhase.Offline ? [new CheckpointHighWatermark(s.HighWatermark)]
+            s.Phase == ReplicaPhase.Offline
+                ? [new CheckpointHighWatermark(s.HighWatermark)]
                 : [new CheckpointHighWatermark(s.HighWatermark), new SetAlarm(ReplicaAlarm.Checkpoint)]);
     }
 
@@ -119,7 +124,7 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
         if (next.Lead is null) return new(next, []);
 
         var step = new Step(next, AcknowledgedEnd(next) < next.Log.End ? [new Flush(next.Log.End)] : []);
-        return step.Then(ForgetEligible).Then(Advance);
+        return step.Then(ClearElrIfDue).Then(Advance);
     }
 
     private static ReplicaState StartLogAt(ReplicaState s, long start) =>

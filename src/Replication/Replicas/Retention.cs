@@ -50,8 +50,8 @@ public static class Retention
     /// <returns>The offset that DeleteRecords waits for and returns, or −1 if an in-sync replica hasn't reported its
     /// log start.</returns>
     [Rule("REPL-READ-4")]
-    public static long LowWatermark(long start, BrokerId me, BrokerSet isr,
-        IReadOnlyDictionary<BrokerId, long> starts) =>
+    public static long LowWatermark(
+        long start, BrokerId me, BrokerSet isr, IReadOnlyDictionary<BrokerId, long> starts) =>
         isr.Where(broker => broker != me)
             .Aggregate(start, (low, broker) => Math.Min(low, starts.GetValueOrDefault(broker, -1)));
 }

@@ -77,9 +77,8 @@ public enum ReplicaAlarm
 /// <param name="MinInSync">The number of in-sync replicas that the leader needs to commit records
 /// (min.insync.replicas).</param>
 /// <param name="Acknowledges">The moment from which a replica reports a record as stored.</param>
-public sealed partial record ReplicaSettings(int MinInSync,
-    AcknowledgementPoint Acknowledges = AcknowledgementPoint.Appended)
-    : IFingerprinted
+public sealed partial record ReplicaSettings(
+    int MinInSync, AcknowledgementPoint Acknowledges = AcknowledgementPoint.Appended) : IFingerprinted
 {
     /// <inheritdoc/>
     public override string ToString() => $"min.insync.replicas {MinInSync}, acknowledges "

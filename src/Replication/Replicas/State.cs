@@ -9,9 +9,8 @@ namespace Reference.Replication.Replicas;
 /// <param name="Flushed">The offset up to which the log is known to be on disk. A power failure can only remove later
 /// records, beginning with the last one.</param>
 /// <param name="CheckpointedHighWatermark">The high watermark that the replica has last written to disk.</param>
-public sealed partial record ReplicaLog(LeaderEpochs Epochs, long Start, long End, long Flushed,
-    long CheckpointedHighWatermark)
-    : IFingerprinted
+public sealed partial record ReplicaLog(
+    LeaderEpochs Epochs, long Start, long End, long Flushed, long CheckpointedHighWatermark) : IFingerprinted
 {
     /// <summary>The empty log of a new replica.</summary>
     public static readonly ReplicaLog Empty = new(LeaderEpochs.Empty, 0, 0, 0, 0);
@@ -25,7 +24,7 @@ public sealed partial record ReplicaLog(LeaderEpochs Epochs, long Start, long En
 /// <summary>The leader's information about a follower. This information comes from the follower's fetches in the
 /// current leader epoch.</summary>
 /// <param name="Broker">The follower's broker.</param>
-/// <param name="BrokerEpoch">The registration that the follower's last fetch named.</param>
+/// <param name="BrokerEpoch">The broker epoch in the follower's last fetch request.</param>
 /// <param name="EndOffset">The end of the follower's log at its last fetch, or −1 before its first fetch.</param>
 /// <param name="CaughtUpMs">When the follower last had every record of the leader, in milliseconds of the leader's
 /// clock.</param>
@@ -33,8 +32,7 @@ public sealed partial record ReplicaLog(LeaderEpochs Epochs, long Start, long En
 /// <param name="LeaderEndAtFetch">The end of the leader's log at the follower's last fetch. Before the first fetch,
 /// this is the largest possible number.</param>
 public sealed partial record Follower(BrokerId Broker, BrokerEpoch BrokerEpoch, long EndOffset, long CaughtUpMs,
-    long FetchedMs,
-    long LeaderEndAtFetch) : IFingerprinted
+    long FetchedMs, long LeaderEndAtFetch) : IFingerprinted
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Broker} at {EndOffset}";
@@ -50,8 +48,8 @@ public readonly partial record struct Waiter(long Token, long BaseOffset, long R
 /// succeeded.</summary>
 /// <param name="Isr">The new ISR.</param>
 /// <param name="Elr">The new eligible leader replicas.</param>
-/// <param name="IsUnknown">Whether the write has failed or may have failed, so that the leader is reading the partition
-/// state again.</param>
+/// <param name="IsUnknown">Whether the leader is reading the partition state to learn which ISR is stored. The leader
+/// does so after a write that may have failed, and after a restart within its leader epoch.</param>
 public sealed partial record IsrChange(BrokerSet Isr, BrokerSet Elr, bool IsUnknown) : IFingerprinted
 {
     /// <inheritdoc/>
@@ -62,13 +60,16 @@ public sealed partial record IsrChange(BrokerSet Isr, BrokerSet Elr, bool IsUnkn
 /// <summary>The part of a replica's state that only a leader has.</summary>
 /// <param name="EpochStart">The end of the leader's log when it was elected.</param>
 /// <param name="Followers">The other replicas of the partition, ordered by broker.</param>
-/// <param name="ForCommit">The producers that wait until their records are committed, in the order of the log.</param>
-/// <param name="ForLeader">The producers that wait only for the leader's own copy, in the order of the log.</param>
+/// <param name="CommitWaiters">The produce requests with acks=all that wait for a commit, in the order of the
+/// log.</param>
+/// <param name="LocalWaiters">The produce requests with acks=1 that wait until the leader has stored their records, in
+/// the order of the log.</param>
 /// <param name="Change">The ISR change that is in flight, or null.</param>
 /// <param name="Producers">The idempotent producers with batches in the log. The value is null until a new leader needs
 /// it for the first time.</param>
-public sealed partial record Leadership(long EpochStart, ImmutableArray<Follower> Followers, Sequence<Waiter> ForCommit,
-    Sequence<Waiter> ForLeader, IsrChange? Change, Producers? Producers) : IFingerprinted;
+public sealed partial record Leadership(
+    long EpochStart, ImmutableArray<Follower> Followers, Sequence<Waiter> CommitWaiters, Sequence<Waiter> LocalWaiters,
+    IsrChange? Change, Producers? Producers) : IFingerprinted;
 
 /// <summary>The state of a replica. A replica is one broker's copy of a partition.</summary>
 /// <param name="Log">The part of the state that is on disk.</param>
@@ -81,14 +82,15 @@ public sealed partial record Leadership(long EpochStart, ImmutableArray<Follower
 /// <param name="Replicas">The brokers that store the partition.</param>
 /// <param name="EnteredEpoch">The latest leader epoch that the replica has been in, including epochs before its last
 /// restart.</param>
-/// <param name="MayLackRecords">Whether the replica may lack records that it once acknowledged. This is the case after
-/// a restart without a clean-shutdown mark, until the replica has left the ISR.</param>
+/// <param name="MayLackRecords">Whether the replica may lack records that it once acknowledged, because of a power
+/// failure or a damaged log. The value stays true until the replica leads, or is neither in the ISR nor eligible to
+/// lead.</param>
 /// <param name="Lead">The part of the state that only a leader has, or null if this replica doesn't lead.</param>
 /// <param name="AskedEpoch">The epoch whose end a follower has asked for, or None.</param>
 public sealed partial record ReplicaState(
     ReplicaLog Log, ReplicaSettings Settings, ReplicaPhase Phase, long HighWatermark, PartitionState? Partition,
-        BrokerSet Replicas, LeaderEpoch EnteredEpoch,
-    bool MayLackRecords, Leadership? Lead, LeaderEpoch AskedEpoch) : IFingerprinted
+    BrokerSet Replicas, LeaderEpoch EnteredEpoch, bool MayLackRecords, Leadership? Lead, LeaderEpoch AskedEpoch)
+    : IFingerprinted
 {
     /// <summary>Whether the disk has lost records of this log. If so, the replica replaces its whole log with a copy of
     /// the leader's log.</summary>

@@ -14,8 +14,8 @@ internal sealed partial class ControllerModel
     private ImmutableArray<KnownBroker> _brokers = [];
     private BrokerSet _unreachable = [];
 
-    /// <summary>The controller clears the data-loss reports that brokers write into their registration znodes. For each
-    /// broker, this map holds the broker epoch in which the controller last tried to clear a report.</summary>
+    /// <summary>For each broker, the broker epoch of the last registration from which the controller tried to remove a
+    /// report of lost records.</summary>
     private ImmutableDictionary<BrokerId, BrokerEpoch> _clearedIn = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
 
     private KnownBroker? Find(BrokerId id)
@@ -32,34 +32,34 @@ internal sealed partial class ControllerModel
     private void LearnBrokerIds(ImmutableArray<string> names)
     {
         BrokerSet ids = [.. names.Where(name => name.All(char.IsAsciiDigit)).Select(n => new BrokerId(int.Parse(n)))];
-        foreach (var broker in _brokers.Where(broker => !ids.Contains(broker.Id))) Lose(broker);
+        foreach (var broker in _brokers.Where(broker => !ids.Contains(broker.Id))) RemoveBroker(broker);
         foreach (var id in ids) RequireRead(Znodes.Broker(id));
     }
 
     private void LearnRegistration(BrokerId id, MetadataNode? node)
     {
         if (node.IsOverwritten()) node = null;
-        if (Find(id) is { } known && known.Znode.Epoch.Value != node?.Czxid) Lose(known);
+        if (Find(id) is { } known && known.Znode.Epoch.Value != node?.Czxid) RemoveBroker(known);
         if (node is null) return;
 
         var znode = new RegisteredBroker(id, new(node.Czxid), node.Version, (BrokerRegistration)node.Value);
         if (Find(id) is null)
         {
             _brokers = [.. _brokers.Add(new(znode)).OrderBy(broker => broker.Id)];
-            if (IsActive) Welcome(znode);
+            if (IsActive) ConnectTo(znode);
         }
         else Update(id, broker => broker with { Znode = znode });
     }
 
-    private void Lose(KnownBroker broker)
+    private void RemoveBroker(KnownBroker broker)
     {
         var id = broker.Id;
         _brokers = _brokers.RemoveAll(other => other.Id == id);
         (_unreachable, _stopping) = (_unreachable.Remove(id), _stopping.Remove(id));
         if (!IsActive) return;
 
-        _duties.Add(Connections, new Forget(id));
-        OweAll(new(NewsKind.Metadata));
+        _required.Add(Connections, new DisconnectBroker(id));
+        QueueForAll(new(UpdateKind.Metadata));
         foreach (var p in PartitionsOn(id))
         {
             var reasons = p.Reasons.Without([id]);
@@ -67,24 +67,23 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Specifies what the controller must send to a newly registered broker: all metadata, and the commands
-    /// for that broker's replicas. If a partition's leader epoch is about to change, the broker must not yet be told to
-    /// lead the partition.</summary>
-    private void Welcome(RegisteredBroker broker)
+    /// <summary>Requires the controller to connect to a broker, and queues all metadata and the commands for the
+    /// broker's replicas. The broker gets no command to lead in a leader epoch that is about to end.</summary>
+    private void ConnectTo(RegisteredBroker broker)
     {
-        _duties.Add(Connections, new Reach(broker));
-        OweAll(new(NewsKind.Metadata));
+        _required.Add(Connections, new ConnectBroker(broker));
+        QueueForAll(new(UpdateKind.Metadata));
         foreach (var p in _partitions)
         {
-            if (p.MustDelete.Contains(broker.Id)) OweStop(broker.Id, p, delete: true);
+            if (p.MustDelete.Contains(broker.Id)) QueueStop(broker.Id, p, delete: true);
             if (IsDeleting(p)) continue;
 
             Update(WithReportedLoss(p, broker));
             if (p.State is null) continue;
 
-            Owe(broker.Id, new(NewsKind.Metadata, p.Order()));
+            Queue(broker.Id, new(UpdateKind.Metadata, p.Order()));
             var leadershipEnds = p.State.Leader == broker.Id && (p.Reasons.LeaderLeft || p.Writing is not null);
-            if (p.Replicas.Contains(broker.Id) && !leadershipEnds) Owe(broker.Id, new(NewsKind.Role, p.Order()));
+            if (p.Replicas.Contains(broker.Id) && !leadershipEnds) Queue(broker.Id, new(UpdateKind.Role, p.Order()));
         }
     }
 
@@ -92,7 +91,7 @@ internal sealed partial class ControllerModel
     {
         var isDamaged = broker.Registration.Lost.Partitions.Contains(p.Id);
         var isSuspect = p.Replicas.Contains(broker.Id) && (isDamaged || !broker.Registration.TailKept);
-        return isSuspect ? p with { Reasons = p.Reasons.Suspecting(broker.Id, isDamaged) } : p;
+        return isSuspect ? p with { Reasons = p.Reasons.WithSuspect(broker.Id, isDamaged) } : p;
     }
 
     private void RequireClearedLossReports()
@@ -111,7 +110,7 @@ internal sealed partial class ControllerModel
         if (Find(id) is not { Znode: var old } known) return;
         if (old.Epoch != _clearedIn[id])
         {
-            Lose(known);
+            RemoveBroker(known);
             RequireRead(Znodes.Broker(id));
             return;
         }
@@ -130,7 +129,7 @@ internal sealed partial class ControllerModel
         else if (IsActive && Find(id)?.Znode.Epoch == refused.BrokerEpoch && !_unreachable.Contains(id))
         {
             _unreachable = _unreachable.Add(id);
-            Owe(id, new(NewsKind.Metadata)); // the response will show that the broker is alive
+            Queue(id, new(UpdateKind.Metadata)); // the response will show that the broker is alive
         }
     }
 }

@@ -79,10 +79,10 @@ internal sealed partial class ControllerModel
                 RequireWriteFor(client, tried[0], new CreateEntry(failed.Key, values));
                 break;
             case CreateEntry { Value: TopicAssignment }:
-                Decide(client, wish => wish.Topic == failed.Key.Name, ErrorCode.TopicAlreadyExists);
+                SetResult(client, part => part.Topic == failed.Key.Name, ErrorCode.TopicAlreadyExists);
                 break;
             case SetEntry { Value: TopicAssignment }:
-                Decide(client, wish => wish.Topic == failed.Key.Name, ErrorCode.InvalidRequest);
+                SetResult(client, part => part.Topic == failed.Key.Name, ErrorCode.InvalidRequest);
                 break;
         }
     }

@@ -41,7 +41,7 @@ internal sealed partial class ControllerModel
 
     private void ForgetCluster()
     {
-        if (IsController) _duties.Add(Resignation, new Resign(""));
+        if (IsController) _required.Add(Resignation, new Resign(""));
         foreach (var call in _calls.Keys) EndCall(call, ErrorCode.NotController);
         foreach (var request in _shutdowns) AnswerShutdown(request, ErrorCode.NotController);
         (_brokers, _unreachable, _stopping) = ([], [], []);
@@ -66,18 +66,19 @@ internal sealed partial class ControllerModel
         if (IsController) StepDown();
         else if (!isConsistent) RequireReadOfController();
         else if (isMine) BecomeController(epoch!.Value, epoch.Version);
-        else if (owner?.Value is ControllerSeat other) LearnOfOtherController(other.Broker, epoch);
-        else if (epoch?.Value is ControllerTerm { Epoch: int.MaxValue }) _duties.Add(Candidacy, new CannotElect());
+        else if (owner?.Value is ControllerZnode other) LearnOfOtherController(other.Broker, epoch);
+        else if (epoch?.Value is ControllerEpochZnode { Epoch: int.MaxValue })
+            _required.Add(Candidacy, new CannotElect());
         else RequireCandidacy(epoch);
     }
 
     private void RequireCandidacy(MetadataNode? epoch)
     {
-        var claim = new CreateEntry(Znodes.Controller, new ControllerSeat(settings.Me), Ephemeral: true);
-        MetadataOperation raise = epoch?.Value is ControllerTerm last
-            ? new SetEntry(Znodes.ControllerEpoch, new ControllerTerm(last.Epoch + 1), epoch.Version)
-            : new CreateEntry(Znodes.ControllerEpoch, new ControllerTerm(1));
-        _duties.Add(Candidacy, new Write([claim, raise]));
+        var create = new CreateEntry(Znodes.Controller, new ControllerZnode(settings.Me), Ephemeral: true);
+        MetadataOperation raise = epoch?.Value is ControllerEpochZnode last
+            ? new SetEntry(Znodes.ControllerEpoch, new ControllerEpochZnode(last.Epoch + 1), epoch.Version)
+            : new CreateEntry(Znodes.ControllerEpoch, new ControllerEpochZnode(1));
+        _required.Add(Candidacy, new Write([create, raise]));
         Phase = ControllerPhase.Electing;
     }
 
@@ -103,21 +104,21 @@ internal sealed partial class ControllerModel
     private void BecomeController(MetadataValue epoch, int version)
     {
         (Phase, _unreachable) = (ControllerPhase.Loading, []);
-        (_epoch, _epochVersion) = (((ControllerTerm)epoch).Epoch, version);
+        (_epoch, _epochVersion) = (((ControllerEpochZnode)epoch).Epoch, version);
         RequireWatchedRead(Znodes.Brokers, Znodes.Topics, Znodes.Deletions, Znodes.IsrChanges);
     }
 
     private void Activate()
     {
         Phase = ControllerPhase.Active;
-        _duties.Add(Activation, new Activate(_epoch));
+        _required.Add(Activation, new Activate(_epoch));
         RequireWatchedRead(Znodes.PreferredElection);
         if (settings.AutoLeaderRebalance) RequireRebalanceTimer();
         foreach (var p in _partitions)
         {
-            var leaderIsNewer = p.State is { } state && Find(state.Leader)?.Znode.Epoch.Value > p.ChangedIn;
+            var leaderIsNewer = p.State is { } state && Find(state.Leader)?.Znode.Epoch.Value > p.Mzxid;
             Update(p with { Reasons = p.Reasons with { LeaderLeft = leaderIsNewer } });
         }
-        foreach (var broker in _brokers) Welcome(broker.Znode);
+        foreach (var broker in _brokers) ConnectTo(broker.Znode);
     }
 }

@@ -19,7 +19,7 @@ internal sealed partial class ControllerModel
     /// sender has since resigned as controller.</summary>
     private sealed record Request(Effect? Effect, CallId? Client = null, string? RemovedTopic = null);
 
-    private bool IsReading => _unanswered.Select(r => r.Effect).Concat(_duties.Effects).Any(e => e is Read or List);
+    private bool IsReading => _unanswered.Select(r => r.Effect).Concat(_required.Effects).Any(e => e is Read or List);
 
     private IEnumerable<MetadataOperation> OperationsInFlight =>
         _unanswered.Select(r => r.Effect).OfType<Write>().SelectMany(write => write.Operations);
@@ -28,12 +28,12 @@ internal sealed partial class ControllerModel
     {
         foreach (var effect in _actual.Where(e => e is Read or List or Write))
         {
-            var topicWrite = _topicWrites.FirstOrDefault(write => Duties.AreSame(write.Effect!, effect));
+            var topicWrite = _topicWrites.FirstOrDefault(write => RequiredEffects.AreSame(write.Effect!, effect));
             _unanswered = _unanswered.Add(topicWrite ?? new(effect));
         }
     }
 
-    private void RequireRead(MetadataKey key) => _duties.Add(Reads, new Read([key]));
+    private void RequireRead(MetadataKey key) => _required.Add(Reads, new Read([key]));
 
     private void RequireWatchedRead(params ReadOnlySpan<MetadataKey> keys)
     {
@@ -41,8 +41,8 @@ internal sealed partial class ControllerModel
         {
             var isFolder = key.Kind
                 is MetadataKind.Brokers or MetadataKind.Topics or MetadataKind.Deletions or MetadataKind.IsrChanges;
-            _duties.Add(Reads, new Watch([key]));
-            _duties.Add(Reads, isFolder ? new List(key) : new Read([key]));
+            _required.Add(Reads, new Watch([key]));
+            _required.Add(Reads, isFolder ? new List(key) : new Read([key]));
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed partial class ControllerModel
     private Write RequireWrite(Requirement requirement, params IEnumerable<MetadataOperation> operations)
     {
         var write = new Write([new CheckVersion(Znodes.ControllerEpoch, _epochVersion), .. operations]);
-        _duties.Add(requirement, write);
+        _required.Add(requirement, write);
         return write;
     }
 
@@ -100,7 +100,7 @@ internal sealed partial class ControllerModel
                 break;
             case MetadataKind.Partition when Find(Znodes.PartitionOf(key)) is { } known: LearnState(known, node); break;
             case MetadataKind.PreferredElection when node?.Value is PartitionList list:
-                WantPreferred(p => list.Partitions.Contains(p.Id));
+                RequestPreferred(p => list.Partitions.Contains(p.Id));
                 RequireWrite(PreferredLeaders, Znodes.Remove(key));
                 break;
         }
@@ -108,7 +108,7 @@ internal sealed partial class ControllerModel
 
     private void LearnResult(ImmutableArray<MetadataOperation> operations, Wrote result, Request request)
     {
-        var failed = result.Error == MetadataError.None ? null : operations[result.Culprit];
+        var failed = result.Error == MetadataError.None ? null : operations[result.FailedIndex];
         if (!IsController) LearnElectionResult(operations[^1], succeeded: failed is null);
         else if (failed is CheckVersion) StepDown();
         else if (request.Client is { } client) LearnResultForClient(client, operations[1..], failed);

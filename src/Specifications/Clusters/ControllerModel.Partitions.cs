@@ -10,7 +10,7 @@ internal sealed partial class ControllerModel
         "each partition gets the best live replica as its leader, and an ISR without dead or stopping followers");
     private static readonly Requirement Warnings = new("CTRL-DISK-1",
         "the controller warns the operator when no replica of a partition is allowed to lead");
-    private static readonly Requirement IsrNotes = new("CTRL-ISR-1",
+    private static readonly Requirement IsrNotifications = new("CTRL-ISR-1",
         "the controller deletes the notifications about changed ISRs that it has read");
     private static readonly Requirement PreferredLeaders = new("CTRL-LEAD-8",
         "the controller elects preferred replicas at regular intervals, and once for each request");
@@ -36,7 +36,8 @@ internal sealed partial class ControllerModel
             Update(p with { Writing = (next, p.Reasons), Reasons = ElectionReasons.None });
             var (key, value) = (Znodes.State(p.Id), new PartitionEntry(next));
             writes.Add(p.State is null ? new CreateEntry(key, value) : new SetEntry(key, value, p.State.Version));
-            if (next is { Isr: [], Elr: [], LastKnown: [] }) _duties.Add(Warnings, new Abandon(p.Id, p.Replicas));
+            if (next is { Isr: [], Elr: [], LastKnown: [] })
+                _required.Add(Warnings, new ReportNoCandidate(p.Id, p.Replicas));
         }
         foreach (var batch in writes.Chunk(settings.PartitionsPerWrite)) RequireWrite(Elections, batch);
     }
@@ -52,9 +53,8 @@ internal sealed partial class ControllerModel
             : election.Next(p.State, p.Reasons, p.Preferred);
     }
 
-    /// <summary>Returns whether the controller has postponed removing brokers from a new partition's ISR during their
-    /// shutdown. The controller may postpone the removal only if all brokers in the ISR are shutting down
-    /// (CTRL-LEAD-2).</summary>
+    /// <summary>Returns whether the controller under test has left a new partition unchanged, although its ISR consists
+    /// of several brokers that are all shutting down. CTRL-LEAD-2 allows this delay.</summary>
     private bool IsPostponed(KnownPartition p) =>
         p.State is { Version: 0, Isr.Count: > 1 } first && first.Isr.IsSubsetOf(_stopping)
         && !_actual.OfType<Write>().Any(write => write.Operations.Any(o => o.Key == Znodes.State(p.Id)));
@@ -72,20 +72,20 @@ internal sealed partial class ControllerModel
             }
             var unhandled = reasons.Without([.. p.Replicas.Where(id => Find(id) is null)]);
             if (p.State is { } old && old.Leader != state.Leader) unhandled = unhandled with { LeaderLeft = true };
-            Update(p with { Writing = null, NeedsRead = write == failed, Reasons = p.Reasons.And(unhandled) });
+            Update(p with { Writing = null, NeedsRead = write == failed, Reasons = p.Reasons.Union(unhandled) });
         }
     }
 
     private void LearnState(KnownPartition known, MetadataNode? node)
     {
         var state = (node?.Value as PartitionEntry)?.State;
-        var read = known with { State = state, NeedsRead = false, ChangedIn = node?.Mzxid ?? 0 };
+        var read = known with { State = state, NeedsRead = false, Mzxid = node?.Mzxid ?? 0 };
         if (node is not null) read = read with { State = state! with { Version = node.Version } };
         Update(read);
         if (!IsActive || node is null || IsDeleting(read)) return;
 
         if (known.State is null) Publish(_brokers.Select(broker => broker.Znode).Aggregate(read, WithReportedLoss));
-        else OweAll(new(NewsKind.Metadata, read.Order()));
+        else QueueForAll(new(UpdateKind.Metadata, read.Order()));
     }
 
     private void LearnIsrChanges(ImmutableArray<MetadataEntry> entries)
@@ -93,25 +93,25 @@ internal sealed partial class ControllerModel
         var notes = entries.RemoveAll(entry => entry.Node is null);
         var changed = notes.SelectMany(note => ((PartitionList)note.Node!.Value).Partitions);
         foreach (var p in _partitions.Where(p => changed.Contains(p.Id))) RequireRead(Znodes.State(p.Id));
-        if (!notes.IsEmpty) RequireWrite(IsrNotes, notes.Select(note => Znodes.Remove(note.Key)));
+        if (!notes.IsEmpty) RequireWrite(IsrNotifications, notes.Select(note => Znodes.Remove(note.Key)));
     }
 
-    private void WantPreferred(Func<KnownPartition, bool> isMeant)
+    private void RequestPreferred(Func<KnownPartition, bool> matches)
     {
-        foreach (var p in _partitions.Where(isMeant))
+        foreach (var p in _partitions.Where(matches))
             Update(p with { Reasons = p.Reasons with { PreferredIsWanted = true } });
     }
 
     private void Rebalance()
     {
-        var shares = _partitions.Where(p => p.State is not null).ToLookup(p => p.Preferred);
-        WantPreferred(p => IsLedByOther(p) && PercentLedByOthers(p.Preferred) > settings.LeaderImbalancePercent);
+        var byPreferred = _partitions.Where(p => p.State is not null).ToLookup(p => p.Preferred);
+        RequestPreferred(p => IsLedByOther(p) && PercentLedByOthers(p.Preferred) > settings.LeaderImbalancePercent);
         RequireRebalanceTimer();
 
-        decimal PercentLedByOthers(BrokerId id) => 100m * shares[id].Count(IsLedByOther) / shares[id].Count();
+        decimal PercentLedByOthers(BrokerId id) => 100m * byPreferred[id].Count(IsLedByOther) / byPreferred[id].Count();
         static bool IsLedByOther(KnownPartition p) => p.State is { } state && state.Leader != p.Preferred;
     }
 
     private void RequireRebalanceTimer() =>
-        _duties.Add(PreferredLeaders, new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs));
+        _required.Add(PreferredLeaders, new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs));
 }

@@ -21,13 +21,13 @@ internal sealed partial class ControllerModel
         {
             (_stopping, _shutdowns) = (_stopping.Add(id), _shutdowns.Add(request));
             var outOfSync = PartitionsOn(id).Where(p => p.State?.Isr.Contains(id) == false && !IsDeleting(p));
-            foreach (var p in outOfSync) OweStop(id, p, delete: false);
+            foreach (var p in outOfSync) QueueStop(id, p, delete: false);
         }
     }
 
-    /// <summary>Checks that the controller answers each broker's shutdown request. The answer is due once the new
-    /// states of the broker's partitions are stored. If one of these partitions is being created or deleted, the
-    /// controller may finish reading that partition's state first.</summary>
+    /// <summary>Requires a response to a broker's shutdown request once the new states of the broker's partitions are
+    /// stored. The controller may delay the response while it reads the state of a partition that is being created or
+    /// deleted.</summary>
     private void RequireShutdownAnswers()
     {
         foreach (var request in _shutdowns)
@@ -43,7 +43,7 @@ internal sealed partial class ControllerModel
 
     private void AnswerShutdown(ControlledShutdown request, ErrorCode error, params IEnumerable<PartitionId> stillLed)
     {
-        _duties.Add(Shutdowns, new AnswerShutdown(request.Call, error, [.. stillLed]));
+        _required.Add(Shutdowns, new AnswerShutdown(request.Call, error, [.. stillLed]));
         _shutdowns = _shutdowns.Remove(request);
     }
 }

@@ -71,21 +71,21 @@ internal sealed partial class ControllerModel
         foreach (var p in PartitionsOf(name))
         {
             Update(p with { MustDelete = [.. p.Replicas] });
-            OweRemovalFromMetadata(p);
-            foreach (var replica in p.Replicas) OweStop(replica, p, delete: true);
+            AnnounceDeletion(p);
+            foreach (var replica in p.Replicas) QueueStop(replica, p, delete: true);
         }
     }
 
-    private void OweRemovalFromMetadata(KnownPartition p)
+    private void AnnounceDeletion(KnownPartition p)
     {
         var deleted = new PartitionState(LeaderOfDeleted, p.LeaderEpoch, [], [], _epoch, p.State?.Version ?? 0);
-        OweAll(new(NewsKind.Metadata, p.Order() with { State = deleted }));
+        QueueForAll(new(UpdateKind.Metadata, p.Order() with { State = deleted }));
     }
 
     private void RequireRemovalIfDeleted(string name)
     {
         if (!PartitionsOf(name).All(p => p is { MustDelete: [], Writing: null })) return;
-        if (_brokers.Any(broker => broker.LacksNewsOf(name))) return;
+        if (_brokers.Any(broker => broker.LacksUpdateOf(name))) return;
         MetadataKey[] znodes = [Znodes.Topic(name), Znodes.Settings(name), Znodes.Deletion(name)];
         if (!_unanswered.Concat(_topicWrites).Any(request => request.RemovedTopic == name))
             RequireRemoval(name, znodes.Select(Znodes.Remove));
@@ -107,7 +107,7 @@ internal sealed partial class ControllerModel
 
     private void ForgetTopic(string name)
     {
-        foreach (var p in PartitionsOf(name).Where(p => IsActive && !IsDeleting(p))) OweRemovalFromMetadata(p);
+        foreach (var p in PartitionsOf(name).Where(p => IsActive && !IsDeleting(p))) AnnounceDeletion(p);
         _partitions = _partitions.RemoveAll(p => p.Id.Topic == name);
         _topics = _topics.Remove(name);
     }

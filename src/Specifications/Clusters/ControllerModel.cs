@@ -11,7 +11,7 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
     private static readonly Requirement Status = new("CTRL-PHASE-1",
         "a broker's status page shows its true phase, its controller epoch, and the unreachable and stopping brokers");
 
-    private Duties _duties = new();
+    private RequiredEffects _required = new();
     private ImmutableArray<Effect> _actual = [];
 
     public ControllerPhase Phase { get; private set; }
@@ -25,11 +25,11 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
     public (ControllerModel Model, Broken? Broken) After(Input input, Step<ControllerState, Effect> step)
     {
         var next = (ControllerModel)MemberwiseClone();
-        (next._duties, next._actual, next._topicWrites) = (new(), step.Effects, []);
+        (next._required, next._actual, next._topicWrites) = (new(), step.Effects, []);
         next.Learn(input);
-        next.RequireOpenWork();
+        next.RequirePendingWork();
         next.RememberRequests();
-        return (next, next._duties.Compare(step.Effects) ?? next.CompareStatus(step.State));
+        return (next, next._required.Compare(step.Effects) ?? next.CompareStatus(step.State));
     }
 
     private void Learn(Input input)
@@ -41,24 +41,24 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
             case Changed changed: LearnOfChange(changed.Key); break;
             case Listed or Found or Wrote: LearnFromEnsemble(input); break;
             case Answered answer: LearnFromBroker(answer); break;
-            case Unanswered lost when IsAsked(lost.Broker, lost.BrokerEpoch): RequireRetry(lost.Broker); break;
+            case Unanswered lost when IsAwaiting(lost.Broker, lost.BrokerEpoch): RequireRetry(lost.Broker); break;
             case ConnectionRefused refused: LearnOfRefusal(refused); break;
-            case AlarmRang { Alarm: RetryBroker retry }: AllowRetry(retry.Broker); break;
-            case AlarmRang { Alarm: CallDue due }: EndCall(due.Call, ErrorCode.RequestTimedOut); break;
-            case AlarmRang { Alarm: RebalanceLeaders } when IsActive: Rebalance(); break;
+            case AlarmFired { Alarm: RetryBroker retry }: AllowRetry(retry.Broker); break;
+            case AlarmFired { Alarm: CallDue due }: EndCall(due.Call, ErrorCode.RequestTimedOut); break;
+            case AlarmFired { Alarm: RebalanceLeaders } when IsActive: Rebalance(); break;
             case CreateTopics request: Accept(request); break;
             case CreatePartitions request: Accept(request); break;
             case DeleteTopics request: Accept(request); break;
             case ControlledShutdown request: Accept(request); break;
             case ElectPreferred request when IsActive:
-                WantPreferred(p => request.Partitions.IsEmpty || request.Partitions.Contains(p.Id));
+                RequestPreferred(p => request.Partitions.IsEmpty || request.Partitions.Contains(p.Id));
                 break;
         }
     }
 
-    /// <summary>Records what the controller is expected to do next about its pending leader elections, topic deletions
-    /// and unanswered requests.</summary>
-    private void RequireOpenWork()
+    /// <summary>Requires the effects that follow from the controller's state rather than from an input, such as leader
+    /// elections and topic deletions.</summary>
+    private void RequirePendingWork()
     {
         if (Phase == ControllerPhase.Loading && !IsReading) Activate();
         if (!IsActive) return;
@@ -71,5 +71,5 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
     }
 
     private Broken? CompareStatus(ControllerState s) =>
-        Status.Same((Phase, _epoch, _unreachable, _stopping), (s.Phase, s.Epoch, s.Doubted, s.Leaving));
+        Status.Same((Phase, _epoch, _unreachable, _stopping), (s.Phase, s.Epoch, s.Doubted, s.ShuttingDown));
 }

@@ -35,8 +35,8 @@ public sealed partial class ControllerWorld
     private void StartOrStopBrokers()
     {
         // A broker that has just lost records often fails again.
-        var shaky = Dice.SomeOf(Registered.Where(id => !CanServe(id)));
-        foreach (var id in shaky.Union(Random.Replicas(Dice.AnyOf(1, 1, 2)))) StartOrStop(id);
+        var withLoss = Dice.SomeOf(Registered.Where(id => !CanServe(id)));
+        foreach (var id in withLoss.Union(Random.Replicas(Dice.AnyOf(1, 1, 2)))) StartOrStop(id);
     }
 
     private void StartOrStop(BrokerId id)
@@ -51,7 +51,7 @@ public sealed partial class ControllerWorld
         Remove(Znodes.Broker(id));
     }
 
-    /// <summary>Registers a broker again after it has restarted or lost its ZooKeeper session. If its previous
+    /// <summary>Registers a broker that has started, restarted or lost its ZooKeeper session. If the broker's previous
     /// registration still reported lost records, the new registration reports them too.</summary>
     private void Register(BrokerId id)
     {
@@ -114,7 +114,7 @@ public sealed partial class ControllerWorld
     private ErrorCode Receive(BrokerId id, ControllerRequest request)
     {
         var broker = _brokers[id.Value];
-        var (error, seen) = _fence.Judge(broker.Seen, request, ++_lastCorrelation, EpochOf(id), StoredEpoch);
+        var (error, seen) = _fence.Check(broker.Seen, request, ++_lastCorrelation, EpochOf(id), StoredEpoch);
         if (error == ErrorCode.None) broker = broker.Obey(request, _fence);
         _brokers = _brokers.SetItem(id.Value, broker with { Seen = seen });
         return error;

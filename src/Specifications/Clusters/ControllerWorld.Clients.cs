@@ -43,7 +43,7 @@ public sealed partial class ControllerWorld
     private void AskToMoveLeaders()
     {
         var id = AnyBroker();
-        var epoch = Dice.OneIn(Oddity) ? new(Dice.Near(EpochOf(id).Value)) : EpochOf(id);
+        var epoch = Dice.OneIn(OddValueRarity) ? new(Dice.Near(EpochOf(id).Value)) : EpochOf(id);
         if (Dice.OneIn(2)) Fire(_timers.OfType<RebalanceLeaders>());
         Give(Dice.Below(4) switch
         {
@@ -55,7 +55,7 @@ public sealed partial class ControllerWorld
 
     /// <summary>Gives the controller several inputs while it waits for a response from ZooKeeper. The controller's next
     /// update of a partition must take all of these inputs into account.</summary>
-    private void OvertakeEnsemble()
+    private void RaceWithEnsemble()
     {
         for (var rounds = Dice.AnyOf(0, 0, 3); rounds > 0; rounds--)
             foreach (var send in _sent) Respond(send, canFail: false);

@@ -17,7 +17,7 @@ public sealed partial class ControllerWorld
     /// in ZooKeeper aren't listed.</summary>
     private ImmutableArray<string> _created = [];
 
-    private int StoredEpoch => (_ensemble[Znodes.ControllerEpoch]?.Value as ControllerTerm)?.Epoch ?? 0;
+    private int StoredEpoch => (_ensemble[Znodes.ControllerEpoch]?.Value as ControllerEpochZnode)?.Epoch ?? 0;
 
     private bool IsReadingStates =>
         _ensemble.Requests.Any(request => request is Read { Keys: [{ Kind: MetadataKind.Partition }, ..] });
@@ -27,14 +27,14 @@ public sealed partial class ControllerWorld
 
     private void Put(MetadataKey key, MetadataValue value, string writer = "another program")
     {
-        Say(() => $"{writer} writes {key}: {value}");
+        Note(() => $"{writer} writes {key}: {value}");
         _ensemble = _ensemble.Put(key, value);
     }
 
     private void Remove(MetadataKey key)
     {
         if (_ensemble[key] is null) return;
-        Say(() => $"{key} disappears");
+        Note(() => $"{key} disappears");
         _ensemble = _ensemble.Remove(key);
     }
 
@@ -59,13 +59,13 @@ public sealed partial class ControllerWorld
     private void Deliver()
     {
         _ensemble = _ensemble.Deliver(out var reply);
-        if (reply is Listed { Folder.Kind: MetadataKind.Brokers } listed && Dice.OneIn(Oddity))
+        if (reply is Listed { Folder.Kind: MetadataKind.Brokers } listed && Dice.OneIn(OddValueRarity))
             reply = listed with { Names = listed.Names.Add(Dice.AnyOf("backup", "-1", " 7")) };
         Give(reply);
     }
 
     /// <summary>Runs the ensemble until it is idle, or until the given number of replies has arrived.</summary>
-    private void Exchange(int replies)
+    private void RunEnsemble(int replies)
     {
         for (; replies > 0 && Broken is null; replies--)
         {
@@ -76,7 +76,7 @@ public sealed partial class ControllerWorld
 
     private void Connect()
     {
-        if (StoredEpoch == int.MaxValue) Put(Znodes.ControllerEpoch, new ControllerTerm(1), "an operator");
+        if (StoredEpoch == int.MaxValue) Put(Znodes.ControllerEpoch, new ControllerEpochZnode(1), "an operator");
         _ensemble = _ensemble.Connect();
         Give(new Connected(_ensemble.Session));
     }
@@ -101,15 +101,15 @@ public sealed partial class ControllerWorld
         if (Dice.OneIn(2) || StoredEpoch == int.MaxValue) return;
 
         var winner = AnyBroker();
-        Put(Znodes.Controller, new ControllerSeat(winner), $"broker {winner}");
-        Put(Znodes.ControllerEpoch, new ControllerTerm(StoredEpoch + 1), $"broker {winner}");
+        Put(Znodes.Controller, new ControllerZnode(winner), $"broker {winner}");
+        Put(Znodes.ControllerEpoch, new ControllerEpochZnode(StoredEpoch + 1), $"broker {winner}");
         foreach (var id in Dice.SomeOf(Registered))
             Receive(id, new UpdateMetadata(winner, StoredEpoch, EpochOf(id), [], []));
     }
 
     private void SuspectController()
     {
-        var suspect = _ensemble[Znodes.Controller]?.Value is ControllerSeat seat ? seat.Broker : AnyBroker();
+        var suspect = _ensemble[Znodes.Controller]?.Value is ControllerZnode znode ? znode.Broker : AnyBroker();
         Give(new ConnectionRefused(Dice.AnyOf(suspect, AnyBroker()), BrokerEpoch.Unknown));
     }
 }

@@ -17,7 +17,7 @@ public sealed partial class ControllerWorld
         new("a topic is deleted", e => Writes<RemoveEntry>(e, MetadataKind.Topic)),
         new("leftover settings are overwritten", e => Writes<SetEntry>(e, MetadataKind.TopicSettings)),
         new("a report of lost records is cleared", e => Writes<SetEntry>(e, MetadataKind.Broker)),
-        new("no replica is allowed to lead", e => e is Abandon),
+        new("no replica is allowed to lead", e => e is ReportNoCandidate),
         new("a stopping broker still leads", e => e is AnswerShutdown { Remaining: not [] }),
     ];
 

@@ -20,7 +20,7 @@ public sealed partial class ControllerWorld
     private void Give(Input input)
     {
         if (Broken is not null) return;
-        Say(() => $"the controller learns: {input}");
+        Note(() => $"the controller learns: {input}");
         var step = _controller.Take(_state, input);
         CheckNewRegistrations(step.State);
         (_model, var broken) = _model.After(input, step);
@@ -41,7 +41,7 @@ public sealed partial class ControllerWorld
 
     private void CarryOut(Effect effect)
     {
-        Say(() => $"the controller acts: {effect}");
+        Note(() => $"the controller acts: {effect}");
         NoteGoals(effect);
         switch (effect)
         {
@@ -49,9 +49,9 @@ public sealed partial class ControllerWorld
             case SetAlarm set: _timers = _timers.Remove(set.Alarm).Add(set.Alarm); break;
             case AnswerTopics answer: _waiting = _waiting.Remove(answer.Call); break;
             case AnswerShutdown answer: _waiting = _waiting.Remove(answer.Call); break;
-            case Reach reach: _connections = _connections.Add(reach.Broker); break;
+            case ConnectBroker reach: _connections = _connections.Add(reach.Broker); break;
             case Resign: (_connections, _sent) = ([], []); break;
-            case Forget forget:
+            case DisconnectBroker forget:
                 _connections = _connections.RemoveAll(broker => broker.Id == forget.Broker);
                 _sent = _sent.RemoveAll(send => send.To == forget.Broker);
                 break;
@@ -68,7 +68,7 @@ public sealed partial class ControllerWorld
         foreach (var timer in timers)
         {
             _timers = _timers.Remove(timer);
-            Give(new AlarmRang(timer));
+            Give(new AlarmFired(timer));
         }
     }
 }

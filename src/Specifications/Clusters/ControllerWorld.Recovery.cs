@@ -11,19 +11,19 @@ public sealed partial class ControllerWorld
     private const int RepliesPerRound = 8;
     private const int RoundsToRecover = 200;
 
-    private static readonly Requirement ComesToRest = new("CTRL-LIVE",
+    private static readonly Requirement BecomesIdle = new("CTRL-LIVE",
         "after all faults have stopped, the controller finishes its work and stops sending requests");
 
     private sealed record StoredPartition(PartitionId Id, ImmutableArray<BrokerId> Replicas, PartitionState? State);
 
-    private bool IsAtRest => _ensemble.IsIdle && _sent.IsEmpty && !_timers.Any(timer => timer is RetryBroker);
+    private bool IsIdle => _ensemble.IsIdle && _sent.IsEmpty && !_timers.Any(timer => timer is RetryBroker);
 
     /// <summary>Lets the simulated cluster work briefly without faults: ZooKeeper replies, retry timers fire, and
     /// brokers respond to the controller. Any broker whose registration znode was overwritten registers
     /// again.</summary>
     private void CatchUp()
     {
-        Exchange(RepliesPerRound);
+        RunEnsemble(RepliesPerRound);
         foreach (var id in Registered.Where(IsOverwritten)) Register(id);
         Fire(_timers.OfType<RetryBroker>());
         foreach (var send in _sent) Respond(send, canFail: false);
@@ -31,13 +31,13 @@ public sealed partial class ControllerWorld
 
     private void Recover()
     {
-        Say(() => "THE FAULTS STOP. Dead brokers stay dead, except for the controller's own broker.");
+        Note(() => "THE FAULTS STOP. Dead brokers stay dead, except for the controller's own broker.");
         if (StoredEpoch == int.MaxValue) Connect();
         if (_ensemble[Znodes.Controller]?.Owner != _ensemble.Session) Remove(Znodes.Controller);
         if (RegistrationOf(Me) is null) Register(Me);
         foreach (var id in Registered.Where(id => _brokers[id.Value].NeedsRestart || IsOverwritten(id))) Register(id);
-        for (var round = 0; round < RoundsToRecover && !IsAtRest && Broken is null; round++) CatchUp();
-        Report(ComesToRest.Check(IsAtRest, () => $"it is still busy after {RoundsToRecover} rounds"));
+        for (var round = 0; round < RoundsToRecover && !IsIdle && Broken is null; round++) CatchUp();
+        Report(BecomesIdle.Check(IsIdle, () => $"it is still busy after {RoundsToRecover} rounds"));
         Fire(_timers.OfType<CallDue>());
         CheckProgress();
         Reach(Recovered);

@@ -6,7 +6,7 @@ namespace Reference.Specifications.Clusters;
 /// <summary>Simulates operators and their tools, which change znodes without asking the controller.</summary>
 public sealed partial class ControllerWorld
 {
-    private const int MostPartitionsFromTools = 3;
+    private const int MaxPartitionsFromTools = 3;
 
     /// <summary>A simulated admin tool sometimes creates a partition without replicas. The probability is 1 divided by
     /// this number.</summary>
@@ -33,7 +33,7 @@ public sealed partial class ControllerWorld
 
     /// <summary>Simulates a race: another program changes a znode while the controller's write to the same znode is in
     /// flight.</summary>
-    private void Interfere()
+    private void RaceWithWrite()
     {
         var writes = _ensemble.Requests.OfType<Write>().SelectMany(write => write.Operations.Skip(1)).ToList();
         var write = Dice.AnyIn(writes);
@@ -64,12 +64,12 @@ public sealed partial class ControllerWorld
         if (_deletesTopics) Put(Znodes.Deletion(topic), new EmptyEntry());
     }
 
-    /// <summary>Simulates an admin tool that creates a topic or adds a partition. Sometimes the tool also writes the
-    /// new partition's state, as if it were restoring a backup.</summary>
+    /// <summary>Simulates an admin tool that creates a topic or adds a partition. Usually the tool also writes the new
+    /// partition's state, as if it were restoring a backup.</summary>
     private void WriteTopic(string name)
     {
         var old = AssignmentOf(name)?.Partitions ?? [];
-        if (_removedByHand.Contains(name) || old.Length >= MostPartitionsFromTools) return;
+        if (_removedByHand.Contains(name) || old.Length >= MaxPartitionsFromTools) return;
 
         var replicas = Dice.OneIn(EmptyPartitionRarity) ? [] : Random.Replicas(Dice.AnyOf(1, 2, 3, 3, 4));
         if (old.IsEmpty) _created = _created.Remove(name);

@@ -7,11 +7,11 @@ namespace Reference.Specifications.Clusters;
 /// <summary>Tests one broker's controller code in a simulated environment of brokers, clients, admin tools and
 /// competing controllers. Each step of the code is checked against its specification,
 /// <see cref="ControllerModel"/>.</summary>
-public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<ControllerWorld>, IWorld<ControllerWorld>
+public sealed partial class ControllerWorld(Rules rules) : RandomWorld<ControllerWorld>, IWorld<ControllerWorld>
 {
-    /// <summary>A generated client request gets an unusual or invalid value with a probability of 1 in
-    /// <c>Oddity</c>.</summary>
-    private const int Oddity = 10;
+    /// <summary>A generated input gets an unusual or invalid value with a probability of 1 divided by this
+    /// number.</summary>
+    private const int OddValueRarity = 10;
 
     private static readonly BrokerId Me = new(1);
 
@@ -19,7 +19,7 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
     [
         new("the ensemble works", w => w.ServeSome(), w => !w._ensemble.Requests.IsEmpty),
         new("a reply arrives", w => w.Deliver(), w => !w._ensemble.Replies.IsEmpty),
-        new("several replies arrive", w => w.Exchange(w.Dice.AnyOf(1, 2, 4)), w => !w._ensemble.IsIdle),
+        new("several replies arrive", w => w.RunEnsemble(w.Dice.AnyOf(1, 2, 4)), w => !w._ensemble.IsIdle),
         new("the controller catches up", w => w.CatchUp(), w => !w._ensemble.IsIdle || !w._sent.IsEmpty),
         new("brokers respond", w => w.SomeBrokersRespond(), w => !w._sent.IsEmpty),
         new("timers fire", w => w.Fire(w.Dice.SomeOf(w._timers)), w => !w._timers.IsEmpty),
@@ -30,10 +30,10 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
         new("brokers change during a read", w => w.StartOrStopBrokers(), w => w.IsReadingStates),
         new("a leader changes an ISR", w => w.ChangeIsrs(), w => w._model.IsController),
         new("a tool writes znodes", w => w.RunTool(), w => w._model.IsController),
-        new("a write meets a conflict", w => w.Interfere(), w => w._ensemble.Requests.Any(r => r is Write)),
+        new("a write meets a conflict", w => w.RaceWithWrite(), w => w._ensemble.Requests.Any(r => r is Write)),
         new("a client changes topics", w => w.AskAboutTopics(), w => w._model.IsActive),
         new("leaders must move", w => w.AskToMoveLeaders(), w => w._model.IsActive),
-        new("inputs overtake the ensemble", w => w.OvertakeEnsemble(), w => w.IsReadingStates || w.IsWritingStates),
+        new("inputs overtake the ensemble", w => w.RaceWithEnsemble(), w => w.IsReadingStates || w.IsWritingStates),
         new("!an unexpected input arrives", w => w.SendUnexpectedInput()),
         new("!the connection breaks", w => w.BreakConnection(), w => w._ensemble.IsConnected),
         new("!the controller is replaced", w => w.ChangeController(), w => w._model.IsController),
@@ -55,13 +55,13 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
 
-    private RandomTopics Random => new(Dice, Oddity);
+    private RandomTopics Random => new(Dice, OddValueRarity);
 
     /// <inheritdoc/>
     protected override void Start()
     {
         var settings = RandomSettings.Of(Me, Dice);
-        Say(() => $"broker {Me} runs the controller's code with {settings}");
+        Note(() => $"broker {Me} runs the controller's code with {settings}");
         (_controller, _model) = (rules.New<Controller>(settings), new(settings));
         (_deletesTopics, _lossRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 16));
         foreach (var id in RandomTopics.Brokers) Register(id);
@@ -72,13 +72,13 @@ public sealed partial class ControllerWorld(Rules rules) : DrawnWorld<Controller
             WriteTopic(name);
             Register(restarted);
         }
-        if (Dice.OneIn(3)) Put(Znodes.Controller, new ControllerSeat(Dice.AnyOf(Me, AnyBroker())));
+        if (Dice.OneIn(3)) Put(Znodes.Controller, new ControllerZnode(Dice.AnyOf(Me, AnyBroker())));
         Connect();
-        if (Dice.OneIn(2)) Put(Znodes.ControllerEpoch, new ControllerTerm(Dice.AnyOf(4, 7, int.MaxValue)));
+        if (Dice.OneIn(2)) Put(Znodes.ControllerEpoch, new ControllerEpochZnode(Dice.AnyOf(4, 7, int.MaxValue)));
     }
 
     /// <inheritdoc/>
-    protected override void Offer(List<Move> moves) => Events.Offer(this, moves);
+    protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
     /// <inheritdoc/>
     protected override void Take(Move move) => Events.Take(this, move);

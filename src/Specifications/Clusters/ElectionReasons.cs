@@ -12,10 +12,10 @@ internal sealed record ElectionReasons(BrokerSet Suspects, BrokerSet Damaged, bo
 {
     public static readonly ElectionReasons None = new([], [], false, false);
 
-    public ElectionReasons And(ElectionReasons other) => new(Suspects.Union(other.Suspects),
+    public ElectionReasons Union(ElectionReasons other) => new(Suspects.Union(other.Suspects),
         Damaged.Union(other.Damaged), LeaderLeft || other.LeaderLeft, PreferredIsWanted || other.PreferredIsWanted);
 
-    public ElectionReasons Suspecting(BrokerId broker, bool isDamaged) =>
+    public ElectionReasons WithSuspect(BrokerId broker, bool isDamaged) =>
         this with { Suspects = Suspects.Add(broker), Damaged = isDamaged ? Damaged.Add(broker) : Damaged };
 
     public ElectionReasons Without(BrokerSet brokers) =>

@@ -6,7 +6,7 @@ namespace Reference.Specifications.Clusters;
 
 /// <summary>Tests which controller requests a broker obeys. The simulation sends current, late, repeated and forged
 /// requests. It predicts each decision from the requests that the broker has already obeyed.</summary>
-public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<FenceWorld>
+public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<FenceWorld>
 {
     private const string Replaces = "metadata replaces the cache", Deposed = "an old controller's metadata is refused";
 
@@ -21,7 +21,7 @@ public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<Fen
     [
         new("a request arrives", w => w.ReceiveRequest()),
         new("a command for a replica arrives", w => w.ReceiveCommand()),
-        new("!a controller is elected", w => w._elected++),
+        new("!a controller is elected", w => w._latestEpoch++),
         new("!the broker registers again", w => w._registrations++),
         new("!the broker restarts", w => w.Start()),
     ];
@@ -29,7 +29,7 @@ public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<Fen
     private readonly ControllerFence _fence = rules.New<ControllerFence>();
     private ControllerSeen _seen = null!;
     private ImmutableArray<(ControllerRequest Request, int Correlation)> _obeyed;
-    private int _elected;
+    private int _latestEpoch;
     private int _registrations;
 
     /// <inheritdoc/>
@@ -41,13 +41,13 @@ public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<Fen
     /// <inheritdoc/>
     protected override void Start()
     {
-        Say(() => "the broker starts");
-        (_seen, _obeyed) = (ControllerSeen.Nobody, []);
+        Note(() => "the broker starts");
+        (_seen, _obeyed) = (ControllerSeen.None, []);
         _registrations++;
     }
 
     /// <inheritdoc/>
-    protected override void Offer(List<Move> moves) => Events.Offer(this, moves);
+    protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
     /// <inheritdoc/>
     protected override void Take(Move move) => Events.Take(this, move);
@@ -55,16 +55,16 @@ public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<Fen
     private void ReceiveRequest()
     {
         var own = Dice.OneIn(8) ? BrokerEpoch.Unknown : new(_registrations);
-        var (from, epoch) = (new BrokerId(1), (int)Dice.Near(_elected));
+        var (from, epoch) = (new BrokerId(1), (int)Dice.Near(_latestEpoch));
         var to = Dice.OneIn(3) ? new(Dice.Near(own.Value)) : own;
         var request = Dice.AnyOf<ControllerRequest>(new UpdateMetadata(from, epoch, to, [], []),
             new LeaderAndIsr(from, epoch, to, [], []), new StopReplica(from, epoch, to, []));
         var correlation = (int)Dice.Near(_obeyed.IsEmpty ? 0 : _obeyed[^1].Correlation);
-        Say(() => $"the broker has broker epoch {own}, and the latest controller has controller epoch {_elected}");
-        Say(() => $"a request with the correlation id {correlation} arrives: {request}");
+        Note(() => $"the broker has broker epoch {own}, and the latest controller has controller epoch {_latestEpoch}");
+        Note(() => $"a request with the correlation id {correlation} arrives: {request}");
 
-        var (error, seen) = _fence.Judge(_seen, request, correlation, own, _elected);
-        Say(() => error == ErrorCode.None ? "the broker obeys" : $"the broker refuses with {error}");
+        var (error, seen) = _fence.Check(_seen, request, correlation, own, _latestEpoch);
+        Note(() => error == ErrorCode.None ? "the broker obeys" : $"the broker refuses with {error}");
         Report(Obedience.Same(Verdict(request, correlation, own), error));
         Reach(Deposed, request is UpdateMetadata && _obeyed.Any(o => o.Request.ControllerEpoch > epoch));
         if (error == ErrorCode.None && request is UpdateMetadata update) CheckReplacement(update);
@@ -78,7 +78,7 @@ public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<Fen
         var earlier = _obeyed.Select(o => (Epoch: o.Request.ControllerEpoch, o.Correlation)).Append((0, -1));
         var (epoch, number) = earlier.Max();
         if (request.ControllerEpoch < epoch) return ErrorCode.StaleControllerEpoch;
-        if (request.ControllerEpoch > _elected) return ErrorCode.NotController;
+        if (request.ControllerEpoch > _latestEpoch) return ErrorCode.NotController;
         if (own == BrokerEpoch.Unknown || request.BrokerEpoch != own) return ErrorCode.StaleBrokerEpoch;
         var isNew = request.ControllerEpoch > epoch || correlation > number;
         return isNew ? ErrorCode.None : ErrorCode.StaleControllerEpoch;
@@ -95,11 +95,11 @@ public sealed class FenceWorld(Rules rules) : DrawnWorld<FenceWorld>, IWorld<Fen
     private void ReceiveCommand()
     {
         var (id, known, sent) = (new PartitionId("t", 0), Dice.OneIn(4) ? null : AnyState(), AnyState());
-        Say(() => $"a replica with the state '{known}' gets commands with the state '{sent}'");
+        Note(() => $"a replica with the state '{known}' gets commands with the state '{sent}'");
         var verdict = sent.LeaderEpoch.Value < known?.LeaderEpoch.Value ? ErrorCode.FencedLeaderEpoch : ErrorCode.None;
         var stop = new StopOrder(id, sent.LeaderEpoch, Delete: Dice.OneIn(2));
-        Report(Commands.Same(verdict, _fence.JudgeOrder(new(id, sent, [], IsNew: Dice.OneIn(2)), known)));
-        Report(Commands.Same(verdict, _fence.JudgeStop(stop, known?.LeaderEpoch ?? LeaderEpoch.None)));
+        Report(Commands.Same(verdict, _fence.CheckOrder(new(id, sent, [], IsNew: Dice.OneIn(2)), known)));
+        Report(Commands.Same(verdict, _fence.CheckStop(stop, known?.LeaderEpoch ?? LeaderEpoch.None)));
     }
 
     private PartitionState AnyState() => new(BrokerId.None, new(Dice.Below(3)), [], [], Dice.Below(3), Dice.Below(3));

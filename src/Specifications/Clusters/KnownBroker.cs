@@ -13,11 +13,11 @@ internal sealed record KnownBroker(RegisteredBroker Znode)
 
     /// <summary>The updates that the controller must still deliver to this broker. An update stays in the list until
     /// the broker acknowledges it.</summary>
-    public ImmutableArray<News> Owed { get; private init; } = [];
+    public ImmutableArray<BrokerUpdate> Outbox { get; private init; } = [];
 
     /// <summary>The updates that the controller has sent to this broker in a request that is still
     /// unanswered.</summary>
-    public ImmutableArray<News> InFlight { get; init; } = [];
+    public ImmutableArray<BrokerUpdate> InFlight { get; init; } = [];
 
     /// <summary>Whether the broker has acknowledged any metadata from this controller.</summary>
     public bool HasMetadata { get; private init; }
@@ -25,19 +25,19 @@ internal sealed record KnownBroker(RegisteredBroker Znode)
     /// <summary>Whether a request to the broker has failed, and the timer for the retry hasn't fired yet.</summary>
     public bool AwaitsRetry { get; init; }
 
-    public KnownBroker Owe(News news) => this with { Owed = Owed.RemoveAll(news.Replaces).Add(news) };
+    public KnownBroker Enqueue(BrokerUpdate item) => this with { Outbox = Outbox.RemoveAll(item.Replaces).Add(item) };
 
-    public KnownBroker Acknowledge() => this with
+    public KnownBroker AfterAck() => this with
     {
-        Owed = Owed.RemoveAll(InFlight.Contains),
+        Outbox = Outbox.RemoveAll(InFlight.Contains),
         InFlight = [],
-        HasMetadata = HasMetadata || InFlight[0].Kind == NewsKind.Metadata,
+        HasMetadata = HasMetadata || InFlight[0].Kind == UpdateKind.Metadata,
     };
 
-    public bool LacksNewsOf(string topic) => Owed.Any(news => news.Partition?.Topic == topic);
+    public bool LacksUpdateOf(string topic) => Outbox.Any(item => item.Partition?.Topic == topic);
 
     /// <summary>Returns whether the controller has yet to send this broker the command to create the given
     /// partition.</summary>
-    public bool AwaitsCreationOf(PartitionId id) => Owed.Any(news =>
-        news is { Kind: NewsKind.Role, Order.IsNew: true } && news.Partition == id && !InFlight.Contains(news));
+    public bool AwaitsCreationOf(PartitionId id) => Outbox.Any(item =>
+        item is { Kind: UpdateKind.Role, Order.IsNew: true } && item.Partition == id && !InFlight.Contains(item));
 }

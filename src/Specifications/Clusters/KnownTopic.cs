@@ -22,7 +22,7 @@ internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> R
     public bool NeedsRead { get; init; } = true;
 
     /// <summary>The mzxid of the partition's state znode at the time when the controller read it.</summary>
-    public long ChangedIn { get; init; }
+    public long Mzxid { get; init; }
 
     public ElectionReasons Reasons { get; init; } = ElectionReasons.None;
 

@@ -14,7 +14,7 @@ internal sealed record LeaderElection(ImmutableArray<BrokerId> Live, BrokerSet S
     private enum Rank
     {
         RequestedLeader,
-        PresentLeader,
+        CurrentLeader,
         InSync,
         InSyncButStopping,
         Eligible,
@@ -34,29 +34,29 @@ internal sealed record LeaderElection(ImmutableArray<BrokerId> Live, BrokerSet S
     }
 
     /// <summary>Returns the next state of a partition, or null if the partition must keep its state.</summary>
-    public PartitionState? Next(PartitionState now, ElectionReasons reasons, BrokerId preferred)
+    public PartitionState? Next(PartitionState old, ElectionReasons reasons, BrokerId preferred)
     {
-        var complete = now.Isr.Union(now.Elr).Except(reasons.Suspects);
-        var trusted = now with
+        var complete = old.Isr.Union(old.Elr).Except(reasons.Suspects);
+        var trusted = old with
         {
-            Isr = now.Isr.Except(reasons.Suspects),
-            Elr = now.Elr.Except(reasons.Suspects),
-            LastKnown = now.LastKnown.Union(now.Isr.Union(now.Elr).Except(complete)).Except(reasons.Damaged),
+            Isr = old.Isr.Except(reasons.Suspects),
+            Elr = old.Elr.Except(reasons.Suspects),
+            LastKnown = old.LastKnown.Union(old.Isr.Union(old.Elr).Except(complete)).Except(reasons.Damaged),
         };
         var worstAllowed = AllowsUnclean ? Rank.Damaged : complete.IsEmpty ? Rank.LastKnown : Rank.EligibleButStopping;
         var leader = Live.Where(r => RankOf(r) <= worstAllowed).DefaultIfEmpty(BrokerId.None).MinBy(RankOf);
         var next = leader == BrokerId.None ? trusted with { Leader = leader } : LedBy(leader, trusted);
-        if (next == now && !reasons.LeaderLeft && reasons.Suspects.IsEmpty) return null;
+        if (next == old && !reasons.LeaderLeft && reasons.Suspects.IsEmpty) return null;
         return next with
         {
-            LeaderEpoch = new(now.LeaderEpoch.Value + 1), ControllerEpoch = ControllerEpoch, Version = now.Version + 1,
+            LeaderEpoch = new(old.LeaderEpoch.Value + 1), ControllerEpoch = ControllerEpoch, Version = old.Version + 1,
         };
 
         Rank RankOf(BrokerId replica) => trusted.Isr.Contains(replica) switch
         {
             true when Stopping.Contains(replica) => Rank.InSyncButStopping,
             true when reasons.PreferredIsWanted && replica == preferred => Rank.RequestedLeader,
-            true => replica == now.Leader ? Rank.PresentLeader : Rank.InSync,
+            true => replica == old.Leader ? Rank.CurrentLeader : Rank.InSync,
             _ when complete.Contains(replica) => Stopping.Contains(replica) ? Rank.EligibleButStopping : Rank.Eligible,
             _ when trusted.LastKnown.Contains(replica) => Rank.LastKnown,
             _ => reasons.Damaged.Contains(replica) ? Rank.Damaged : Rank.OutOfSync,

@@ -14,7 +14,7 @@ internal static class RandomEvents
     public static IReadOnlyList<string> Kinds<T>(this ImmutableArray<RandomEvent<T>> events) =>
         ["start", .. events.Select(e => e.Name)];
 
-    public static void Offer<T>(this ImmutableArray<RandomEvent<T>> events, T world, List<Move> moves)
+    public static void AddMoves<T>(this ImmutableArray<RandomEvent<T>> events, T world, List<Move> moves)
     {
         for (var i = 0; i < events.Length; i++)
             if (events[i].CanHappen?.Invoke(world) != false) moves.Add(new(Kind: i + 1, Owner: 0));

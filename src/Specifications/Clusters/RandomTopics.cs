@@ -3,9 +3,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Generates random topics and random requests about topics. On average, one in <c>oddity</c> values in a
-/// request is unusual or invalid.</summary>
-internal sealed class RandomTopics(Dice dice, int oddity)
+/// <summary>Generates random topics and random requests about topics. On average, one in <c>oddValueRarity</c> values
+/// in a request is unusual or invalid.</summary>
+internal sealed class RandomTopics(Dice dice, int oddValueRarity)
 {
     /// <summary>The ids of all simulated brokers.</summary>
     public static readonly ImmutableArray<BrokerId> Brokers = [new(0), new(1), new(2), new(3)];
@@ -15,7 +15,7 @@ internal sealed class RandomTopics(Dice dice, int oddity)
 
     private const int Unspecified = TopicAdmission.Unspecified;
 
-    private bool IsOdd() => dice.OneIn(oddity);
+    private bool IsOdd() => dice.OneIn(oddValueRarity);
 
     public ImmutableArray<T> Several<T>(int count, Func<T> make) => [.. Enumerable.Range(0, count).Select(_ => make())];
 
@@ -24,7 +24,7 @@ internal sealed class RandomTopics(Dice dice, int oddity)
     private string OddName() => dice.Below(7) switch
     {
         0 => dice.AnyOf("", ".", "..", "...", "a-b", "b.b", "a.c", "a.bc"),
-        1 => new string('x', (int)dice.Near(TopicAdmission.LongestName)),
+        1 => new string('x', (int)dice.Near(TopicAdmission.MaxNameLength)),
         2 => $"a{(char)(' ' + dice.Below('é' - ' '))}b",
         3 or 4 => dice.AnyIn(Names),
         _ => "a_b",
@@ -54,9 +54,9 @@ internal sealed class RandomTopics(Dice dice, int oddity)
         int Wanted(int usual) => Number(rows.IsEmpty && !dice.OneIn(4) ? usual : Unspecified);
     }
 
-    public NewPartitions Growth(string name, TopicAssignment? now)
+    public NewPartitions Growth(string name, TopicAssignment? current)
     {
-        var (count, size) = now?.Partitions is [var first, ..] old ? (old.Length, first.Length) : (0, 1);
+        var (count, size) = current?.Partitions is [var first, ..] old ? (old.Length, first.Length) : (0, 1);
         var added = dice.AnyOf(1, 1, 2);
         return new(name, Number(count + added), dice.OneIn(3) ? Several(added, () => RequestedReplicas(size)) : []);
     }

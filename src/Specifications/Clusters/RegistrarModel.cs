@@ -25,7 +25,7 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
     private static readonly Requirement RepeatsItsReport = new("CTRL-REBOOT-4",
         "a broker deletes its registration if the content was meant for an earlier registration");
 
-    private Duties _duties = new();
+    private RequiredEffects _required = new();
     private MetadataOperation? _writing;
     private long _session;
     private BrokerEpoch _epoch = BrokerEpoch.Unknown;
@@ -38,16 +38,16 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
 
     public bool HasGivenUp { get; private set; }
 
-    private MetadataKey Own => Znodes.Broker(settings.Me);
+    private MetadataKey OwnKey => Znodes.Broker(settings.Me);
 
-    /// <summary>Applies an input to this model, and compares the result with the broker's actual step. Returns the
-    /// updated model and the violated requirement, if any.</summary>
+    /// <summary>Applies an input to a copy of this model, and compares the result with the broker's actual step.
+    /// Returns the copy and the violated requirement, if any.</summary>
     public (RegistrarModel Model, Broken? Broken) After(Input input, Step<RegistrarState, Effect> step)
     {
         var next = (RegistrarModel)MemberwiseClone();
-        next._duties = new();
+        next._required = new();
         if (!HasGivenUp) next.Learn(input);
-        return (next, next._duties.Compare(step.Effects)
+        return (next, next._required.Compare(step.Effects)
             ?? KnowsItsEpoch.Same((next._session, next._epoch), (step.State.Session, step.State.Epoch)));
     }
 
@@ -59,12 +59,12 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
         {
             case Expired: LearnEpoch(BrokerEpoch.Unknown); break;
             case Connected: RequireRead(); break;
-            case Changed changed when changed.Key == Own && _session != 0 && _writing is null: RequireRead(); break;
+            case Changed changed when changed.Key == OwnKey && _session != 0 && _writing is null: RequireRead(); break;
             case Found found when _writing is null:
                 LearnZnodes(found.Entries.ToDictionary(entry => entry.Key, entry => entry.Node));
                 break;
-            case AlarmRang when _isIdTaken: GiveUp(WaitsForItsId); break;
-            case AlarmRang: _hasDeadline = false; break;
+            case AlarmFired when _isIdTaken: GiveUp(WaitsForItsId); break;
+            case AlarmFired: _hasDeadline = false; break;
             case Wrote result:
                 var hasRegistered = _writing is CreateEntry { Ephemeral: true } && result.Error == MetadataError.None;
                 if (hasRegistered) LearnEpoch(new(result.Zxid));
@@ -76,14 +76,15 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
     private void LearnZnodes(Dictionary<MetadataKey, MetadataNode?> znodes)
     {
         _isIdTaken = false;
-        if (znodes[Znodes.Cluster]?.Value is not ClusterName stored)
+        if (znodes[Znodes.Cluster]?.Value is not ClusterIdZnode stored)
         {
-            RequireWrite(OneCluster, new CreateEntry(Znodes.Cluster, new ClusterName(cluster ?? settings.NewCluster)));
+            RequireWrite(OneCluster,
+                new CreateEntry(Znodes.Cluster, new ClusterIdZnode(cluster ?? settings.NewCluster)));
             return;
         }
-        if (cluster is null) _duties.Add(OneCluster, new JoinCluster(stored.Id));
+        if (cluster is null) _required.Add(OneCluster, new JoinCluster(stored.Id));
         cluster ??= stored.Id;
-        if (cluster == stored.Id) LearnRegistration(znodes[Own]);
+        if (cluster == stored.Id) LearnRegistration(znodes[OwnKey]);
         else GiveUp(OneCluster);
     }
 
@@ -92,61 +93,61 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
         if (node?.Owner == _session && node.IsOverwritten())
         {
             if (node.Czxid != _epoch.Value) LearnEpoch(BrokerEpoch.Unknown);
-            RequireWrite(RepeatsItsReport, new RemoveEntry(Own, node.Version));
+            RequireWrite(RepeatsItsReport, new RemoveEntry(OwnKey, node.Version));
             return;
         }
         LearnEpoch(node?.Owner == _session ? new(node.Czxid) : BrokerEpoch.Unknown);
         if (node?.Value is not BrokerRegistration found)
         {
-            RequireMark();
-            RequireWrite(Registers, new CreateEntry(Own, report, Ephemeral: true));
+            RequireTailMark();
+            RequireWrite(Registers, new CreateEntry(OwnKey, report, Ephemeral: true));
             _hasDeadline = false;
         }
         else if (node.Owner == _session)
         {
             if (!found.ReportsLoss()) report = report.WithoutLoss();
-            RequireMark();
+            RequireTailMark();
         }
         else if (found.Directory == "" || found.Directory != settings.Directory)
         {
-            if (!_hasDeadline) _duties.Add(WaitsForItsId, new SetAlarm(new RegistrationDue(), settings.PatienceMs));
+            if (!_hasDeadline) _required.Add(WaitsForItsId, new SetAlarm(new RegistrationDue(), settings.IdWaitMs));
             (_hasDeadline, _isIdTaken) = (true, true);
         }
-        else RequireWrite(ClearsLeftovers, new RemoveEntry(Own, node.Version));
+        else RequireWrite(ClearsLeftovers, new RemoveEntry(OwnKey, node.Version));
     }
 
     private void LearnEpoch(BrokerEpoch epoch)
     {
         if (epoch == _epoch) return;
-        if (_epoch != BrokerEpoch.Unknown) _duties.Add(KnowsItsEpoch, new Unregistered(""));
-        if (epoch != BrokerEpoch.Unknown) _duties.Add(KnowsItsEpoch, new Registered(epoch));
+        if (_epoch != BrokerEpoch.Unknown) _required.Add(KnowsItsEpoch, new Unregistered(""));
+        if (epoch != BrokerEpoch.Unknown) _required.Add(KnowsItsEpoch, new Registered(epoch));
         _epoch = epoch;
     }
 
     private void RequireRead()
     {
         (_writing, _isIdTaken) = (null, false);
-        _duties.Add(Registers, new Watch([Own]));
-        _duties.Add(Registers, new Read([Own]));
-        _duties.Add(OneCluster, new Read([Znodes.Cluster]));
+        _required.Add(Registers, new Watch([OwnKey]));
+        _required.Add(Registers, new Read([OwnKey]));
+        _required.Add(OneCluster, new Read([Znodes.Cluster]));
     }
 
     private void RequireWrite(Requirement requirement, MetadataOperation operation)
     {
-        _duties.Add(requirement, new Write([operation]));
+        _required.Add(requirement, new Write([operation]));
         _writing = operation;
     }
 
-    private void RequireMark()
+    private void RequireTailMark()
     {
         if (_hasMarked || !report.TailKept) return;
-        _duties.Add(MarksItsFolder, new MarkTailKept());
+        _required.Add(MarksItsFolder, new MarkTailKept());
         _hasMarked = true;
     }
 
     private void GiveUp(Requirement requirement)
     {
-        _duties.Add(requirement, new Refuse(""));
+        _required.Add(requirement, new Refuse(""));
         HasGivenUp = true;
     }
 }

@@ -6,7 +6,7 @@ namespace Reference.Specifications.Clusters;
 
 /// <summary>Runs the code that registers a broker, while other programs change the broker's znode. Each step is
 /// compared with <see cref="RegistrarModel"/>.</summary>
-public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IWorld<RegistrarWorld>
+public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, IWorld<RegistrarWorld>
 {
     private const string Registers = "the broker registers", Waits = "the broker's id is taken",
         GivesUp = "the broker gives up";
@@ -40,28 +40,28 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
     /// <inheritdoc/>
     public static IReadOnlyList<string> Goals { get; } = [Registers, Waits, GivesUp];
 
-    private static MetadataKey Own => Znodes.Broker(Me);
+    private static MetadataKey OwnKey => Znodes.Broker(Me);
 
     /// <summary>Starts the broker with a new data folder.</summary>
     protected override void Start()
     {
         _settings = new(Me, [new("INTERNAL", "PLAINTEXT", "host", 9092)], Dice.AnyOf("", "f", "folder"),
-            NewCluster: $"cluster-{Dice.Below(10)}", PatienceMs: Dice.AnyOf(100, 36_000), Dice.AnyOf(-1, 9999));
+            NewCluster: $"cluster-{Dice.Below(10)}", IdWaitMs: Dice.AnyOf(100, 36_000), Dice.AnyOf(-1, 9999));
         (_registrar, _clusterOnDisk) = (rules.New<Registrar>(_settings), null);
         Restart();
     }
 
     /// <inheritdoc/>
-    protected override void Offer(List<Move> moves) => Events.Offer(this, moves);
+    protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
     /// <inheritdoc/>
     protected override void Take(Move move)
     {
         Events.Take(this, move);
         if (!_ensemble.IsConnected || !_ensemble.IsIdle || _model.HasGivenUp) return;
-        var (property, znode) = (ControllerProgress.BrokersRegister, _ensemble[Own]);
+        var (property, znode) = (ControllerProgress.BrokersRegister, _ensemble[OwnKey]);
         if (!property.Holds((_state, znode)))
-            Report(new(property.Rule, property.Claim, $"the broker is idle: {_state}; {_ensemble.Store.Read(Own)}"));
+            Report(new(property.Rule, property.Claim, $"the broker is idle: {_state}; {_ensemble.Store.Read(OwnKey)}"));
     }
 
     private void Restart()
@@ -71,23 +71,23 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
         {
             Lost = lost ?? new([]),
         };
-        Say(() => $"the broker starts with the data folder '{report.Directory}': {report}");
+        Note(() => $"the broker starts with the data folder '{report.Directory}': {report}");
         _state = RegistrarState.Start(_clusterOnDisk, report.TailKept, lost);
         _model = new(_settings, _clusterOnDisk, report);
         (_ensemble, _isTimerSet) = (_ensemble.LoseClient(), false);
-        if (Dice.OneIn(2)) Give(new Changed(Dice.AnyOf(Own, Znodes.Controller)));
+        if (Dice.OneIn(2)) Give(new Changed(Dice.AnyOf(OwnKey, Znodes.Controller)));
     }
 
     private void Give(Input input)
     {
-        Say(() => $"the broker learns: {input}");
+        Note(() => $"the broker learns: {input}");
         var step = _registrar.Take(_state, input);
         (_model, var broken) = _model.After(input, step);
         Report(broken);
         _state = step.State;
         foreach (var effect in step.Effects)
         {
-            Say(() => $"the broker acts: {effect}");
+            Note(() => $"the broker acts: {effect}");
             if (effect is Watch or Read or Write) _ensemble = _ensemble.Ask(effect);
             if (effect is JoinCluster join) _clusterOnDisk = join.Id;
             if (effect is SetAlarm) _isTimerSet = true;
@@ -122,25 +122,24 @@ public sealed class RegistrarWorld(Rules rules) : DrawnWorld<RegistrarWorld>, IW
     private void FireTimer()
     {
         _isTimerSet = false;
-        Give(new AlarmRang(new RegistrationDue()));
+        Give(new AlarmFired(new RegistrationDue()));
     }
 
-    /// <summary>Simulates a random change to the broker's registration znode. The znode may be deleted, or a second
-    /// broker may register with the same id. The controller may also remove the znode's warning about lost records,
-    /// sometimes using an outdated broker epoch.</summary>
+    /// <summary>Changes the broker's registration znode at random. Either the znode is deleted, a second broker takes
+    /// the id, or the controller clears the broker's report of lost records.</summary>
     private void ChangeRegistration()
     {
-        if (_ensemble[Own] is { Value: BrokerRegistration old, Czxid: var epoch })
-            Change(Own, Dice.OneIn(2) ? old.ClearedIn(new(Dice.AnyOf(epoch, epoch, epoch - 1))) : null);
+        if (_ensemble[OwnKey] is { Value: BrokerRegistration old, Czxid: var epoch })
+            Change(OwnKey, Dice.OneIn(2) ? old.ClearedIn(new(Dice.AnyOf(epoch, epoch, epoch - 1))) : null);
         else if (Dice.OneIn(4))
-            Change(Own, new BrokerRegistration(_settings.Endpoints, Directory: Dice.AnyOf("", "other")));
+            Change(OwnKey, new BrokerRegistration(_settings.Endpoints, Directory: Dice.AnyOf("", "other")));
     }
 
-    private void ChangeClusterId() => Change(Znodes.Cluster, Dice.OneIn(3) ? new ClusterName("other") : null);
+    private void ChangeClusterId() => Change(Znodes.Cluster, Dice.OneIn(3) ? new ClusterIdZnode("other") : null);
 
     private void Change(MetadataKey key, MetadataValue? value)
     {
-        Say(() => value is null ? $"{key} disappears" : $"another program writes {key}: {value}");
+        Note(() => value is null ? $"{key} disappears" : $"another program writes {key}: {value}");
         _ensemble = value is null ? _ensemble.Remove(key) : _ensemble.Put(key, value);
     }
 }

@@ -6,13 +6,13 @@ namespace Reference.Specifications.Clusters;
 /// <summary>Collects the effects that a specification requires after one input, and compares them with the actual
 /// effects. The comparison ignores the order of effects, how reads are batched, and the wording of error
 /// messages.</summary>
-internal sealed class Duties
+internal sealed class RequiredEffects
 {
     private static readonly Requirement NothingElse = new("CTRL", "a broker does only what a rule requires");
 
     private readonly List<(Requirement Requirement, Effect Effect)> _required = [];
 
-    public IEnumerable<Effect> Effects => _required.Select(duty => duty.Effect);
+    public IEnumerable<Effect> Effects => _required.Select(required => required.Effect);
 
     public void Add(Requirement requirement, Effect effect) => _required.Add((requirement, effect));
 
@@ -20,7 +20,7 @@ internal sealed class Duties
     /// is missing or unexpected.</summary>
     public Broken? Compare(ImmutableArray<Effect> effects)
     {
-        var unmatched = effects.SelectMany(Essentials).ToList();
+        var unmatched = effects.SelectMany(Normalize).ToList();
         foreach (var (requirement, effect) in _required)
         {
             var at = unmatched.FindIndex(actual => AreSame(effect, actual));
@@ -34,7 +34,7 @@ internal sealed class Duties
     public static bool AreSame(Effect one, Effect other) =>
         one.GetType() == other.GetType() && Fingerprint.Of(one) == Fingerprint.Of(other);
 
-    private static IEnumerable<Effect> Essentials(Effect effect) => effect switch
+    private static IEnumerable<Effect> Normalize(Effect effect) => effect switch
     {
         Watch { Keys.Length: > 1 } watch => watch.Keys.Select(key => new Watch([key])),
         Read { Keys.Length: > 1 } read => read.Keys.Select(key => new Read([key])),

@@ -6,7 +6,7 @@ namespace Reference.Specifications.Clusters;
 /// <summary>A broker that obeys the controller's requests, but stores no records.</summary>
 internal sealed record SimulatedBroker
 {
-    public ControllerSeen Seen { get; init; } = ControllerSeen.Nobody;
+    public ControllerSeen Seen { get; init; } = ControllerSeen.None;
 
     /// <summary>The partition states in the broker's metadata cache.</summary>
     public ImmutableDictionary<PartitionId, PartitionState> Cache { get; private init; } =

@@ -33,13 +33,13 @@ internal sealed record SimulatedEnsemble
     public SimulatedEnsemble Connect()
     {
         if (Store.Sessions.Contains(Session)) return Disconnect() with { IsConnected = true };
-        var opened = Store.Open();
+        var opened = Store.OpenSession();
         return new() { Store = opened, Session = opened.Zxid, IsConnected = true };
     }
 
     public SimulatedEnsemble Disconnect() => new() { Store = Store, Session = Session };
 
-    public SimulatedEnsemble Expire() => new() { Store = Store.End(Session), Session = Session };
+    public SimulatedEnsemble Expire() => new() { Store = Store.EndSession(Session), Session = Session };
 
     /// <summary>Simulates the end of the client's process. The client's ephemeral znodes stay in the
     /// ensemble.</summary>
@@ -69,11 +69,11 @@ internal sealed record SimulatedEnsemble
         }
     }
 
-    /// <summary>Another program creates or overwrites a znode.</summary>
+    /// <summary>Creates or overwrites a znode on behalf of a program other than the simulated client.</summary>
     public SimulatedEnsemble Put(MetadataKey key, MetadataValue value) =>
         Apply([this[key] is { } node ? new SetEntry(key, value, node.Version) : new CreateEntry(key, value)], out _);
 
-    /// <summary>Another program deletes a znode, if the znode exists.</summary>
+    /// <summary>Deletes a znode, if it exists, on behalf of a program other than the simulated client.</summary>
     public SimulatedEnsemble Remove(MetadataKey key) => Apply([Znodes.Remove(key)], out _);
 
     private SimulatedEnsemble Apply(ImmutableArray<MetadataOperation> operations, out Wrote result)

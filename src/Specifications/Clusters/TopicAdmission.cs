@@ -10,7 +10,7 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
     /// <summary>The value that a client sends to ask for the default number of partitions or replicas.</summary>
     public const int Unspecified = -1;
 
-    public const int LongestName = 249;
+    public const int MaxNameLength = 249;
 
     private const string NameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
@@ -66,7 +66,7 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
     public static string MetricName(string topic) => topic.Replace('.', '_');
 
     private static bool IsLegal(string name) =>
-        name is not ("" or "." or "..") && name.Length <= LongestName && name.All(NameCharacters.Contains);
+        name is not ("" or "." or "..") && name.Length <= MaxNameLength && name.All(NameCharacters.Contains);
 
     private ErrorCode? ErrorInReplicas(NewTopic topic, int size)
     {

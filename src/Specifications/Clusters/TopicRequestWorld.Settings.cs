@@ -2,8 +2,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Checks two things against the specification: the default settings, and the results of random requests to
-/// change a topic's settings.</summary>
+/// <summary>Checks the controller's default settings, and the results of random requests to change the settings of a
+/// topic or broker.</summary>
 public sealed partial class TopicRequestWorld
 {
     private static readonly Requirement Defaults = new("CTRL", "the controller's settings have the specified defaults");
@@ -47,7 +47,7 @@ public sealed partial class TopicRequestWorld
         var (replacesAll, isOfBroker) = (Dice.OneIn(5), Dice.OneIn(5));
         var changes = Random.Several(Dice.Below(3), AnyChange);
         var defaultList = replacesAll || Dice.OneIn(2) ? null : "delete";
-        Say(() => $"{(replacesAll ? "replace" : "change")} the settings: {string.Join(", ", changes)}");
+        Note(() => $"{(replacesAll ? "replace" : "change")} the settings: {string.Join(", ", changes)}");
 
         var values = (replacesAll ? _overrides.Values.Clear() : _overrides.Values).ToBuilder();
         var error = TopicSettingRules.Change(values, changes, defaultList ?? "", isOfBroker ? BrokerAllows : null);

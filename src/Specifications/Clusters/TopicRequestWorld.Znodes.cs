@@ -6,7 +6,7 @@ namespace Reference.Specifications.Clusters;
 /// <summary>Checks the size limit of a topic's znode, and the order in which znodes are sorted.</summary>
 public sealed partial class TopicRequestWorld
 {
-    private const int LargestZnodeBytes = 1_000_000;
+    private const int MaxZnodeBytes = 1_000_000;
 
     private static readonly Requirement Sorting = new("CTRL-STORE",
         "znodes are sorted by their kind, then by their topic, and then by their number");
@@ -20,9 +20,9 @@ public sealed partial class TopicRequestWorld
     private void CreateHugeTopic()
     {
         _canTryHugeTopic = false;
-        var bytes = (int)Dice.Near(LargestZnodeBytes);
-        Say(() => $"create a topic whose list of replicas takes {bytes} bytes");
-        var error = bytes > LargestZnodeBytes ? ErrorCode.InvalidPartitions : ErrorCode.None;
+        var bytes = (int)Dice.Near(MaxZnodeBytes);
+        Note(() => $"create a topic whose list of replicas takes {bytes} bytes");
+        var error = bytes > MaxZnodeBytes ? ErrorCode.InvalidPartitions : ErrorCode.None;
         Reach(TooLarge, !IsAdmitted("t", error, TopicRules.RefuseSize("t", AssignmentOfSize(bytes))));
     }
 

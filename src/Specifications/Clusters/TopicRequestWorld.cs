@@ -6,7 +6,7 @@ namespace Reference.Specifications.Clusters;
 
 /// <summary>Tests the validation of new topics, partitions and settings with random, often invalid requests.
 /// <see cref="TopicAdmission"/> and <see cref="TopicSettingRules"/> specify the expected results.</summary>
-public sealed partial class TopicRequestWorld : DrawnWorld<TopicRequestWorld>, IWorld<TopicRequestWorld>
+public sealed partial class TopicRequestWorld : RandomWorld<TopicRequestWorld>, IWorld<TopicRequestWorld>
 {
     private const string Admitted = "partitions are admitted", Altered = "settings change",
         TooLarge = "an assignment is too large for a znode";
@@ -36,7 +36,7 @@ public sealed partial class TopicRequestWorld : DrawnWorld<TopicRequestWorld>, I
     /// <inheritdoc/>
     public static IReadOnlyList<string> Goals { get; } = [Admitted, Altered, TooLarge];
 
-    private RandomTopics Random => new(Dice, oddity: 4);
+    private RandomTopics Random => new(Dice, oddValueRarity: 4);
 
     /// <inheritdoc/>
     protected override void Start()
@@ -47,11 +47,11 @@ public sealed partial class TopicRequestWorld : DrawnWorld<TopicRequestWorld>, I
         {
             MaxPartitions = Dice.AnyOf(3, 5, 9), MaxReplicasPerBroker = int.MaxValue,
         };
-        Say(() => $"{_settings}");
+        Note(() => $"{_settings}");
     }
 
     /// <inheritdoc/>
-    protected override void Offer(List<Move> moves) => Events.Offer(this, moves);
+    protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
     /// <inheritdoc/>
     protected override void Take(Move move) => Events.Take(this, move);
@@ -60,7 +60,7 @@ public sealed partial class TopicRequestWorld : DrawnWorld<TopicRequestWorld>, I
     {
         var topic = Random.Topic(Random.Name());
         var (other, live, earlier) = (Random.Name(), LiveBrokers(), EarlierPartitions());
-        Say(() => $"the topic {other} exists; create {topic} on {new TopicAssignment([.. topic.Assignment.Values])}");
+        Note(() => $"the topic {other} exists; create {topic} on {new TopicAssignment([.. topic.Assignment.Values])}");
         var admission = new TopicAdmission(_settings, live) { Names = [other], Admitted = earlier };
         var error = admission.Create(topic, out var assignment);
         if (IsAdmitted(topic.Name, error, TopicRules.Refuse(topic, [other], live, _settings, earlier)))
@@ -70,16 +70,16 @@ public sealed partial class TopicRequestWorld : DrawnWorld<TopicRequestWorld>, I
     private void Grow()
     {
         var (size, live, earlier) = (Dice.AnyOf(0, 1, 2, 2, 3, 3), LiveBrokers(), EarlierPartitions());
-        var now = new TopicAssignment(Random.Several(Dice.Below(5), () => Random.Replicas(size)));
-        var growth = Random.Growth("t", now);
-        Say(() => $"the topic has the partitions {now}; extend {growth} on {new TopicAssignment(growth.Assignment)}");
-        var error = new TopicAdmission(_settings, live) { Admitted = earlier }.Grow(growth, now, out var grown);
-        var topic = new TopicView(now, Version: 0, TopicOverrides.None, Deleting: false);
+        var old = new TopicAssignment(Random.Several(Dice.Below(5), () => Random.Replicas(size)));
+        var growth = Random.Growth("t", old);
+        Note(() => $"the topic has the partitions {old}; extend {growth} on {new TopicAssignment(growth.Assignment)}");
+        var error = new TopicAdmission(_settings, live) { Admitted = earlier }.Grow(growth, old, out var grown);
+        var topic = new TopicView(old, Version: 0, TopicOverrides.None, Deleting: false);
         var refusal = TopicRules.Refuse(growth, topic, live, _settings, earlier);
-        var errorIfAlone = new TopicAdmission(_settings, live).Grow(growth, now, out _);
+        var errorIfAlone = new TopicAdmission(_settings, live).Grow(growth, old, out _);
         if (error != errorIfAlone) CheckMentions(refusal?.Message, $"{_settings.MaxPartitions}", $"{earlier}");
         if (IsAdmitted(growth.Name, error, refusal))
-            Report(Placement.Same($"{grown}", $"{TopicRules.AssignmentOf(growth, now, live)}"));
+            Report(Placement.Same($"{grown}", $"{TopicRules.AssignmentOf(growth, old, live)}"));
     }
 
     private bool IsAdmitted(string topic, ErrorCode specified, TopicResult? refusal)
@@ -95,14 +95,14 @@ public sealed partial class TopicRequestWorld : DrawnWorld<TopicRequestWorld>, I
     private ImmutableArray<BrokerId> LiveBrokers()
     {
         var live = RandomTopics.Brokers.RemoveAll(_ => Dice.OneIn(5));
-        Say(() => $"the live brokers are [{string.Join(',', live)}]");
+        Note(() => $"the live brokers are [{string.Join(',', live)}]");
         return live;
     }
 
     private int EarlierPartitions()
     {
         var count = Dice.OneIn(2) ? 0 : Dice.Below(_settings.MaxPartitions + 1);
-        Say(() => $"the request has already created {count} partitions for other topics");
+        Note(() => $"the request has already created {count} partitions for other topics");
         return count;
     }
 }

@@ -13,10 +13,10 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
     /// <summary>The zxid of the snapshot that is being written to disk, or null.</summary>
     public Zxid? Snapshot { get; private init; }
 
-    public Taken LastStep { get; private init; }
+    public TakenStep LastStep { get; private init; }
 
-    /// <summary>Returns the input <c>SnapshotTaken</c> if the server is writing a snapshot, and otherwise the input
-    /// <c>SnapshotWanted</c>. The simulation uses these inputs to finish or start a snapshot.</summary>
+    /// <summary>The input that finishes the snapshot in progress, or asks for a new snapshot if none is in
+    /// progress.</summary>
     public Input NextSnapshotInput => Snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
     /// <summary>Creates a server from the data on a disk. The server's first input must be <see
@@ -26,10 +26,10 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
 
     /// <summary>Returns the disk after a power failure, which loses a random number of unfinished writes.</summary>
     public DiskModel DiskAfterCrash(Dice dice) =>
-        Model.Disk.After(Model.Unfinished.Take(dice.Below(Model.Unfinished.Length + 1)));
+        Model.Disk.After(Model.PendingWrites.Take(dice.Below(Model.PendingWrites.Length + 1)));
 
     /// <summary>Returns an input that tells the server that its disk has completed a random number of writes.</summary>
-    public Persisted FinishSomeWrites(Dice dice) => new(1 + dice.Below(Model.Unfinished.Length));
+    public Persisted FinishSomeWrites(Dice dice) => new(1 + dice.Below(Model.PendingWrites.Length));
 
     public CheckedServer After(Input input, long nowMs = 0)
     {
@@ -39,7 +39,7 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
             State = step.State,
             Model = Model.After(input),
             LastStep = new(Core.Settings.Self, State, input, step, Core.Settings.Members),
-            Alarms = input is AlarmRang rang ? AlarmsExcept(rang.Alarm) : Alarms,
+            Alarms = input is AlarmFired fired ? AlarmsExcept(fired.Alarm) : Alarms,
             Snapshot = input is SnapshotTaken ? null : Snapshot,
         };
         return step.Effects.Aggregate(next, (server, effect) => server.Run(effect, nowMs));
@@ -47,23 +47,23 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
 
     /// <summary>Returns a failure if the server's last step differs from the specification or breaks an invariant, and
     /// otherwise null.</summary>
-    public Broken? Judge() =>
+    public Broken? Check() =>
         ServerComparison.OfEffects(Model.Effects, LastStep.Step.Effects)
         ?? ServerComparison.OfIgnoredInput(LastStep.Before, LastStep.Step)
         ?? ServerComparison.OfStatus(Model, State)
         ?? ServerComparison.OfBookkeeping(Model, State)
-        ?? VotingRights.Judge(Model, LastStep.Step.Effects)
-        ?? Judge(NodeState.Invariants, State)
-        ?? Judge(NodeState.StepInvariants, (LastStep.Before, State));
+        ?? VotingRights.Check(Model, LastStep.Step.Effects)
+        ?? Check(NodeState.Invariants, State)
+        ?? Check(NodeState.StepInvariants, (LastStep.Before, State));
 
-    public Broken? Judge<T>(ImmutableArray<Invariant<T>> invariants, T value) =>
+    public Broken? Check<T>(ImmutableArray<Invariant<T>> invariants, T value) =>
         invariants.FirstOrDefault(invariant => !invariant.Holds(value)) is { } broken
             ? new(broken.Rule, broken.Claim, $"server {Model.Self}: {State}") : null;
 
     private CheckedServer Run(Effect effect, long nowMs) => effect switch
     {
         SetAlarm { Alarm: var alarm } =>
-            this with { Alarms = AlarmsExcept(alarm).Add((alarm, nowMs + AlarmModel.Usual.DelayMs(alarm))) },
+            this with { Alarms = AlarmsExcept(alarm).Add((alarm, nowMs + AlarmModel.Default.DelayMs(alarm))) },
         TakeSnapshot snapshot => this with { Snapshot = snapshot.Zxid },
         _ => this,
     };

@@ -17,7 +17,7 @@ internal sealed partial class DataWorld
     {
         var (a, b) = (ExtremeZxid(), ExtremeZxid());
         var (x, y) = (new NodeId(Dice.Below(3)), new NodeId(Dice.Below(3)));
-        Say(() => $"compares the zxids {a} and {b}, and the server ids {x} and {y}");
+        Note(() => $"compares the zxids {a} and {b}, and the server ids {x} and {y}");
         Report(Order.Same(OrderOf(a.Value, b.Value), (a < b, a <= b, a >= b, a > b, Math.Sign(a.CompareTo(b)))));
         Report(Order.Same(OrderOf(x.Value, y.Value), (x < y, x <= y, x >= y, x > y, Math.Sign(x.CompareTo(y)))));
         Report(Parts.Same((Zxids.EpochOf(a.Value), Zxids.CounterOf(a.Value)), (a.Epoch, a.Counter)));
@@ -39,7 +39,7 @@ internal sealed partial class DataWorld
         var otherParts = parts.SetItem(Dice.Below(parts.Length), Bit());
         foreach (var (one, other) in ValuesOf(parts).Zip(ValuesOf(otherParts)))
         {
-            Say(() => $"compares {one} with {other}");
+            Note(() => $"compares {one} with {other}");
             Report(Equality.Same(parts.SequenceEqual(otherParts), one.Equals(other)));
             Report(Equality.Same((true, false), (one.Equals(one), one.Equals(null))));
         }
@@ -60,11 +60,11 @@ internal sealed partial class DataWorld
 
     private void CheckSettings()
     {
-        var tickMs = Dice.NumberNear(Dice.AnyOf(2, AlarmModel.LongestElectionWaitMs, int.MaxValue - 1));
+        var tickMs = Dice.NumberNear(Dice.AnyOf(2, AlarmModel.MaxElectionWaitMs, int.MaxValue - 1));
         var times = new AlarmTimes(tickMs, InitLimit: Dice.AnyOf(1, 3, 10), SyncLimit: Dice.AnyOf(1, 2, 5));
         var model = new AlarmModel(tickMs, times.InitLimit, times.SyncLimit);
         var alarm = Dice.AnyIn(Enum.GetValues<Alarm>());
-        Say(() => $"sets the alarm {alarm} with {times}");
+        Note(() => $"sets the alarm {alarm} with {times}");
         Report(Delays.Same(model.DelayMs(alarm), times.Of(alarm)));
         Report(Parts.Same(uint.MaxValue, new PeerSettings(default, []).LastCounter));
     }

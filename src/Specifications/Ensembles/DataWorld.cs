@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 
 /// <summary>Checks that ZAB's data types behave like a simple model made of lists and numbers. The simulation makes
 /// random writes to a disk, and then searches the stored history for zxids.</summary>
-internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorld>
+internal sealed partial class DataWorld : RandomWorld<DataWorld>, IWorld<DataWorld>
 {
     private const string SnapshotIsAhead = "a snapshot is ahead of the log", ManyEpochs = "a log has several epochs";
 
@@ -32,7 +32,7 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
         CompareDisks();
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var kind = (int)Kind.Append; kind < Kinds.Count; kind++) moves.Add(new(kind, 0));
     }
@@ -43,8 +43,8 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
         {
             case Kind.Append: Store(NextAppend()); break;
             case Kind.Write: Store(AnyWrite()); break;
-            case Kind.Snapshot: TakeSnapshot(Dice.ZxidNear(Dice.PointOf(Log).Value)); break;
-            case Kind.Search: Search(new(Math.Max(0, Dice.Near(Dice.PointOf(Log).Value)))); break;
+            case Kind.Snapshot: TakeSnapshot(Dice.ZxidNear(Dice.ZxidIn(Log).Value)); break;
+            case Kind.Search: Search(new(Math.Max(0, Dice.Near(Dice.ZxidIn(Log).Value)))); break;
             case Kind.Order: CheckOrder(); break;
             case Kind.Equality: CheckEquality(); break;
             case Kind.Settings: CheckSettings(); break;
@@ -62,19 +62,19 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
 
     private Write AnyWrite() => Dice.AnyOf<Write>(
         new AcceptEpoch(_model.AcceptedEpoch + 1), new EnterEpoch(_model.AcceptedEpoch), new GainVote(),
-        new Truncate(Dice.PointOf(Log)), new InstallSnapshot(Dice.ZxidNear(Log.Last), Dice.Payload()),
+        new Truncate(Dice.ZxidIn(Log)), new InstallSnapshot(Dice.ZxidNear(Log.Last), Dice.Payload()),
         new Append(new(Log.Start - Dice.Below(2)), Dice.Payload()));
 
     private void Store(Write write)
     {
-        Say(() => $"writes {write}");
+        Note(() => $"writes {write}");
         (_model, _disk) = (_model.After(write), _disk.After(write));
         CompareDisks();
     }
 
     private void TakeSnapshot(Zxid zxid)
     {
-        Say(() => $"takes a snapshot of {zxid}");
+        Note(() => $"takes a snapshot of {zxid}");
         Reach(SnapshotIsAhead, zxid.Value > Log.Last);
         (_model, _disk) = (_model.WithSnapshot(zxid.Value), _disk with { History = _disk.History.TrimmedTo(zxid) });
         CompareDisks();
@@ -86,8 +86,8 @@ internal sealed partial class DataWorld : DrawnWorld<DataWorld>, IWorld<DataWorl
     private void Search(Zxid zxid)
     {
         var (history, epochEnds) = (_disk.History, Log.EpochEnds);
-        Say(() => $"searches for {zxid} in {history}");
-        Report(Searches.Same(Log.Points.Contains(zxid.Value), history.Contains(zxid))
+        Note(() => $"searches for {zxid} in {history}");
+        Report(Searches.Same(Log.AllZxids.Contains(zxid.Value), history.Contains(zxid))
             ?? Searches.Same(Log.UpTo(zxid.Value).Entries.Length, history.IndexAfter(zxid))
             ?? Searches.Same(new(Log.Last), history.Last)
             ?? Searches.SameItems(epochEnds, history.EpochEnds()));

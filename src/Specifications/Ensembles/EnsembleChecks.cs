@@ -9,10 +9,10 @@ public static class EnsembleChecks
     public static ImmutableArray<WorldEntry> All { get; } =
     [
         WorldEntry.Of("spec-zab-server", Areas.Zab, () => "one server that gets valid, stale and wrong messages",
-            EnsembleSetup.MostServers, variant => new ServerWorld(variant.Rules), typeof(Peer)),
+            EnsembleSetup.MaxServers, variant => new ServerWorld(variant.Rules), typeof(Peer)),
         WorldEntry.Of("spec-zab-data", Areas.Zab, () => "random operations on histories, zxids and settings",
             nodes: 1, _ => new DataWorld()),
         WorldEntry.Of("spec-zab-ensemble", Areas.Zab, () => "up to five servers that crash, lose disks and recover",
-            EnsembleSetup.MostServers, variant => new EnsembleWorld(variant.Rules), typeof(Peer)),
+            EnsembleSetup.MaxServers, variant => new EnsembleWorld(variant.Rules), typeof(Peer)),
     ];
 }

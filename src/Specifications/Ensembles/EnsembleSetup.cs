@@ -8,12 +8,12 @@ namespace Reference.Specifications.Ensembles;
 /// <param name="Retained">How many transactions a server keeps in memory although a snapshot contains them.</param>
 internal sealed record EnsembleSetup(ImmutableArray<int> Members, uint? LastCounter, int Retained)
 {
-    public const int MostServers = 5;
+    public const int MaxServers = 5;
 
     public ImmutableSortedSet<NodeId> Nodes => [.. Members.Select(id => new NodeId(id))];
 
-    public static EnsembleSetup Draw(Dice dice) => new(
-        Members: [.. Enumerable.Range(1, dice.AnyOf(1, 2, 3, 3, 3, 3, 4, MostServers, MostServers))],
+    public static EnsembleSetup Random(Dice dice) => new(
+        Members: [.. Enumerable.Range(1, dice.AnyOf(1, 2, 3, 3, 3, 3, 4, MaxServers, MaxServers))],
         LastCounter: dice.AnyOf<uint?>(2, 5, null, null),
         Retained: dice.AnyOf(0, 0, 1, 3));
 

@@ -8,7 +8,7 @@ internal sealed partial class EnsembleWorld
 {
     private const string Recovered = "the ensemble recovers";
 
-    private const int MostEventsToRecover = 5000;
+    private const int MaxEventsToRecover = 5000;
 
     private static readonly Requirement Recovery = new("ZAB-LIVE-1",
         "after faults stop, all servers serve in one epoch, may vote, and apply every transaction in their logs");
@@ -21,12 +21,12 @@ internal sealed partial class EnsembleWorld
 
     private void Recover()
     {
-        Say(() => "no faults happen until the ensemble has recovered");
-        for (var events = 0; events < MostEventsToRecover && Broken is null; events++)
+        Note(() => "no faults happen until the ensemble has recovered");
+        for (var events = 0; events < MaxEventsToRecover && Broken is null; events++)
         {
             if (PendingWork().ToList() is [_, ..] work) Take(Dice.AnyIn(work));
             else if (IsHealthy) break;
-            else RingNextAlarm();
+            else FireNextAlarm();
         }
         Report(Recovery.Check(IsHealthy, () => string.Join("; ", _servers.Select(Describe))));
         Reach(Recovered);
@@ -34,10 +34,10 @@ internal sealed partial class EnsembleWorld
 
     private static string Describe(CheckedServer server) => $"server {server.Model.Self}: {server.State}";
 
-    private void RingNextAlarm()
+    private void FireNextAlarm()
     {
         var alarms = from server in _servers from set in server.Alarms select (server.Model.Self, set.Alarm, set.DueMs);
         (var id, var alarm, _nowMs) = alarms.MinBy(set => set.DueMs);
-        Give(id, new AlarmRang(alarm));
+        Give(id, new AlarmFired(alarm));
     }
 }

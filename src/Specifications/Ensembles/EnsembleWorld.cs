@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 
 /// <summary>Simulates an ensemble whose servers run the production ZAB code. Each step of a server is compared with its
 /// specification, <see cref="ServerModel"/>. All servers must apply the same log.</summary>
-internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWorld>, IWorld<EnsembleWorld>
+internal sealed partial class EnsembleWorld(Rules rules) : RandomWorld<EnsembleWorld>, IWorld<EnsembleWorld>
 {
     private EnsembleSetup _setup = null!;
     private EnsembleHistory _history = null!;
@@ -23,15 +23,15 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
 
     protected override void Start()
     {
-        _setup = EnsembleSetup.Draw(Dice);
-        Say(_setup.ToString);
+        _setup = EnsembleSetup.Random(Dice);
+        Note(_setup.ToString);
         var disk = DiskModel.Empty with { MayVote = Dice.OneIn(2) };
         _history = EnsembleHistory.New(_setup.Nodes);
         _servers = [.. _setup.Members.Select(id => CheckedServer.Boot(rules, id, _setup, disk))];
         foreach (var id in _setup.Members) Give(id, new Started());
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         moves.AddRange(PendingWork());
         moves.AddRange(Models.Where(model => model.IsEstablished).Select(model => MoveOf(Kind.Propose, model.Self)));
@@ -49,7 +49,7 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
             case Kind.Disk: Give(id, Server(id).FinishSomeWrites(Dice)); break;
             case Kind.Propose: Give(id, new Proposed(Dice.Payload())); break;
             case Kind.Snapshot: Give(id, Server(id).NextSnapshotInput); break;
-            case Kind.Alarm: RingAnyAlarm(Dice.AnyIn(_setup.Members)); break;
+            case Kind.Alarm: FireAnyAlarm(Dice.AnyIn(_setup.Members)); break;
             case Kind.Disconnect: BreakSomeLinks(Dice.AnyIn(_setup.Members)); break;
             case Kind.Restart: Restart(Dice.AnyIn(_setup.Members)); break;
             case Kind.Recover: Recover(); break;
@@ -66,7 +66,7 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
         foreach (var (from, to) in _network.BusyLinks) yield return MoveOf(Kind.Deliver, to, from);
         foreach (var id in _setup.Members)
         {
-            if (!Server(id).Model.Unfinished.IsEmpty) yield return MoveOf(Kind.Disk, id);
+            if (!Server(id).Model.PendingWrites.IsEmpty) yield return MoveOf(Kind.Disk, id);
             for (var peer = 1; peer < id; peer++)
                 if (!HasLink(id, peer) && !HasLink(peer, id)) yield return MoveOf(Kind.Connect, id, peer);
         }
@@ -87,7 +87,7 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
         Give(to, input);
     }
 
-    private void RingAnyAlarm(int id) => Give(id, new AlarmRang(Dice.AnyIn(Server(id).Alarms).Alarm));
+    private void FireAnyAlarm(int id) => Give(id, new AlarmFired(Dice.AnyIn(Server(id).Alarms).Alarm));
 
     private void BreakSomeLinks(int id)
     {
@@ -118,10 +118,10 @@ internal sealed partial class EnsembleWorld(Rules rules) : DrawnWorld<EnsembleWo
         _servers = _servers.SetItem(id - 1, server);
         _network = _network.AfterStepOf(server);
         _history = _history.After(taken.Node, taken.Before, input, taken.Step);
-        Say(() => StepWords.Of(taken), taken.Node.Value);
-        Report(server.Judge());
-        Report(server.Judge(Taken.Invariants, taken));
-        Report(server.Judge(EnsembleHistory.Invariants, _history));
+        Note(() => StepDescription.Of(taken), taken.Node.Value);
+        Report(server.Check());
+        Report(server.Check(TakenStep.Invariants, taken));
+        Report(server.Check(EnsembleHistory.Invariants, _history));
         foreach (var goal in ServerGoals.Common) Reach(goal.Name, goal.Reached(taken));
     }
 }

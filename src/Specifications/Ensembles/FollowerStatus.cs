@@ -14,5 +14,5 @@ internal sealed record FollowerStatus(int Id, bool ServesClients, bool MayVote, 
         ServerModel.MayVote(dialog), term.Live.Contains(id), new(ServerModel.Acknowledged(dialog)));
 
     private static FollowerStatus Of(Learner follower) => new(follower.Id.Value, follower.Stage == LearnerStage.Serving,
-        follower.HasVote, follower.Heard, follower.Position);
+        follower.HasVote, follower.WasHeardFrom, follower.Position);
 }

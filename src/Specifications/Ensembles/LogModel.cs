@@ -8,12 +8,13 @@ namespace Reference.Specifications.Ensembles;
 internal sealed record LogModel(long Start, ImmutableArray<Entry> Entries)
 {
     /// <summary>The zxid at which this log starts, followed by the zxids of all its transactions.</summary>
-    public long[] Points => [Start, .. Entries.Select(entry => entry.Zxid.Value)];
+    public long[] AllZxids => [Start, .. Entries.Select(entry => entry.Zxid.Value)];
 
     public long Last => Entries is [.., var last] ? last.Zxid.Value : Start;
 
     /// <summary>The last zxid of each epoch that occurs in this log.</summary>
-    public ImmutableArray<Zxid> EpochEnds => [.. Points.GroupBy(Zxids.EpochOf).Select(epoch => new Zxid(epoch.Max()))];
+    public ImmutableArray<Zxid> EpochEnds =>
+        [.. AllZxids.GroupBy(Zxids.EpochOf).Select(epoch => new Zxid(epoch.Max()))];
 
     public LogModel Add(Entry entry) => new(Start, Entries.Add(entry));
 
@@ -24,7 +25,7 @@ internal sealed record LogModel(long Start, ImmutableArray<Entry> Entries)
 
     /// <summary>Returns the last zxid that this log shares with another log, or null if they share none. The parameter
     /// <c>epochEnds</c> lists the last zxid of each epoch in the other log.</summary>
-    public long? LastSharedWith(ImmutableArray<Zxid> epochEnds) => Points
+    public long? LastSharedWith(ImmutableArray<Zxid> epochEnds) => AllZxids
         .Where(zxid => epochEnds.Any(end => Zxids.EpochOf(end.Value) == Zxids.EpochOf(zxid) && zxid <= end.Value))
         .Max(zxid => (long?)zxid);
 

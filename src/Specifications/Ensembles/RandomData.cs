@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Generates random transactions, logs and disk contents.</summary>
 internal static class RandomData
 {
-    private const int Epochs = 4, MostTransactionsInEpoch = 3;
+    private const int Epochs = 4, MaxTransactionsInEpoch = 3;
 
     public static Payload Payload(this Dice dice) => new(new[] { (byte)dice.Below(byte.MaxValue) });
 
@@ -15,10 +15,10 @@ internal static class RandomData
     {
         var entries =
             from epoch in Enumerable.Range(1, lastEpoch).TakeLast(Epochs)
-            from counter in Enumerable.Range(1, dice.Below(MostTransactionsInEpoch + 1))
+            from counter in Enumerable.Range(1, dice.Below(MaxTransactionsInEpoch + 1))
             select new Entry(new(Zxids.Of(epoch, counter)), dice.Payload());
         var log = new LogModel(0, [.. entries]);
-        return dice.OneIn(2) ? log : log.After(dice.PointOf(log).Value);
+        return dice.OneIn(2) ? log : log.After(dice.ZxidIn(log).Value);
     }
 
     public static DiskModel Disk(this Dice dice)
@@ -29,14 +29,14 @@ internal static class RandomData
 
     /// <summary>Picks a random zxid from a log: either the zxid at which the log starts, or the zxid of one of its
     /// transactions.</summary>
-    public static Zxid PointOf(this Dice dice, LogModel log) => new(dice.AnyIn(log.Points));
+    public static Zxid ZxidIn(this Dice dice, LogModel log) => new(dice.AnyIn(log.AllZxids));
 
     /// <summary>Returns a random zxid that has the same epoch as the given zxid, and differs from it by at most
     /// 1.</summary>
     public static Zxid ZxidNear(this Dice dice, long zxid) =>
         new(zxid == 0 ? 0 : Zxids.Of(Zxids.EpochOf(zxid), Math.Max(1, dice.Near(Zxids.CounterOf(zxid)))));
 
-    /// <summary>Returns a random number that differs from <c>number</c> by at most 1. A result below <c>least</c> is
-    /// raised to <c>least</c>.</summary>
-    public static int NumberNear(this Dice dice, int number, int least = 0) => (int)Math.Max(least, dice.Near(number));
+    /// <summary>Returns a random number that differs from <c>number</c> by at most 1. A result below <c>min</c> is
+    /// raised to <c>min</c>.</summary>
+    public static int NumberNear(this Dice dice, int number, int min = 0) => (int)Math.Max(min, dice.Near(number));
 }

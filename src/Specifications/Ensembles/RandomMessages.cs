@@ -27,27 +27,27 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
         var candidate = standing is Standing.Leading or Standing.Joining ? sender : dice.AnyIn(receiver.Setup.Members);
         var (_, epoch, zxid) = receiver.Vote;
         var vote = new Vote(new(candidate), dice.NumberNear(epoch), dice.ZxidNear(zxid.Value));
-        return Ballot(vote, dice.NumberNear(receiver.Round, least: 1), standing);
+        return Ballot(vote, dice.NumberNear(receiver.Round, min: 1), standing);
     }
 
     private Message ForRole() =>
         receiver.Leads ? FromFollower()
         : receiver.Follows ? FromLeader()
-        : receiver.Disk.MayVote && !dice.OneIn(4) ? Agreement()
-        : ReportOfLeader();
+        : receiver.Disk.MayVote && !dice.OneIn(4) ? MatchingBallot()
+        : BallotNamingLeader();
 
     private Message Heartbeat() => dice.OneIn(2) ? new Ping() : new Pong();
 
     /// <summary>Returns an election message whose vote matches the receiver's current vote.</summary>
-    private Notification Agreement() => Ballot(receiver.Vote, receiver.Round,
+    private Notification MatchingBallot() => Ballot(receiver.Vote, receiver.Round,
         receiver.Vote.Candidate.Value == sender ? Standing.Leading : Standing.Looking);
 
     /// <summary>Returns an election message that names an existing leader. The named leader is never the receiver of
     /// the message.</summary>
-    private Notification ReportOfLeader()
+    private Notification BallotNamingLeader()
     {
         var leader = receiver.Others.Last();
-        return Ballot(receiver.Vote with { Candidate = new(leader) }, dice.NumberNear(receiver.Round, least: 1),
+        return Ballot(receiver.Vote with { Candidate = new(leader) }, dice.NumberNear(receiver.Round, min: 1),
             sender == leader ? Standing.Leading : Standing.Following);
     }
 
@@ -55,26 +55,26 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
         new(vote, round, standing) { HasAcceptedEpoch = dice.OneIn(2) };
 
     private Message FromLeader() => dice.AnyOf<Func<Message>>(
-        () => new NewEpoch(dice.NumberNear(AcceptedEpoch, least: 1)),
+        () => new NewEpoch(dice.NumberNear(AcceptedEpoch, min: 1)),
         () => new Diff(dice.ZxidNear(Log.Last)),
-        () => new Trunc(dice.ZxidNear(dice.PointOf(Log).Value)),
+        () => new Trunc(dice.ZxidNear(dice.ZxidIn(Log).Value)),
         () => new Snap(dice.ZxidNear(dice.AnyOf(receiver.Applied, NextZxid())), dice.Payload()),
         () => new Snap(ZxidOfAnotherLog(), dice.Payload()),
         () => new Propose(dice.ZxidNear(NextZxid()), dice.Payload()),
         () => new NewLeader(AcceptedEpoch, new(Log.Last)),
         () => new NewLeader(dice.NumberNear(AcceptedEpoch), new(Log.Last)),
         () => new NewLeader(AcceptedEpoch, dice.AnyOf(dice.ZxidNear(Log.Last), ZxidOfAnotherLog())),
-        () => new UpToDate(dice.PointOf(Log.After(receiver.Applied))),
+        () => new UpToDate(dice.ZxidIn(Log.After(receiver.Applied))),
         () => new Commit(dice.OneIn(4) ? new(Log.Last + 1) : RecentZxid()))();
 
     private Message FromFollower() => dice.AnyOf<Func<Message>>(
         () => new CEpoch(dice.NumberNear(AcceptedEpoch)) { HasVote = !dice.OneIn(5) },
-        ReportOfHistory,
+        AnyAckEpoch,
         () => new AckNewLeader(dice.NumberNear(receiver.Term.Epoch),
             receiver.DialogWith(sender).Latest<NewLeader>()?.LastZxid ?? RecentZxid()),
         () => new Ack(RecentZxid()))();
 
-    private AckEpoch ReportOfHistory()
+    private AckEpoch AnyAckEpoch()
     {
         var log = dice.OneIn(2) ? dice.Log(AcceptedEpoch) : Log.UpTo(RecentZxid().Value);
         return new(!dice.OneIn(5), dice.NumberNear(receiver.Memory.CurrentEpoch), new(log.Last), log.EpochEnds);
@@ -82,9 +82,9 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
 
     /// <summary>Picks a random zxid from the log of the server under test. Usually, the server hasn't applied the
     /// transaction with this zxid yet.</summary>
-    private Zxid RecentZxid() => dice.PointOf(dice.OneIn(4) ? Log : Log.After(receiver.Applied));
+    private Zxid RecentZxid() => dice.ZxidIn(dice.OneIn(4) ? Log : Log.After(receiver.Applied));
 
-    private Zxid ZxidOfAnotherLog() => dice.PointOf(dice.Log(AcceptedEpoch));
+    private Zxid ZxidOfAnotherLog() => dice.ZxidIn(dice.Log(AcceptedEpoch));
 
     /// <summary>Returns a zxid that could come next in the log of the server under test.</summary>
     private long NextZxid() => Zxids.Next(Log.Last, Math.Max(1, AcceptedEpoch - dice.Below(2)));

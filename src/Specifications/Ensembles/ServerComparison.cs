@@ -27,7 +27,7 @@ internal static class ServerComparison
     /// <summary>Compares a server's data, role, links and followers with the specification.</summary>
     public static Broken? OfStatus(ServerModel model, NodeState state) =>
         Data.Check(model.Memory.Matches(state.Durable), () => $"{state.Durable} instead of {model.Memory.ToDurable()}")
-        ?? Data.SameItems(model.Unfinished, state.Outstanding.Writes)
+        ?? Data.SameItems(model.PendingWrites, state.Outstanding.Writes)
         ?? OfRole(model, state)
         ?? OfProgress(model, state)
         ?? Links.SameItems(model.Links, state.Connected.Select(peer => peer.Value))
@@ -60,7 +60,7 @@ internal static class ServerComparison
 
     private static Broken? Same<T>(string name, T specified, T actual) =>
         EqualityComparer<T>.Default.Equals(specified, actual) ? null
-            : new(Status.Rule, Status.Words, $"{name} is '{actual}', but the specification expects '{specified}'");
+            : new(Status.Rule, Status.Text, $"{name} is '{actual}', but the specification expects '{specified}'");
 
     private static Broken? OfLeader(Term term, Leading leading)
     {

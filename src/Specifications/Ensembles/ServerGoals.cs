@@ -8,7 +8,7 @@ internal static class ServerGoals
 {
     /// <summary>The situations that random simulations of a whole ensemble often reach, such as "a leader
     /// commits".</summary>
-    public static ImmutableArray<Reachable<Taken>> Common { get; } =
+    public static ImmutableArray<Reachable<TakenStep>> Common { get; } =
     [
         new("a candidate waits for more votes", step => step.Step.State.Settling),
         new("a leader sends a snapshot", step => Has(step, effect => effect is SendSnapshot)),
@@ -24,7 +24,7 @@ internal static class ServerGoals
     ];
 
     /// <summary>The coverage goals for the simulation that gives random inputs to a single server.</summary>
-    public static ImmutableArray<Reachable<Taken>> All { get; } =
+    public static ImmutableArray<Reachable<TakenStep>> All { get; } =
     [
         .. Common,
         new("a leader sends TRUNC", step => Has(step, effect => effect is Send { Message: Trunc })),
@@ -34,5 +34,5 @@ internal static class ServerGoals
             step is { Input: Received { Message: Ack }, Before.IsEstablished: true, Step.Ignored: not null }),
     ];
 
-    private static bool Has(Taken step, Func<Effect, bool> matches) => step.Step.Effects.Any(matches);
+    private static bool Has(TakenStep step, Func<Effect, bool> matches) => step.Step.Effects.Any(matches);
 }

@@ -5,8 +5,8 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Specifies which data a server has in memory and on disk, and which transactions it has applied.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>The number of pending disk writes that this server started before its latest change of role, for
-    /// example from follower to leader.</summary>
+    /// <summary>The number of pending disk writes that this server started before it last began to lead or
+    /// follow.</summary>
     private int _olderWrites;
 
     /// <summary>The data that is certainly on disk.</summary>
@@ -15,7 +15,7 @@ internal sealed partial class ServerModel
     /// <summary>The server's data in memory, including changes that aren't on disk yet.</summary>
     public DiskModel Memory { get; private set; } = disk;
 
-    public ImmutableArray<Write> Unfinished { get; private set; } = [];
+    public ImmutableArray<Write> PendingWrites { get; private set; } = [];
 
     /// <summary>The zxid of the last transaction that the server has applied.</summary>
     public long Applied { get; private set; } = disk.Log.Start;
@@ -25,7 +25,7 @@ internal sealed partial class ServerModel
     private void Store(Write write)
     {
         Memory = Memory.After(write);
-        Unfinished = Unfinished.Add(write);
+        PendingWrites = PendingWrites.Add(write);
         Term = Term with { StartedWrites = Term.StartedWrites.Add(write) };
         Require(new Persist(write));
     }
@@ -34,11 +34,11 @@ internal sealed partial class ServerModel
     /// follower) changed during a write, the server doesn't acknowledge that write (ZAB-DISK-2).</summary>
     private void FinishWrites(int count)
     {
-        var finished = Unfinished[..count];
+        var finished = PendingWrites[..count];
         foreach (var write in finished.Skip(_olderWrites))
             Term = Term with { FinishedWrites = Term.FinishedWrites.Add(write) };
         Disk = Disk.After(finished);
-        Unfinished = Unfinished[count..];
+        PendingWrites = PendingWrites[count..];
         _olderWrites = Math.Max(0, _olderWrites - count);
         if (IsElecting && finished.Contains(new GainVote())) BeginRound(Round);
         if (Follows) Acknowledge(finished);
@@ -49,7 +49,7 @@ internal sealed partial class ServerModel
     private void FinishSnapshot(long zxid)
     {
         Disk = Disk.WithSnapshot(zxid);
-        Memory = Memory.WithSnapshot(Log.UpTo(zxid).Points.SkipLast(setup.Retained).LastOrDefault());
+        Memory = Memory.WithSnapshot(Log.UpTo(zxid).AllZxids.SkipLast(setup.Retained).LastOrDefault());
     }
 
     /// <summary>Applies each transaction up to the given zxid once, in the order of the log (ZAB-BCAST-7).</summary>

@@ -27,9 +27,9 @@ internal sealed partial class ServerModel
     private Vote OwnVote => new(new(self), Memory.CurrentEpoch, new(Log.Last));
 
     /// <summary>The other servers that vote for this server in its present election round.</summary>
-    private IEnumerable<int> Electors => SendersOf(ElectsThisServer);
+    private IEnumerable<int> Supporters => SendersOf(ElectsThisServer);
 
-    private bool HasEnoughVotes => Disk.MayVote && Candidate == self && IsQuorum([self, .. Electors]);
+    private bool HasEnoughVotes => Disk.MayVote && Candidate == self && IsQuorum([self, .. Supporters]);
 
     /// <summary>Whether every server has reported that it has never accepted an epoch, which means that the ensemble is
     /// new (ZAB-VOTE-2).</summary>
@@ -48,9 +48,9 @@ internal sealed partial class ServerModel
     private bool IsEligible(int server) =>
         server == self || (Links.Contains(server) && Ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
 
-    /// <summary>Returns whether a received vote names this server as the candidate, but overstates how recent the
-    /// server's history is (ZAB-ELECT-7).</summary>
-    private bool ClaimsLostWrites(Notification ballot) =>
+    /// <summary>Returns whether a received vote for this server claims a more recent history than this server has
+    /// (ZAB-ELECT-7). Votes from earlier election rounds don't count.</summary>
+    private bool OverstatesHistory(Notification ballot) =>
         ballot.Round >= Round && ballot.Vote.Candidate.Value == self && Rank(ballot.Vote).CompareTo(Rank(OwnVote)) > 0;
 
     private IEnumerable<int> SendersOf(Func<Notification, bool> matches) =>
@@ -62,46 +62,46 @@ internal sealed partial class ServerModel
     {
         if (from == Term.Leader) return ballot.Standing == Standing.Leading ? Reaction.Ignore : Reaction.EndTerm;
         if (!Leads) return Reaction.Accept;
-        var electors = ElectsThisServer(ballot) ? Electors.Append(from) : Electors.Except([from]);
-        return AcceptUnless(!IsQuorum([self, .. electors, .. Followers(MayVote)]));
+        var supporters = ElectsThisServer(ballot) ? Supporters.Append(from) : Supporters.Except([from]);
+        return AcceptUnless(!IsQuorum([self, .. supporters, .. Followers(MayVote)]));
     }
 
-    private void HearVote(int from, Notification ballot)
+    private void ReceiveVote(int from, Notification ballot)
     {
         Ballots = Ballots.SetItem(from, ballot);
-        if (!IsElecting && SeeksLeader(ballot)) Announce([from]);
-        else if (Standing == Standing.Looking && ClaimsLostWrites(ballot)) BeginRound(ballot.Round + 1);
+        if (!IsElecting && SeeksLeader(ballot)) SendVote([from]);
+        else if (Standing == Standing.Looking && OverstatesHistory(ballot)) BeginRound(ballot.Round + 1);
         else if (IsElecting && !IsEligible(Candidate)) BeginRound(Round + 1);
         else if (Standing == Standing.Looking && ballot.Standing == Standing.Looking) CompareVotes(from, ballot);
     }
 
-    /// <summary>Compares a received vote with this server's vote, and keeps the better one (ZAB-ELECT-4). If the two
-    /// votes are from different election rounds, the older vote is discarded.</summary>
+    /// <summary>Updates this server's vote after it receives another server's vote (ZAB-ELECT-4). A later election
+    /// round wins. Within a round, the better vote wins if its candidate is eligible.</summary>
     private void CompareVotes(int from, Notification ballot)
     {
-        (int Round, Vote Vote) heard = (ballot.Round, ballot.Vote);
-        (int Round, Vote Vote)[] choices = [(Round, Vote), (ballot.Round, OwnVote), heard];
+        (int Round, Vote Vote) received = (ballot.Round, ballot.Vote);
+        (int Round, Vote Vote)[] choices = [(Round, Vote), (ballot.Round, OwnVote), received];
         var best = choices.Where(choice => IsEligible(choice.Vote.Candidate.Value)).MaxBy(Key);
         if (best != (Round, Vote))
         {
-            Cast(best.Round, best.Vote);
-            Announce(Links);
+            CastVote(best.Round, best.Vote);
+            SendVote(Links);
         }
-        else if (Key(heard).CompareTo(Key(best)) < 0) Announce([from]);
+        else if (Key(received).CompareTo(Key(best)) < 0) SendVote([from]);
 
         static (int, (int, long, int)) Key((int Round, Vote Vote) choice) => (choice.Round, Rank(choice.Vote));
     }
 
     private void DoElectionDuties()
     {
-        if (Unfinished.Contains(new GainVote())) return;    // ZAB-VOTE-1
+        if (PendingWrites.Contains(new GainVote())) return;    // ZAB-VOTE-1
         if (Ballots.Values.FirstOrDefault(ComesFromLeaderWithQuorum) is { } leader)
         {
-            Cast(leader.Round, leader.Vote);
+            CastVote(leader.Round, leader.Vote);
             BeginTerm(Candidate);
         }
         else if (SendersOf(ComesFromWinnerOfRound).Contains(Candidate)) BeginTerm(Candidate);
-        else if (HasEnoughVotes && Links.Where(IsEligible).SequenceEqual(Electors)) BeginTerm(self);
+        else if (HasEnoughVotes && Links.Where(IsEligible).SequenceEqual(Supporters)) BeginTerm(self);
         else if (HasEnoughVotes && !WaitsForVotes) WaitForVotes();
         else if (!Memory.MayVote && IsEnsembleNew) Store(new GainVote());
     }
@@ -132,20 +132,20 @@ internal sealed partial class ServerModel
 
     private void BeginRound(int round)
     {
-        Cast(round, OwnVote);
+        CastVote(round, OwnVote);
         RepeatVote();
     }
 
-    private void Cast(int round, Vote vote) => (Round, Vote, WaitsForVotes) = (round, vote, false);
+    private void CastVote(int round, Vote vote) => (Round, Vote, WaitsForVotes) = (round, vote, false);
 
     private void RepeatVote()
     {
-        Announce(Links);
+        SendVote(Links);
         Require(new SetAlarm(Alarm.ElectionResend));
     }
 
     /// <summary>Sends this server's vote and role to the given servers.</summary>
-    private void Announce(ImmutableArray<int> peers)
+    private void SendVote(ImmutableArray<int> peers)
     {
         var ballot = new Notification(Vote, Round, Standing) { HasAcceptedEpoch = Memory.AcceptedEpoch != 0 };
         foreach (var peer in peers) Send(peer, ballot);

@@ -6,22 +6,23 @@ namespace Reference.Specifications.Ensembles;
 internal sealed partial class ServerModel
 {
     /// <summary>The messages that this follower has exchanged with its leader.</summary>
-    private Transcript WithLeader => DialogWith(Candidate);
+    private Transcript LeaderDialog => DialogWith(Candidate);
 
-    private bool HasBegunToCopy => WithLeader.Has<Diff>() || WithLeader.Has<Trunc>() || WithLeader.Has<Snap>();
+    private bool HasBegunSync => LeaderDialog.Has<Diff>() || LeaderDialog.Has<Trunc>() || LeaderDialog.Has<Snap>();
 
     /// <summary>The zxid at which the leader's history ends, according to the leader's NEWLEADER message.</summary>
-    private Zxid EndOfCopy => WithLeader.Latest<NewLeader>()!.LastZxid;
+    private Zxid SyncEnd => LeaderDialog.Latest<NewLeader>()!.LastZxid;
 
-    /// <summary>Returns false if a message from the leader comes too early, too late or for a second time.</summary>
+    /// <summary>Returns whether the follower expects this message from its leader now. A message is unexpected if it is
+    /// stale, or arrives at the wrong stage of the protocol.</summary>
     private bool FollowerExpects(Message message) => message switch
     {
-        NewEpoch => !WithLeader.Has<NewEpoch>(),
-        Diff or Trunc or Snap => WithLeader.Has<AckEpoch>() && !HasBegunToCopy,
-        Propose => HasBegunToCopy,
-        NewLeader => HasBegunToCopy && !WithLeader.Has<NewLeader>(),
-        UpToDate => WithLeader.IsBetween<AckNewLeader, UpToDate>(),
-        Commit m => WithLeader.Has<UpToDate>() && m.Zxid.Value > Applied,
+        NewEpoch => !LeaderDialog.Has<NewEpoch>(),
+        Diff or Trunc or Snap => LeaderDialog.Has<AckEpoch>() && !HasBegunSync,
+        Propose => HasBegunSync,
+        NewLeader => HasBegunSync && !LeaderDialog.Has<NewLeader>(),
+        UpToDate => LeaderDialog.IsBetween<AckNewLeader, UpToDate>(),
+        Commit m => LeaderDialog.Has<UpToDate>() && m.Zxid.Value > Applied,
         _ => message is Ping,
     };
 
@@ -30,7 +31,7 @@ internal sealed partial class ServerModel
     {
         NewEpoch m => m.Epoch < Memory.AcceptedEpoch,                           // ZAB-DISC-5
         Diff m => m.From.Value != Log.Last,                                     // ZAB-SYNC-4
-        Trunc m => !Log.After(Applied).Points.Contains(m.To.Value),             // ZAB-SYNC-5
+        Trunc m => !Log.After(Applied).AllZxids.Contains(m.To.Value),             // ZAB-SYNC-5
         Snap m => m.Zxid.Value < Applied,                                       // ZAB-SYNC-6
         NewLeader m => m != new NewLeader(Term.Epoch, new(Log.Last)),           // ZAB-SYNC-8
         Propose m => !Zxids.AreConsecutive(Log.Last, m.Zxid.Value),             // ZAB-BCAST-3
@@ -38,7 +39,7 @@ internal sealed partial class ServerModel
         _ => false,
     };
 
-    private void HearLeader(Message message)
+    private void ReceiveFromLeader(Message message)
     {
         switch (message)
         {
@@ -52,7 +53,7 @@ internal sealed partial class ServerModel
             case Ping: Send(Candidate, new Pong()); break;
         }
         if (message is UpToDate) ServeClients();
-        if (message is Commit && !Memory.MayVote && Applied > EndOfCopy.Value) Store(new GainVote());    // ZAB-VOTE-4
+        if (message is Commit && !Memory.MayVote && Applied > SyncEnd.Value) Store(new GainVote());    // ZAB-VOTE-4
         if (Term.ServesClients) Require(new SetAlarm(Alarm.LeaderSilent));
     }
 
@@ -78,8 +79,8 @@ internal sealed partial class ServerModel
     private void Acknowledge(ImmutableArray<Write> finished)
     {
         if (!Term.FinishedWrites.Has<EnterEpoch>()) return;
-        if (!WithLeader.Has<AckNewLeader>()) Send(Candidate, new AckNewLeader(Term.Epoch, EndOfCopy));
-        if (!Disk.MayVote || Term.LastAppended <= EndOfCopy.Value) return;
+        if (!LeaderDialog.Has<AckNewLeader>()) Send(Candidate, new AckNewLeader(Term.Epoch, SyncEnd));
+        if (!Disk.MayVote || Term.LastAppended <= SyncEnd.Value) return;
         if (finished.Contains(new GainVote())) Send(Candidate, new Ack(new(Math.Max(Term.LastAppended, Log.Start))));
         if (finished.Any(write => write is Append)) Send(Candidate, new Ack(new(Term.LastAppended)));
     }

@@ -40,7 +40,7 @@ internal sealed partial class ServerModel
         _ => false,
     };
 
-    private void HearFollower(int from, Message message)
+    private void ReceiveFromFollower(int from, Message message)
     {
         Term = message switch
         {

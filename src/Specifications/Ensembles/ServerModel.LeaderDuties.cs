@@ -77,7 +77,7 @@ internal sealed partial class ServerModel
 
     private void CommitWhatAQuorumHas()
     {
-        var committed = Log.Points.TakeWhile(zxid => zxid <= Applied || IsQuorum(HoldersOf(zxid))).Last();
+        var committed = Log.AllZxids.TakeWhile(zxid => zxid <= Applied || IsQuorum(HoldersOf(zxid))).Last();
         if (committed == Applied) return;
         foreach (var follower in Followers(dialog => dialog.Has<UpToDate>()))
             Send(follower, new Commit(new(committed)));

@@ -35,9 +35,9 @@ internal sealed partial class ServerModel
     private void Accept(int from, Message message)
     {
         Record(from, message);
-        if (Leads) HearFollower(from, message);
-        if (from == Term.Leader) HearLeader(message);
-        if (message is Notification ballot) HearVote(from, ballot);
+        if (Leads) ReceiveFromFollower(from, message);
+        if (from == Term.Leader) ReceiveFromLeader(message);
+        if (message is Notification ballot) ReceiveVote(from, ballot);
     }
 
     private void EndTermBecauseOf(int from, Message message)
@@ -63,15 +63,15 @@ internal sealed partial class ServerModel
 
     /// <summary>Opens a connection to the given server. An existing connection to that server is treated as broken, and
     /// is replaced.</summary>
-    private void Open(int peer)
+    private void OpenLink(int peer)
     {
         Take(new Disconnected(new(peer)));
         Links = Links.Add(peer).Sort();
-        Announce([peer]);
+        SendVote([peer]);
     }
 
     /// <summary>Handles a broken link (ZAB-BEAT-1, ZAB-ELECT-7).</summary>
-    private void Lose(int peer)
+    private void LoseLink(int peer)
     {
         Forget(peer);
         if (peer == Term.Leader) EndTerm();

@@ -7,8 +7,8 @@ namespace Reference.Specifications.Ensembles;
 /// <see cref="After"/> returns a changed copy, so callers can treat a model as immutable.</remarks>
 internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskModel disk)
 {
-    /// <summary>Stands for any text in an expected log message. The specification doesn't prescribe the wording of log
-    /// messages.</summary>
+    /// <summary>Replaces the reason in a <c>Disconnect</c> or <c>Depose</c> effect, because the specification doesn't
+    /// prescribe the wording of reasons.</summary>
     public const string AnyReason = "(any reason)";
 
     public int Self => self;
@@ -39,7 +39,7 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
 
     public IEnumerable<int> Others => setup.Members.Where(id => id != self);
 
-    private bool HasAgreedOnEpoch => Leads ? Term.StartedWrites.Has<EnterEpoch>() : WithLeader.Has<AckEpoch>();
+    private bool HasAgreedOnEpoch => Leads ? Term.StartedWrites.Has<EnterEpoch>() : LeaderDialog.Has<AckEpoch>();
 
     public ServerModel After(Input input)
     {
@@ -54,23 +54,23 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
         switch (input)
         {
             case Started: BeginRound(1); break;
-            case Connected link when Others.Contains(link.Peer.Value): Open(link.Peer.Value); break;
-            case Disconnected link when Links.Contains(link.Peer.Value): Lose(link.Peer.Value); break;
+            case Connected link when Others.Contains(link.Peer.Value): OpenLink(link.Peer.Value); break;
+            case Disconnected link when Links.Contains(link.Peer.Value): LoseLink(link.Peer.Value); break;
             case Received received: Receive(received.From.Value, received.Message); break;
             case Persisted writes: FinishWrites(writes.Count); break;
-            case AlarmRang rang: Ring(rang.Alarm); break;
+            case AlarmFired fired: OnAlarm(fired.Alarm); break;
             case Proposed proposed when IsEstablished: Broadcast(proposed.Txn); break;
             case SnapshotWanted when Applied > Log.Start: Require(new TakeSnapshot(new(Applied))); break;
             case SnapshotTaken taken when taken.Zxid.Value <= Applied: FinishSnapshot(taken.Zxid.Value); break;
         }
         if (IsElecting) DoElectionDuties();
-        if (Follows && WithLeader.IsBetween<NewEpoch, AckEpoch>()) AnswerNewEpoch();
+        if (Follows && LeaderDialog.IsBetween<NewEpoch, AckEpoch>()) AnswerNewEpoch();
         if (Leads) DoLeaderDuties();
         if (!IsElecting) ForgetVotes();
     }
 
     /// <summary>Handles an alarm. An alarm that doesn't belong to the server's present phase has no effect.</summary>
-    private void Ring(Alarm alarm)
+    private void OnAlarm(Alarm alarm)
     {
         switch (alarm, Phase)
         {
@@ -88,9 +88,9 @@ internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskMod
     {
         Term = new() { Leader = leader };
         WaitsForVotes = false;
-        _olderWrites = Unfinished.Length;
+        _olderWrites = PendingWrites.Length;
         if (Follows) Send(leader, new CEpoch(Memory.AcceptedEpoch) { HasVote = Disk.MayVote });
-        Announce(Links.Remove(leader));
+        SendVote(Links.Remove(leader));
         Require(new SetAlarm(Alarm.Discovery));
     }
 

@@ -5,7 +5,7 @@ namespace Reference.Specifications.Ensembles;
 
 /// <summary>Tests one ZAB server's state machine by sending it generated messages. Each step of the state machine is
 /// compared with its specification, <see cref="ServerModel"/>.</summary>
-internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld<ServerWorld>
+internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorld<ServerWorld>
 {
     private CheckedServer _server = null!;
 
@@ -27,12 +27,12 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
 
     protected override void Start()
     {
-        var setup = EnsembleSetup.Draw(Dice);
-        Say(setup.ToString);
+        var setup = EnsembleSetup.Random(Dice);
+        Note(setup.ToString);
         Boot(Dice.AnyIn(setup.Members), setup, Dice.Disk());
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         foreach (var peer in Model.Others)
         {
@@ -41,7 +41,7 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
             if (Model.Term.Epoch == 0) Add(Kind.Vote, peer);
         }
         if (!Model.Links.IsEmpty) AddAll(Kind.AnyMessage, Kind.FatalMessage, Kind.Disconnect);
-        if (!Model.Unfinished.IsEmpty) Add(Kind.Disk);
+        if (!Model.PendingWrites.IsEmpty) Add(Kind.Disk);
         if (Model.IsEstablished) Add(Kind.Propose);
         if (Model.Term.ServesClients || _server.Snapshot is not null) Add(Kind.Snapshot);
         if (Model.IsElecting || Model.IsEstablished) Add(Kind.Alarm);
@@ -62,13 +62,13 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
         if ((Kind)move.Kind is Kind.ValidMessage or Kind.Disk) TryFatalMessage();
     }
 
-    /// <summary>Sends a message that should end the server's role as leader or follower, and checks the reaction. The
-    /// message goes to a copy of the server, so the simulation can continue undisturbed.</summary>
+    /// <summary>Tests a copy of the server with a message that should make it stop leading or following. If the copy
+    /// reacts wrongly, the original gets the message too, so that the run reports the failure.</summary>
     private void TryFatalMessage()
     {
         if (Broken is not null || Model.Links.IsEmpty || Model.Phase is Phase.Election or Phase.Broadcast) return;
         var message = FatalMessage();
-        if (_server.After(message).Judge() is not null) Give(message);
+        if (_server.After(message).Check() is not null) Give(message);
     }
 
     private Input InputOf(Kind kind, int peer) => kind switch
@@ -97,7 +97,7 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
 
     private Received FatalMessage() => From(LeaderOr(AnyLink()), messages => messages.Causing(Reaction.EndTerm));
 
-    private AlarmRang AnyAlarm() => new(Dice.AnyIn(_server.Alarms).Alarm);
+    private AlarmFired AnyAlarm() => new(Dice.AnyIn(_server.Alarms).Alarm);
 
     /// <summary>Returns the leader's id if the simulated server is a follower, and otherwise the given id.</summary>
     private int LeaderOr(int peer) => Model.Follows ? Model.Term.Leader!.Value : peer;
@@ -116,8 +116,8 @@ internal sealed class ServerWorld(Rules rules) : DrawnWorld<ServerWorld>, IWorld
     {
         _server = _server.After(input);
         var taken = _server.LastStep;
-        Say(() => StepWords.Of(taken), taken.Node.Value);
-        Report(_server.Judge());
+        Note(() => StepDescription.Of(taken), taken.Node.Value);
+        Report(_server.Check());
         foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(taken));
     }
 }

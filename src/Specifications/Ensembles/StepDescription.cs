@@ -3,11 +3,11 @@ using Reference.Zab;
 namespace Reference.Specifications.Ensembles;
 
 /// <summary>Describes one step of a ZAB server for the printout of a failed run.</summary>
-internal static class StepWords
+internal static class StepDescription
 {
-    public static string Of(Taken step) => InputOf(step) + ResultOf(step);
+    public static string Of(TakenStep step) => InputOf(step) + ResultOf(step);
 
-    private static string InputOf(Taken step) => step.Input switch
+    private static string InputOf(TakenStep step) => step.Input switch
     {
         Received received => $"{received.From}→{step.Node} {received.Message}",
         Started => $"starts with this disk: {step.Before.Durable}",
@@ -15,13 +15,13 @@ internal static class StepWords
         Disconnected link => $"loses its link to server {link.Peer}",
         Persisted writes =>
             $"finishes writing {string.Join(", ", step.Before.Outstanding.Writes.Take(writes.Count))}",
-        AlarmRang rang => $"hears the alarm {rang.Alarm}",
+        AlarmFired fired => $"hears the alarm {fired.Alarm}",
         Proposed => "is asked to replicate a transaction",
         SnapshotTaken taken => $"finishes a snapshot up to zxid {taken.Zxid}",
         _ => "is asked to take a snapshot",
     };
 
-    private static string ResultOf(Taken step)
+    private static string ResultOf(TakenStep step)
     {
         if (step.Step.Ignored is { } why) return $" (ignored: {why})";
         var role = RoleOf(step.Step.State);

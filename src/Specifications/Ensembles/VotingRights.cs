@@ -10,10 +10,10 @@ internal static class VotingRights
         Promises = new("ZAB-VOTE-1", "a follower promises to join an epoch only if its CEPOCH said that it may vote"),
         Votes = new("ZAB-ELECT-9", "a follower sends its leader no notification, which would count as a vote");
 
-    public static Broken? Judge(ServerModel sender, ImmutableArray<Effect> effects) =>
-        effects.OfType<Send>().Select(send => Judge(sender, send)).FirstOrDefault(broken => broken is not null);
+    public static Broken? Check(ServerModel sender, ImmutableArray<Effect> effects) =>
+        effects.OfType<Send>().Select(send => Check(sender, send)).FirstOrDefault(broken => broken is not null);
 
-    private static Broken? Judge(ServerModel sender, Send send)
+    private static Broken? Check(ServerModel sender, Send send)
     {
         return send.Message switch
         {

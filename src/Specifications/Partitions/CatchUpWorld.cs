@@ -6,7 +6,7 @@ namespace Reference.Specifications.Partitions;
 
 /// <summary>Checks that the follower code always ends up with a copy of the leader's log. This must hold even if
 /// leaders delete old records, or if outdated replicas become leaders.</summary>
-internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, IWorld<CatchUpWorld>
+internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>, IWorld<CatchUpWorld>
 {
     /// <summary>To catch up, a follower may send one request for each leader epoch in its log, plus this many extra
     /// requests.</summary>
@@ -40,11 +40,11 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
 
     protected override void Start()
     {
-        Say(() => Reports.Notation);
+        Note(() => Reports.Notation);
         Boot(ReplicaDisk.EmptyAt(0));
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var kind = 1; kind < Kinds.Count; kind++) moves.Add(new(kind, 0));
     }
@@ -74,17 +74,17 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
     private void Change(LeaderModel leader)
     {
         (_earlier, _leader) = (_earlier.Add(_leader), leader);
-        Say(() => $"the leader's log starts at {leader.Log.Start}; batches: {string.Join(' ', leader.Batches)}");
+        Note(() => $"the leader's log starts at {leader.Log.Start}; batches: {string.Join(' ', leader.Batches)}");
     }
 
     private void Boot(ReplicaDisk disk)
     {
-        Say(() => $"the follower starts with {Reports.Describe(disk)}");
+        Note(() => $"the follower starts with {Reports.Describe(disk)}");
         _follower = new(replica.Recover(disk.Read(), new(MinInSync: 1), cleanly: true), disk);
         AnnounceLeader();
     }
 
-    private void AnnounceLeader() => Give(new StateTold(
+    private void AnnounceLeader() => Give(new LeaderAndIsrReceived(
         new(LeaderId, _leader.Epoch, [LeaderId], [], ControllerEpoch: 1, Version: 0), [ReplicaModel.Me, LeaderId], 0));
 
     private void CatchUp()
@@ -120,7 +120,7 @@ internal sealed class CatchUpWorld(Replica replica) : DrawnWorld<CatchUpWorld>, 
     private void Give(ReplicaInput input)
     {
         var step = replica.Take(_follower.State, input);
-        Say(() => $"{input}; effects: {Reports.Describe(step.Effects)}");
+        Note(() => $"{input}; effects: {Reports.Describe(step.Effects)}");
         _follower = _follower with { State = step.State };
         foreach (var effect in step.Effects) _follower = _follower.Run(effect, input);
 

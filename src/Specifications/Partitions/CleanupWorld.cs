@@ -6,7 +6,7 @@ namespace Reference.Specifications.Partitions;
 
 /// <summary>Checks retention, compaction and the low and high watermarks on small random logs with random settings.
 /// Each step of the simulation generates a new log.</summary>
-internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWorld>
+internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWorld>
 {
     /// <summary>The upper bound for most randomly generated sizes, times and settings. A small bound makes boundary
     /// cases common, such as a size that exactly equals its limit.</summary>
@@ -30,9 +30,9 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
 
     public static IReadOnlyList<string> Goals { get; } = [Deleted, Compacted, TombstoneRemoved];
 
-    protected override void Start() => Say(() => "each event makes up a new log");
+    protected override void Start() => Note(() => "each event makes up a new log");
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var kind = 1; kind < Kinds.Count; kind++) moves.Add(new(kind, 0));
     }
@@ -40,7 +40,7 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
     protected override void Take(Move move)
     {
         var (nowMs, committed) = (Dice.Below(Small), Dice.Below(2 * Small));
-        Say(() => $"the time is {nowMs} ms, and the high watermark is {committed}");
+        Note(() => $"the time is {nowMs} ms, and the high watermark is {committed}");
         switch ((Event)move.Kind)
         {
             case Event.Retain: Retain(AnySegments(), committed, nowMs); break;
@@ -59,14 +59,14 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
             segments.Add(new(end, Bytes: 1 + Dice.Below(3), MaxTimestampMs: Dice.Below(Small)));
         }
         if (segments.Count == 0 || Dice.OneIn(3)) segments.Add(new(end + Dice.Below(2), Bytes: 0, Absent.Number));
-        Say(() => string.Join(", ", segments));
+        Note(() => string.Join(", ", segments));
         return [.. segments];
     }
 
     private void Retain(ImmutableArray<SegmentShape> segments, long committed, long nowMs)
     {
         var (settings, start) = (new RetentionSettings(AnyLimit(), AnyLimit()), Dice.Below(3));
-        Say(() => $"the log starts at {start}; {settings}");
+        Note(() => $"the log starts at {start}; {settings}");
         var expired = new CleanupModel(segments, committed, nowMs).Expired(settings);
         var specified = expired.Select(segment => segment.EndOffset).Append(start).Max();
         Report(RetentionIsSpecified.Same(specified, Retention.StartAfter(segments, start, settings, nowMs, committed)));
@@ -79,7 +79,7 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
     {
         var settings = new CompactionSettings(Dice.AnyOf(0, 0.25, 0.5, 0.75, 1), Dice.Below(3), Dice.Below(Small));
         var dirtyFrom = Dice.Below(Small);
-        Say(() => $"the log is compacted below {dirtyFrom}; {settings}");
+        Note(() => $"the log is compacted below {dirtyFrom}; {settings}");
         var specified = new CleanupModel(segments, committed, nowMs).Compactable(settings, dirtyFrom);
         Report(CompactionIsDue.Same(specified, Compaction.Cleanable(segments, dirtyFrom, settings, nowMs, committed)));
         Reach(Compacted, specified > 0);
@@ -90,7 +90,7 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
         var keys = Some(() => Dice.AnyOf("a", "b", null));
         var passes = Some(() => new Compacted(UpTo: Dice.Below(Small), AtMs: Dice.Below(Small)));
         var keptMs = Dice.Below(Small);
-        Say(() => $"keys [{string.Join(',', keys)}]; tombstones stay {keptMs} ms; {string.Join(", ", passes)}");
+        Note(() => $"keys [{string.Join(',', keys)}]; tombstones stay {keptMs} ms; {string.Join(", ", passes)}");
         var tombstonesBelow = Compaction.TombstonesBelow(passes, keptMs, nowMs);
         Report(TombstonesExpire.Same(Enumerable.Range(0, Small).Count(WasCompactedLongAgo), tombstonesBelow));
         foreach (var (offset, key) in keys.Index())
@@ -115,7 +115,7 @@ internal sealed class CleanupWorld : DrawnWorld<CleanupWorld>, IWorld<CleanupWor
         BrokerId[] followers = [new(0), new(2), new(3)];
         var (leader, inSync, own) = (ReplicaModel.Me, Dice.SomeOf(followers), Dice.Below(Small));
         var reported = Dice.SomeOf(followers).ToDictionary(broker => broker, _ => (long)Dice.Below(Small));
-        Say(() => $"the leader has the offset {own}; followers in sync: {string.Join(',', inSync)}; "
+        Note(() => $"the leader has the offset {own}; followers in sync: {string.Join(',', inSync)}; "
             + $"reported offsets: {string.Join(' ', reported)}");
         var specified = inSync.All(reported.ContainsKey) ? inSync.Select(b => reported[b]).Append(own).Min()
             : Absent.Number;

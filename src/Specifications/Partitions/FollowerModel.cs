@@ -5,10 +5,10 @@ namespace Reference.Specifications.Partitions;
 
 /// <summary>All fetches that a leader has accepted from one follower in the current leader epoch.</summary>
 /// <param name="Broker">The follower's broker.</param>
-/// <param name="TrustedAtMs">The time at which the leader first heard of the follower, or null if the follower wasn't
+/// <param name="InIsrAtMs">The time at which the leader first heard of the follower, or null if the follower wasn't
 /// in the ISR at that time.</param>
 /// <param name="Fetches">Each fetch, with the end of the leader's log at the time of the fetch.</param>
-internal sealed record FollowerModel(BrokerId Broker, long? TrustedAtMs,
+internal sealed record FollowerModel(BrokerId Broker, long? InIsrAtMs,
     ImmutableArray<(FetchReceived Request, long LeaderEnd)> Fetches)
 {
     /// <summary>The end of the follower's log, or −1 before the follower's first fetch.</summary>
@@ -18,11 +18,11 @@ internal sealed record FollowerModel(BrokerId Broker, long? TrustedAtMs,
     public BrokerEpoch Registration => Fetches.IsEmpty ? new(0) : Fetches[^1].Request.BrokerEpoch;
 
     /// <summary>Returns whether the follower has been caught up at the given time or later (REPL-ISR-4).</summary>
-    public bool WasCaughtUpSince(long timeMs) => TrustedAtMs >= timeMs
+    public bool WasCaughtUpSince(long timeMs) => InIsrAtMs >= timeMs
         || Enumerable.Range(0, Fetches.Length).Any(at => Fetches[at].Request.NowMs >= timeMs && WasCaughtUpAt(at));
 
-    /// <summary>Returns whether the follower counts as caught up at fetch number <c>at</c>. That fetch or the next one
-    /// must start at or after the log end offset that the leader had at fetch number <c>at</c>.</summary>
+    /// <summary>Returns whether the follower counts as caught up at the time of the given fetch. By its next fetch at
+    /// the latest, the follower must have all records that the leader had at that time.</summary>
     private bool WasCaughtUpAt(int at) =>
         Fetches.Skip(at).Take(2).Any(fetch => fetch.Request.Offset >= Fetches[at].LeaderEnd);
 }

@@ -28,7 +28,7 @@ internal sealed record LogModel(long Start, ImmutableArray<LeaderEpoch> Records,
     public LogModel Append(Batch batch) =>
         new(Start, Records.AddRange(Enumerable.Repeat(batch.Epoch, (int)(batch.LastOffset + 1 - End))));
 
-    public LogModel KeepBelow(long offset) => new(Start, Records[..(int)(offset - Start)]);
+    public LogModel TruncateTo(long offset) => new(Start, Records[..(int)(offset - Start)]);
 
     public LogModel DeleteBelow(long offset) =>
         new LogModel(offset, Records[(int)(offset - Start)..]).Enter(LastEpoch);

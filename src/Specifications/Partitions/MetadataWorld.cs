@@ -6,7 +6,7 @@ namespace Reference.Specifications.Partitions;
 
 /// <summary>Tests that ids, broker sets and leader epoch lists behave like plain numbers and collections. Checking the
 /// replica code against its specification could miss bugs in these types, because both sides use them.</summary>
-internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<MetadataWorld>
+internal sealed class MetadataWorld : RandomWorld<MetadataWorld>, IWorld<MetadataWorld>
 {
     private const int Brokers = 5;
 
@@ -30,7 +30,7 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
     protected override void Start() => Report(IdsAreNumbers.SameItems([Absent.Number, Absent.Number, Absent.Number, 0],
         [BrokerId.None.Value, BrokerEpoch.Unknown.Value, LeaderEpoch.None.Value, LeaderEpoch.First.Value]));
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var kind = 1; kind < Kinds.Count; kind++) moves.Add(new(kind, 0));
     }
@@ -56,7 +56,7 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
             ($"remove {one}", _numbers.Remove(one), _set.Remove(new(one))),
             ("add the other set", _numbers.Union(many), _set.Union(other)),
             ("remove the other set", _numbers.Except(many), _set.Except(other)));
-        Say(() => $"{operation}; the other set is {other}");
+        Note(() => $"{operation}; the other set is {other}");
 
         Report(SetsAreSets.SameItems(_numbers, _set.Select(broker => broker.Value)));
         Report(SetsAreSets.SameItems(_numbers, Enumerable.Range(0, _set.Count).Select(at => _set[at].Value)));
@@ -71,7 +71,7 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
     private void CompareIds(int a, int b)
     {
         var (topicA, topicB) = (Dice.AnyOf("a", "b", "B"), Dice.AnyOf("a", "b", "B"));
-        Say(() => $"compare {a} with {b}, and partition {a} of topic {topicA} with partition {b} of topic {topicB}");
+        Note(() => $"compare {a} with {b}, and partition {a} of topic {topicA} with partition {b} of topic {topicB}");
         var order = (a < b, a <= b, a > b, a >= b, Sign: Math.Sign(a - b));
         LeaderEpoch e = new(a), f = new(b);
         BrokerEpoch g = new(a), h = new(b);
@@ -92,7 +92,7 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
 
     private void ReadEpochs(ImmutableArray<EpochStart> file)
     {
-        Say(() => $"read the epoch file [{string.Join(' ', file)}]");
+        Note(() => $"read the epoch file [{string.Join(' ', file)}]");
         var increases = file.Zip(file.Skip(1))
             .All(pair => pair.First.Epoch < pair.Second.Epoch && pair.First.StartOffset < pair.Second.StartOffset);
         var history = TryRead(file);
@@ -107,13 +107,13 @@ internal sealed class MetadataWorld : DrawnWorld<MetadataWorld>, IWorld<Metadata
     private void CompareHistory(LeaderEpochs history, LogModel log)
     {
         var (epoch, offset) = (new LeaderEpoch(Dice.Below(Brokers)), Dice.Below((int)log.End + 1));
-        Say(() => $"look up epoch {epoch}, and cut the log at offset {offset}");
+        Note(() => $"look up epoch {epoch}, and cut the log at offset {offset}");
         var floor = log.Records.LastOrDefault(record => record <= epoch, LeaderEpoch.None);
         var inLog = Math.Max(offset, log.Start);
         Report(HistoriesDescribeLogs.Same(new(floor, log.EndOf(epoch)), history.Floor(epoch, log.End)));
         Report(HistoriesDescribeLogs.SameItems(log.DeleteBelow(inLog).History(), history.StartAt(offset).Entries));
 
-        var (shorter, truncated) = (log.KeepBelow(inLog), history.TruncateTo(offset));
+        var (shorter, truncated) = (log.TruncateTo(inLog), history.TruncateTo(offset));
         Report(HistoriesDescribeLogs.SameItems(shorter.History(), truncated.Entries));
         var isUnchanged = shorter.LastEpoch == log.LastEpoch;
         Report(HistoriesDescribeLogs.Same("is unchanged", isUnchanged, history.Equals((object)truncated)));

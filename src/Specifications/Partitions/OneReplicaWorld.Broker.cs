@@ -15,13 +15,13 @@ internal sealed partial class OneReplicaWorld
         CheckStep(before, input, step);
         CheckState();
         if (Broken is null && step.Effects is [ReadProducers read])
-            Give(new ProducersRead(replica.ProducersIn(_host.Disk.Numbered), read.Waiting));
+            Give(new ProducersRead(replica.ProducersIn(_host.Disk.Idempotent), read.Waiting));
     }
 
     /// <summary>Passes an input to the replica, and carries out at most the given number of effects.</summary>
     private Step<ReplicaState, ReplicaEffect> Run(ReplicaInput input, int maxEffects)
     {
-        Say(() => $"at {_nowMs} ms, the replica gets {input}");
+        Note(() => $"at {_nowMs} ms, the replica gets {input}");
         var step = replica.Take(_host.State, input);
         _host = _host with { State = step.State };
         foreach (var effect in step.Effects.Take(maxEffects)) CarryOut(effect, input);
@@ -30,7 +30,7 @@ internal sealed partial class OneReplicaWorld
 
     private void CarryOut(ReplicaEffect effect, ReplicaInput input)
     {
-        Say(() => $"effect: {Reports.Describe([effect])}");
+        Note(() => $"effect: {Reports.Describe([effect])}");
         Report(EffectsFitTheFiles.Check(_host.Disk.Allows(effect),
             () => $"'{effect}' is impossible with {Reports.Describe(_host.Disk)}"));
         if (GoalOf(effect) is { } goal) Reach(goal);
@@ -40,7 +40,7 @@ internal sealed partial class OneReplicaWorld
     private void Fire(ReplicaAlarm timer)
     {
         _host = _host with { Timers = _host.Timers.Remove(timer) };
-        Give(new AlarmRang(timer, _nowMs));
+        Give(new AlarmFired(timer, _nowMs));
     }
 
     /// <summary>Finishes the current flush of the simulated log. If no flush is in progress, starts one, even if the
@@ -50,7 +50,7 @@ internal sealed partial class OneReplicaWorld
     {
         if (_host.FlushingTo is not { } offset)
         {
-            Say(() => "a flush begins");
+            Note(() => "a flush begins");
             _host = _host with { WantsFlush = false, FlushingTo = _host.Disk.End };
             return;
         }
@@ -63,7 +63,7 @@ internal sealed partial class OneReplicaWorld
     private void FailDuring(ReplicaInput input)
     {
         Run(input, maxEffects: Dice.Below(3));
-        Say(() => "a write fails, so the broker crashes");
+        Note(() => "a write fails, so the broker crashes");
         Boot(_host.Disk, wasShutDown: false, _model.IsIncomplete);
     }
 
@@ -71,7 +71,7 @@ internal sealed partial class OneReplicaWorld
     {
         var (disk, losesPower) = (_host.Disk, Dice.OneIn(3));
         var safe = Math.Max(disk.Start, disk.Flushed);
-        Say(() => losesPower ? "the power fails" : "the broker shuts down");
+        Note(() => losesPower ? "the power fails" : "the broker shuts down");
         Boot(losesPower ? disk.LoseFrom(safe + Dice.Below((int)(disk.End - safe) + 1)) : disk,
             wasShutDown: !losesPower, isIncomplete: _model.IsIncomplete || Dice.OneIn(6));
     }
@@ -79,8 +79,8 @@ internal sealed partial class OneReplicaWorld
     private void Boot(ReplicaDisk disk, bool wasShutDown, bool isIncomplete)
     {
         var settings = ReplicaInputs.Settings(Dice);
-        Say(() => $"broker {ReplicaModel.Me} starts with {Reports.Describe(disk)}; {settings}");
-        if (isIncomplete) Say(() => "the broker finds that its disk has lost records");
+        Note(() => $"broker {ReplicaModel.Me} starts with {Reports.Describe(disk)}; {settings}");
+        if (isIncomplete) Note(() => "the broker finds that its disk has lost records");
         _host = new(replica.Recover(disk.Read(), settings, wasShutDown, isIncomplete), disk);
         _model = new(disk, settings, wasShutDown, isIncomplete);
         Report(StateIsSpecified.Same("broker id", ReplicaModel.Me, replica.Me));

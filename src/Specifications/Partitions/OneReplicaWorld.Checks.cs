@@ -35,7 +35,7 @@ internal sealed partial class OneReplicaWorld
 
     private void CheckEffects(ImmutableArray<ReplicaEffect> expected, ImmutableArray<ReplicaEffect> effects)
     {
-        var actual = effects.Where(effect => !ReplicaModel.IsJudgedByResult(effect))
+        var actual = effects.Where(effect => !ReplicaModel.IsCheckedByResult(effect))
             .Select(effect => effect is RefuseOrder refusal ? refusal with { Why = "" } : effect);
         Report(EffectsAreSpecified.Check(expected.SequenceEqual(actual.OrderBy(effect => expected.IndexOf(effect))),
             () => $"specified effects: {Reports.Describe(expected)}; actual effects: {Reports.Describe(actual)}"));
@@ -55,9 +55,9 @@ internal sealed partial class OneReplicaWorld
     /// check doesn't change the simulated replica.</summary>
     private void CheckFutureLag()
     {
-        var timer = new AlarmRang(ReplicaAlarm.LagCheck, _nowMs + Dice.Below((int)ReplicaModel.MaxLagMs + 2));
+        var timer = new AlarmFired(ReplicaAlarm.LagCheck, _nowMs + Dice.Below((int)ReplicaModel.MaxLagMs + 2));
         CheckEffects(_model.After(timer, _host.Disk).Expected, replica.Take(_host.State, timer).Effects);
-        if (Broken is not null) Say(() => $"at {timer.NowMs} ms, the leader looks for lagging followers");
+        if (Broken is not null) Note(() => $"at {timer.NowMs} ms, the leader looks for lagging followers");
     }
 
     private void CheckRole(ReplicaState s)
@@ -88,8 +88,8 @@ internal sealed partial class OneReplicaWorld
         Report(EpochsAreSpecified.SameItems(history, _model.Log.EmptyEpoch is null ? stored : disk.Epochs));
     }
 
-    /// <summary>Checks that the replica isn't stuck. A replica whose log needs flushing must have requested a flush. A
-    /// follower whose log needs no flushing must have sent its next request to the leader.</summary>
+    /// <summary>Checks that the replica isn't stuck. A replica that needs a flush must have requested one. A follower
+    /// that needs no flush must have sent its next request, and only followers may send requests.</summary>
     private void CheckProgress()
     {
         var willFlush = _host.WantsFlush || _host.FlushingTo == _host.Disk.End;
@@ -107,7 +107,8 @@ internal sealed partial class OneReplicaWorld
         Compare("end of the epoch", _model.EndOfEpoch(epoch, asked), replica.EpochEndOffset(s, epoch, asked));
         Compare("limit for DeleteRecords", _model.Committed, replica.DeletableUpTo(s));
         if (Broken is not null)
-            Say(() => $"clients that know leader epoch {epoch} read offset {offset}, and ask where epoch {asked} ends");
+            Note(() =>
+                $"clients that know leader epoch {epoch} read offset {offset}, and ask where epoch {asked} ends");
 
         void Compare<T>(string what, T specified, T actual) => Report(ReadsAreSpecified.Same(what, specified, actual));
     }

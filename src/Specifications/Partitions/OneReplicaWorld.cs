@@ -5,7 +5,7 @@ namespace Reference.Specifications.Partitions;
 
 /// <summary>Feeds random inputs of every kind to the production code of one replica, and compares each step with
 /// <see cref="ReplicaModel"/>.</summary>
-internal sealed partial class OneReplicaWorld(Replica replica) : DrawnWorld<OneReplicaWorld>, IWorld<OneReplicaWorld>
+internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<OneReplicaWorld>, IWorld<OneReplicaWorld>
 {
     private ReplicaHost _host = null!;
     private ReplicaModel _model = null!;
@@ -28,11 +28,11 @@ internal sealed partial class OneReplicaWorld(Replica replica) : DrawnWorld<OneR
 
     protected override void Start()
     {
-        Say(() => Reports.Notation);
+        Note(() => Reports.Notation);
         Boot(ReplicaDisk.EmptyAt(Dice.AnyOf(0, 0, 1, 5)), wasShutDown: true, isIncomplete: false);
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var kind = 0; kind < Kinds.Count; kind++)
             if (IsPossible((Event)kind)) moves.Add(new(kind, 0));

@@ -21,7 +21,7 @@ internal sealed class ProducerModel(ImmutableArray<ProducerBatch> log, long prod
 
     /// <summary>If the batch is a duplicate of one of the producer's latest batches, returns the offset of the original
     /// batch. Otherwise, returns null.</summary>
-    public long? OffsetOfCopy(ProducerBatch batch) => Batches.TakeLast(MaxInFlight)
+    public long? OffsetOfOriginal(ProducerBatch batch) => Batches.TakeLast(MaxInFlight)
         .Where(copy => copy with { BaseOffset = batch.BaseOffset } == batch).Min(copy => (long?)copy.BaseOffset);
 
     public bool CanContinueWith(ProducerBatch batch, long logStart)

@@ -9,9 +9,9 @@ namespace Reference.Specifications.Partitions;
 /// <param name="Flushed">The records below this offset survive a power failure.</param>
 /// <param name="Checkpoint">The stored high watermark.</param>
 /// <param name="Epochs">The entries of the file <c>leader-epoch-checkpoint</c>.</param>
-/// <param name="Numbered">The batches of idempotent producers, in the order of the log.</param>
+/// <param name="Idempotent">The batches of idempotent producers, in the order of the log.</param>
 internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Checkpoint,
-    ImmutableArray<EpochStart> Epochs, ImmutableArray<ProducerBatch> Numbered)
+    ImmutableArray<EpochStart> Epochs, ImmutableArray<ProducerBatch> Idempotent)
 {
     public static ReplicaDisk EmptyAt(long offset) => new(offset, offset, offset, 0, [], []);
 
@@ -57,14 +57,14 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
     {
         End = offset,
         Flushed = Math.Min(Flushed, offset),
-        Numbered = Numbered.RemoveAll(batch => batch.BaseOffset + batch.Records > offset),
+        Idempotent = Idempotent.RemoveAll(batch => batch.BaseOffset + batch.Records > offset),
     };
 
     public ReplicaDisk DeleteBelow(long offset) => this with
     {
         Start = offset,
         Epochs = [new(EpochAt(offset), offset), .. Epochs.Where(entry => entry.StartOffset > offset)],
-        Numbered = Numbered.RemoveAll(batch => batch.BaseOffset + batch.Records <= offset),
+        Idempotent = Idempotent.RemoveAll(batch => batch.BaseOffset + batch.Records <= offset),
     };
 
     public ImmutableArray<EpochStart> EpochsBelow(long offset) =>

@@ -32,17 +32,17 @@ internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
         StopFetching => this with { Request = null },
         Flush => this with { WantsFlush = true },
         Truncate or TruncateFully or DeleteLog => this with { Disk = Disk.After(effect), FlushingTo = null },
-        Append => this with { Disk = Disk.After(effect) with { Numbered = NumberedWith(input) } },
+        Append => this with { Disk = Disk.After(effect) with { Idempotent = IdempotentAfter(input) } },
         _ => this with { Disk = Disk.After(effect) },
     };
 
     private ReplicaDisk WithoutLostEpochs() =>
         Disk with { Epochs = Disk.Epochs.RemoveAll(entry => entry.Epoch > State.Log.Epochs.Last) };
 
-    private ImmutableArray<ProducerBatch> NumberedWith(ReplicaInput input) => input switch
+    private ImmutableArray<ProducerBatch> IdempotentAfter(ReplicaInput input) => input switch
     {
-        ProducersRead read => NumberedWith(read.Waiting),
-        ProduceReceived { Numbered: { } batch } => Disk.Numbered.Add(batch with { BaseOffset = Disk.End }),
-        _ => Disk.Numbered,
+        ProducersRead read => IdempotentAfter(read.Waiting),
+        ProduceReceived { Idempotent: { } batch } => Disk.Idempotent.Add(batch with { BaseOffset = Disk.End }),
+        _ => Disk.Idempotent,
     };
 }

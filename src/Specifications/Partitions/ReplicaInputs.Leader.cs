@@ -8,7 +8,7 @@ internal sealed partial class ReplicaInputs
     public ProduceReceived Produce(long token, ReplicaDisk disk)
     {
         var acks = dice.AnyOf(Acks.All, Acks.All, Acks.Leader, Acks.Leader, Acks.None);
-        var batch = NumberedBatch(disk, producerId: Usually(0, dice.Below(4)));
+        var batch = IdempotentBatch(disk, producerId: Usually(0, dice.Below(4)));
         return new(token, batch.Records, acks, dice.OneIn(4) ? null : batch);
     }
 
@@ -33,9 +33,9 @@ internal sealed partial class ReplicaInputs
 
     /// <summary>Returns a batch from an idempotent producer. The batch is the next in sequence, a duplicate, or wrongly
     /// numbered.</summary>
-    private ProducerBatch NumberedBatch(ReplicaDisk disk, long producerId)
+    private ProducerBatch IdempotentBatch(ReplicaDisk disk, long producerId)
     {
-        var producer = new ProducerModel(disk.Numbered, producerId);
+        var producer = new ProducerModel(disk.Idempotent, producerId);
         var next = new ProducerBatch(producerId, producer.Epoch, producer.NextSequence, 1 + dice.Below(MaxRecords), 0);
         var oddSequence = dice.AnyOf(0, 1, int.MaxValue - dice.Below(MaxRecords));
         if (producer.Batches.IsEmpty) return next with { Epoch = (short)dice.Below(3), FirstSequence = oddSequence };

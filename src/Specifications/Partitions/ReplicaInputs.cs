@@ -21,12 +21,12 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
         new(dice.AnyOf(1, 1, 2, 2, 3), dice.OneIn(3) ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
 
     /// <summary>Generates a controller command that tells the replica about a new leader epoch.</summary>
-    public StateTold Election() =>
+    public LeaderAndIsrReceived Election() =>
         Command(AnyLeader(), new(model.Epoch.Value + dice.AnyOf(1, 1, 2)), AnyReplicas(), Version + 1);
 
     /// <summary>Returns a random command from the controller. In most cases, the command carries the replica's current
     /// leader epoch.</summary>
-    public StateTold Update()
+    public LeaderAndIsrReceived Update()
     {
         var leader = Usually(model.Partition?.Leader ?? Me, AnyLeader());
         var replicas = model.Replicas.IsEmpty || dice.OneIn(2) ? AnyReplicas() : model.Replicas;
@@ -34,7 +34,7 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
         return Command(leader, new(Math.Max(0, Epoch().Value)), replicas, version);
     }
 
-    public StopTold Stop() => new(AnyEpoch(), Delete: dice.OneIn(4));
+    public StopReplicaReceived Stop() => new(AnyEpoch(), Delete: dice.OneIn(4));
 
     /// <summary>Generates a random response that the metadata store might send for the given request.</summary>
     public ReplicaInput StoreResponse(ReplicaEffect? request)
@@ -62,7 +62,7 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
         return Usually(state.Version == Version ? model.Partition : state, null);
     }
 
-    private StateTold Command(BrokerId leader, LeaderEpoch epoch, BrokerSet replicas, int version)
+    private LeaderAndIsrReceived Command(BrokerId leader, LeaderEpoch epoch, BrokerSet replicas, int version)
     {
         BrokerSet isr = [.. replicas.Where(broker => broker == leader || dice.OneIn(2))];
         BrokerSet eligible = dice.OneIn(3) ? [.. dice.SomeOf(replicas.Except(isr))] : [];

@@ -8,7 +8,7 @@ internal sealed partial record ReplicaModel
 {
     private void TakeAsFollower(ReplicaInput input)
     {
-        if (input is AlarmRang { Alarm: ReplicaAlarm.Retry }) SendRequest();
+        if (input is AlarmFired { Alarm: ReplicaAlarm.Retry }) SendRequest();
         if (!AnswersLatestRequest(input)) return;
         switch (input)
         {
@@ -32,7 +32,7 @@ internal sealed partial record ReplicaModel
         var isUndefined = answer == Absent.EpochEnd;
         var end = isUndefined ? Committed : Math.Min(answer.EndOffset, Log.EndOf(answer.Epoch));
         if (end < Log.Start) ReplaceLog(end);
-        else if (end < Log.End || Log.EmptyEpoch is not null) KeepBelow(end);
+        else if (end < Log.End || Log.EmptyEpoch is not null) TruncateTo(end);
         ContinueFollowing(logsAgree: isUndefined || Log.LastEpoch == answer.Epoch);
     }
 
@@ -69,10 +69,10 @@ internal sealed partial record ReplicaModel
         ContinueFollowing(logsAgree: false);
     }
 
-    private void KeepBelow(long end)
+    private void TruncateTo(long end)
     {
         Checkpoint(Math.Min(_checkpoint, end));
-        (Log, Committed, Flushed) = (Log.KeepBelow(end), Math.Min(Committed, end), Math.Min(Flushed, end));
+        (Log, Committed, Flushed) = (Log.TruncateTo(end), Math.Min(Committed, end), Math.Min(Flushed, end));
     }
 
     private void ReplaceLog(long start)

@@ -6,9 +6,9 @@ namespace Reference.Specifications.Partitions;
 /// <summary>Specifies how a leader changes the ISR in the metadata store (REPL-ISR).</summary>
 internal sealed partial record ReplicaModel
 {
-    /// <summary>The new ISR that the leader is trying to write to the metadata store. Empty if no ISR change is
-    /// pending.</summary>
-    private BrokerSet _possibleMembers = [];
+    /// <summary>The brokers that may be in the stored ISR while a request to the metadata store is pending. This is the
+    /// proposed ISR, or all replicas if the leader has resumed its leader epoch after a stop.</summary>
+    private BrokerSet _possibleIsr = [];
 
     /// <summary>The leader's request that the metadata store hasn't answered yet, or null.</summary>
     public ReplicaEffect? StoreRequest { get; private set; }
@@ -19,8 +19,8 @@ internal sealed partial record ReplicaModel
     {
         switch (input, StoreRequest)
         {
-            case (AlarmRang { Alarm: ReplicaAlarm.LagCheck } i, _):
-                Propose([.. Isr.Where(broker => KeepsUp(broker, i.NowMs))]);
+            case (AlarmFired { Alarm: ReplicaAlarm.LagCheck } i, _):
+                ProposeIsr([.. Isr.Where(broker => KeepsUp(broker, i.NowMs))]);
                 Expect(new SetAlarm(ReplicaAlarm.LagCheck));
                 break;
             case (IsrWritten i, WriteIsr write) when i.LeaderEpoch == Epoch:
@@ -43,13 +43,13 @@ internal sealed partial record ReplicaModel
 
     /// <summary>Expects the leader to write the given ISR to ZooKeeper. No write is expected if it would change
     /// nothing, or if the leader's previous request is still unanswered.</summary>
-    private void Propose(BrokerSet isr, FetchReceived? joiner = null)
+    private void ProposeIsr(BrokerSet isr, FetchReceived? joiner = null)
     {
         var known = Partition!;
         BrokerSet eligible = IsLargeEnough(isr) ? [] : [.. Candidates(known).Where(broker => !isr.Contains(broker))];
         if (StoreRequest is not null || (isr.Equals(known.Isr) && eligible.Equals(known.Elr))) return;
 
-        _possibleMembers = isr;
+        _possibleIsr = isr;
         AskStore(new WriteIsr(Epoch, isr, eligible, known.ControllerEpoch, known.Version,
             joiner?.Replica ?? BrokerId.None, joiner?.BrokerEpoch ?? BrokerEpoch.Unknown));
     }
@@ -63,6 +63,6 @@ internal sealed partial record ReplicaModel
     private void LearnStored(PartitionState stored)
     {
         AdoptIfNewer(stored);
-        (StoreRequest, _possibleMembers) = (null, []);
+        (StoreRequest, _possibleIsr) = (null, []);
     }
 }

@@ -20,10 +20,10 @@ internal sealed partial record ReplicaModel
     private void DoLeadersDuties()
     {
         Commit();
-        Answer(waiting => waiting.End <= (waiting.Acks == Acks.All ? Committed : Stored), ReplicaError.None);
+        Answer(waiting => waiting.End <= (waiting.Acks == Acks.All ? Committed : AckLimit), ReplicaError.None);
         if (!CanCommit && Isr.Count < Settings.MinInSync)
             Answer(waiting => waiting.Acks == Acks.All, ReplicaError.NotEnoughReplicasAfterAppend);
-        Propose(Isr);
+        ProposeIsr(Isr);
     }
 
     private void Commit()
@@ -33,8 +33,8 @@ internal sealed partial record ReplicaModel
         if (Committed > before) Expect(new HighWatermarkAdvanced(Committed));
     }
 
-    private bool IsOnAllInSyncReplicas(long offset) => offset < Stored
-        && Isr.Concat(_possibleMembers).All(broker => broker == Me || offset < FollowerOn(broker)?.End);
+    private bool IsOnAllInSyncReplicas(long offset) => offset < AckLimit
+        && Isr.Concat(_possibleIsr).All(broker => broker == Me || offset < FollowerOn(broker)?.End);
 
     private void TrackFollowers(long nowMs) => Followers =
     [
@@ -69,6 +69,6 @@ internal sealed partial record ReplicaModel
     {
         Followers = Followers.Replace(follower, follower with { Fetches = follower.Fetches.Add((fetch, Log.End)) });
         Commit();
-        if (fetch.Offset >= Math.Max(Committed, EndAtElection)) Propose(Isr.Add(fetch.Replica), joiner: fetch);
+        if (fetch.Offset >= Math.Max(Committed, EndAtElection)) ProposeIsr(Isr.Add(fetch.Replica), joiner: fetch);
     }
 }

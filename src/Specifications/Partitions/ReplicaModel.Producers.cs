@@ -11,7 +11,7 @@ internal sealed partial record ReplicaModel
 {
     /// <summary>All batches in the leader's log that came from idempotent producers. Null until the leader has read its
     /// log.</summary>
-    private ImmutableArray<ProducerBatch>? _numbered;
+    private ImmutableArray<ProducerBatch>? _idempotent;
 
     public ImmutableArray<WaitingProducer> Waiting { get; private set; } = [];
 
@@ -24,15 +24,15 @@ internal sealed partial record ReplicaModel
 
         if (!Leads) Refuse(request, ReplicaError.NotLeader);
         else if (!hasEnoughReplicas) Refuse(request, ReplicaError.NotEnoughReplicas);
-        else if (request.Numbered is not { } batch) Append(request);
-        else if (_numbered is not { } known) Expect(new ReadProducers(request));
+        else if (request.Idempotent is not { } batch) Append(request);
+        else if (_idempotent is not { } known) Expect(new ReadProducers(request));
         else ProduceOnce(request, batch, new(known, batch.ProducerId));
     }
 
     private void ProduceOnce(ProduceReceived request, ProducerBatch batch, ProducerModel producer)
     {
         if (batch.Epoch < producer.Epoch) Refuse(request, ReplicaError.InvalidProducerEpoch);
-        else if (producer.OffsetOfCopy(batch) is { } offset) Wait(request, offset);
+        else if (producer.OffsetOfOriginal(batch) is { } offset) Wait(request, offset);
         else if (producer.CanContinueWith(batch, Log.Start)) Append(request);
         else Refuse(request, ReplicaError.OutOfOrderSequence);
     }
@@ -40,7 +40,7 @@ internal sealed partial record ReplicaModel
     private void Append(ProduceReceived request)
     {
         var batch = new Batch(Epoch, Log.End, Log.End + request.Records - 1);
-        if (request.Numbered is { } numbered) _numbered = _numbered?.Add(numbered with { BaseOffset = Log.End });
+        if (request.Idempotent is { } sent) _idempotent = _idempotent?.Add(sent with { BaseOffset = Log.End });
         Log = Log.Append(batch);
         Expect(new Append(request.Token, batch));
         Wait(request, batch.BaseOffset);

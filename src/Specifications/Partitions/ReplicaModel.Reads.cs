@@ -6,22 +6,22 @@ namespace Reference.Specifications.Partitions;
 /// <summary>Specifies what consumers and followers can read from a replica (REPL-READ, REPL-FENCE).</summary>
 internal sealed partial record ReplicaModel
 {
-    public Fetchable ForConsumer(LeaderEpoch epoch, long offset) => Read(offset, Committed, Admit(epoch, Leads));
+    public Fetchable ForConsumer(LeaderEpoch epoch, long offset) => Read(offset, Committed, ErrorOf(epoch, Leads));
 
     public Fetchable ForFollower(LeaderEpoch epoch, long offset) =>
-        Read(offset, Log.End, epoch == LeaderEpoch.None ? ReplicaError.FencedLeaderEpoch : Admit(epoch, Leads));
+        Read(offset, Log.End, epoch == LeaderEpoch.None ? ReplicaError.FencedLeaderEpoch : ErrorOf(epoch, Leads));
 
     public Fetchable ForDebugger(LeaderEpoch epoch, long offset) =>
-        Read(offset, Committed, Partition is null ? ReplicaError.NotLeader : Admit(epoch, mayServe: true));
+        Read(offset, Committed, Partition is null ? ReplicaError.NotLeader : ErrorOf(epoch, mayServe: true));
 
-    public OffsetAnswer LatestOffset(LeaderEpoch epoch) => Admit(epoch, Leads) switch
+    public OffsetAnswer LatestOffset(LeaderEpoch epoch) => ErrorOf(epoch, Leads) switch
     {
         ReplicaError.None when Committed >= EndAtElection => new(ReplicaError.None, Committed, Epoch),
         ReplicaError.None => new(ReplicaError.OffsetNotAvailable, Absent.Number, LeaderEpoch.None),
         var error => new(error, Absent.Number, LeaderEpoch.None),
     };
 
-    public EpochEndAnswer EndOfEpoch(LeaderEpoch epoch, LeaderEpoch asked) => Admit(epoch, Leads) switch
+    public EpochEndAnswer EndOfEpoch(LeaderEpoch epoch, LeaderEpoch asked) => ErrorOf(epoch, Leads) switch
     {
         ReplicaError.None => new(ReplicaError.None, Log.AnswerFor(asked)),
         var error => new(error, Absent.EpochEnd),
@@ -29,7 +29,7 @@ internal sealed partial record ReplicaModel
 
     /// <summary>Checks a request's leader epoch, and whether the replica may serve the request. Returns the error, or
     /// <c>None</c> if the request is accepted.</summary>
-    private ReplicaError Admit(LeaderEpoch epoch, bool mayServe)
+    private ReplicaError ErrorOf(LeaderEpoch epoch, bool mayServe)
     {
         var namesEpoch = epoch != LeaderEpoch.None;
         if (namesEpoch && (Partition is null || epoch > Epoch)) return ReplicaError.UnknownLeaderEpoch;

@@ -11,8 +11,8 @@ internal sealed partial record ReplicaModel
     /// <summary>The latest leader epoch that the replica knows from the controller or from its disk.</summary>
     public LeaderEpoch Epoch { get; private set; }
 
-    /// <summary>The latest partition state that the replica knows, or null before the controller's first
-    /// command.</summary>
+    /// <summary>The latest partition state that the replica knows. Null before the controller's first command, and
+    /// after the replica is deleted.</summary>
     public PartitionState? Partition { get; private set; }
 
     public BrokerSet Replicas { get; private set; } = [];
@@ -21,7 +21,7 @@ internal sealed partial record ReplicaModel
 
     public bool Follows => Phase is ReplicaPhase.Truncating or ReplicaPhase.Fetching;
 
-    private void Obey(StateTold command)
+    private void Obey(LeaderAndIsrReceived command)
     {
         var state = command.State;
         var isLastResort = state.LeaderEpoch > Epoch && Candidates(state).All(broker => broker == Me);
@@ -35,7 +35,7 @@ internal sealed partial record ReplicaModel
     /// <summary>Returns the brokers that the controller can elect as the next leader.</summary>
     private static IEnumerable<BrokerId> Candidates(PartitionState state) => state.Isr.Concat(state.Elr);
 
-    private void KeepRole(StateTold command)
+    private void KeepRole(LeaderAndIsrReceived command)
     {
         if (command.State.Leader != Partition!.Leader) return;
         AdoptIfNewer(command.State);
@@ -48,7 +48,7 @@ internal sealed partial record ReplicaModel
         if (state.Version > Partition!.Version) Partition = state;
     }
 
-    private void TakeRole(StateTold command)
+    private void TakeRole(LeaderAndIsrReceived command)
     {
         var resumes = command.State.LeaderEpoch == Epoch;
         (Partition, Replicas, Epoch) = (command.State, command.Replicas, command.State.LeaderEpoch);
@@ -64,7 +64,7 @@ internal sealed partial record ReplicaModel
     {
         (Phase, Log, EndAtElection) = (ReplicaPhase.Leading, Log.Enter(Epoch), Log.End);
         (MayLackRecords, IsIncomplete) = (false, false);
-        (Followers, StoreRequest, _possibleMembers) = ([], null, resumes ? Replicas : []);
+        (Followers, StoreRequest, _possibleIsr) = ([], null, resumes ? Replicas : []);
         TrackFollowers(nowMs);
         Expect(new SetAlarm(ReplicaAlarm.LagCheck));
         if (resumes) AskStore(new ReadState(Epoch));
@@ -78,7 +78,7 @@ internal sealed partial record ReplicaModel
         ContinueFollowing(logsAgree: false);
     }
 
-    private void Stop(StopTold command)
+    private void Stop(StopReplicaReceived command)
     {
         if (command.LeaderEpoch != LeaderEpoch.None && command.LeaderEpoch < Epoch)
         {
@@ -100,7 +100,7 @@ internal sealed partial record ReplicaModel
     private void Resign(ReplicaPhase next)
     {
         Answer(_ => true, ReplicaError.NotLeader);
-        (Phase, Followers, StoreRequest, _numbered) = (next, [], null, null);
+        (Phase, Followers, StoreRequest, _idempotent) = (next, [], null, null);
     }
 
     private void Refuse(ReplicaError error) => Expect(new RefuseOrder(error, Why: ""));

@@ -38,8 +38,8 @@ internal sealed partial record ReplicaModel
     /// <summary>Whether a disk failure has destroyed records of the log.</summary>
     public bool IsIncomplete { get; private set; }
 
-    /// <summary>Whether the replica may have lost acknowledged records, and has not been removed from the ISR since
-    /// that loss.</summary>
+    /// <summary>Whether the replica may have lost acknowledged records. The value becomes false when the replica learns
+    /// that it is neither in sync nor eligible to lead, or is elected as a last resort.</summary>
     public bool MayLackRecords { get; private set; }
 
     public ReplicaSettings Settings { get; private set; }
@@ -49,14 +49,14 @@ internal sealed partial record ReplicaModel
     public ImmutableArray<ReplicaEffect> Expected { get; private set; } = [];
 
     /// <summary>Whether the replica can't go on until its log is flushed to disk.</summary>
-    public bool NeedsFlush => Phase is ReplicaPhase.Leading or ReplicaPhase.Fetching && Stored < Log.End;
+    public bool NeedsFlush => Phase is ReplicaPhase.Leading or ReplicaPhase.Fetching && AckLimit < Log.End;
 
     /// <summary>The replica may acknowledge the records below this offset (REPL-ACK-4).</summary>
-    private long Stored => Settings.Acknowledges == AcknowledgementPoint.Flushed ? Flushed : Log.End;
+    private long AckLimit => Settings.Acknowledges == AcknowledgementPoint.Flushed ? Flushed : Log.End;
 
     /// <summary>Returns whether the simulation checks this effect only by inspecting the broker and its files
     /// afterwards. The replica's model doesn't predict effects of this kind, for example truncations.</summary>
-    public static bool IsJudgedByResult(ReplicaEffect effect) =>
+    public static bool IsCheckedByResult(ReplicaEffect effect) =>
         effect is WriteEpoch or AppendFetched or Truncate or TruncateFully or MoveLogStart or Flush or StopFetching;
 
     /// <summary>Applies an input to a copy of this model, and returns the copy. The model uses <c>disk</c> only to look
@@ -64,7 +64,7 @@ internal sealed partial record ReplicaModel
     public ReplicaModel After(ReplicaInput input, ReplicaDisk disk)
     {
         var next = this with { Expected = [], RefusesBatch = false };
-        if (input is ProducersRead read) (next._numbered, input) = (disk.Numbered, read.Waiting);
+        if (input is ProducersRead read) (next._idempotent, input) = (disk.Idempotent, read.Waiting);
         next.Take(input);
         if (next.Leads) next.DoLeadersDuties();
         return next;
@@ -76,11 +76,11 @@ internal sealed partial record ReplicaModel
     {
         switch (input)
         {
-            case StateTold i: Obey(i); break;
-            case StopTold i: Stop(i); break;
+            case LeaderAndIsrReceived i: Obey(i); break;
+            case StopReplicaReceived i: Stop(i); break;
             case SettingsChanged i: Configure(i.Settings); break;
             case Flushed i: NoteFlush(i.Offset); break;
-            case AlarmRang { Alarm: ReplicaAlarm.Checkpoint }: CheckpointRegularly(); break;
+            case AlarmFired { Alarm: ReplicaAlarm.Checkpoint }: CheckpointRegularly(); break;
             case ProduceReceived i: Produce(i); break;
             case ProduceExpired i: Answer(w => w.Token == i.Token, ReplicaError.RequestTimedOut); break;
             case FetchReceived i: Serve(i); break;

@@ -28,7 +28,7 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
     public override bool May(Permissions permission, AclList acl) =>
         acl.Entries.Any(entry => entry.Permissions.HasFlag(permission) && Matches(entry));
 
-    public override AclList? Stored(AclList acl) =>
+    public override AclList? ResolveAcl(AclList acl) =>
         acl.Entries.Any() && acl.Entries.All(IsValid) ? new([.. acl.Entries.SelectMany(Expand).Distinct()]) : null;
 
     private bool Matches(Acl entry) => entry.Scheme switch

@@ -9,7 +9,7 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     /// <summary>A number that isn't a valid <c>CreateMode</c>, <c>WatchMode</c> or <c>WatcherType</c>.</summary>
     private const int Unknown = 9;
 
-    private const int CreateWithTtlOpcode = 21, MostOperations = 5, EnoughZnodes = 10, WrongVersion = 1000;
+    private const int CreateWithTtlOpcode = 21, MaxOperations = 5, EnoughZnodes = 10, WrongVersion = 1000;
 
     public WriteRequest Write() => dice.Below(13) switch
     {
@@ -94,7 +94,7 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     private MultiRequest Multi()
     {
         var (after, mayFail, operations) = (data, dice.OneIn(3), new List<WriteRequest>());
-        for (var left = dice.Below(2 * MostOperations); left > 0 && operations.Count < MostOperations; left--)
+        for (var left = dice.Below(2 * MaxOperations); left > 0 && operations.Count < MaxOperations; left--)
         {
             var operation = mayFail && dice.OneIn(12) ? WriteNotAllowedInMulti()
                 : new RandomRequests(dice, after, client).Operation();
@@ -116,7 +116,7 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         var seenZxid = dice.Near(dice.AnyOf(znode.Stat.Mzxid, znode.Stat.Pzxid));
         return new(seenZxid, Paths(2), Paths(2), Paths(2), Paths(1), Paths(1));
 
-        ImmutableArray<string> Paths(int most) => dice.UpTo(most, () => dice.OneIn(2) ? path : Path());
+        ImmutableArray<string> Paths(int max) => dice.UpTo(max, () => dice.OneIn(2) ? path : Path());
     }
 
     private string Path() => dice.Below(12) switch

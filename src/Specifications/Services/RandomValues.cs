@@ -13,9 +13,9 @@ internal static class RandomValues
 
     private const int Version4Parts = 4, Version6Groups = 8, Version4Bits = 32, Version6Bits = 128;
 
-    /// <summary>Returns a list of up to <c>most</c> random items.</summary>
-    public static ImmutableArray<T> UpTo<T>(this Dice dice, int most, Func<T> draw) =>
-        [.. Repeat(dice.Below(most + 1), draw)];
+    /// <summary>Returns a list of up to <c>max</c> random items.</summary>
+    public static ImmutableArray<T> UpTo<T>(this Dice dice, int max, Func<T> draw) =>
+        [.. Repeat(dice.Below(max + 1), draw)];
 
     public static byte[]? Bytes(this Dice dice) => dice.OneIn(8) ? null : [.. dice.UpTo(3, () => (byte)dice.Below(2))];
 

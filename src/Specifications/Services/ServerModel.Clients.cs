@@ -18,14 +18,14 @@ internal sealed partial class ServerModel
         else
         {
             Store(client);
-            TellLeader(new Revalidate(client.Id, i.Session, i.Password), i.At);
+            SendToLeader(new Revalidate(client.Id, i.Session, i.Password), i.At);
         }
     }
 
     private void OpenSession(ClientModel client, ConnectRequested i, ServerState real)
     {
         var session = real.Connections.GetValueOrDefault(client.Id)?.Session ?? SessionId.None;
-        var password = Blob.Of(Convert.FromHexString($"{i.DrawA:x16}{i.DrawB:x16}"));
+        var password = Blob.Of(Convert.FromHexString($"{i.RandomA:x16}{i.RandomB:x16}"));
         var timeoutMs = Math.Clamp(i.TimeoutMs, timing.MinTimeoutMs, timing.MaxTimeoutMs);
         client = client with { Caller = client.Caller with { Session = session }, Password = password };
         Enqueue(client, new(Xid: 0, new OpenSessionRequest(timeoutMs, password)), i.At);
@@ -71,7 +71,7 @@ internal sealed partial class ServerModel
     {
         Store(client with { Waiting = client.Waiting.Add(asked) });
         if (asked.Request is WriteRequest write)
-            TellLeader(new Forward(client.Session, client.Id, asked.Xid, client.Caller.Identities, write), at);
+            SendToLeader(new Forward(client.Session, client.Id, asked.Xid, client.Caller.Identities, write), at);
         AnswerReads(client.Id);
     }
 
@@ -94,7 +94,7 @@ internal sealed partial class ServerModel
 
     private void Respond(ConnectionId id, int xid, Result result) => Expect(new Reply(id, xid, Applied.Zxid, result));
 
-    private void NoteActivity(ClientModel client) => _active = _active.Remove(client.Session).Add(client.Session);
+    private void NoteActivity(ClientModel client) => _touched = _touched.Remove(client.Session).Add(client.Session);
 
     private void Disconnect(SessionId session)
     {

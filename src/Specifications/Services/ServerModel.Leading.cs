@@ -17,7 +17,7 @@ internal sealed partial class ServerModel
     /// <summary>Validates a client's write, and proposes the resulting transaction. The validation takes the leader's
     /// uncommitted proposals into account. The write fails if the client's session has moved to another
     /// server.</summary>
-    private void Decide(ServerId from, Forward m, Moment at)
+    private void PrepareWrite(ServerId from, Forward m, Moment at)
     {
         var hasMoved = m.Request is not OpenSessionRequest && _serverOf.GetValueOrDefault(m.Session, from) != from;
         var written = hasMoved ? new(Proposed.Data, new ErrorResult(ErrorCode.SessionMoved))
@@ -67,7 +67,7 @@ internal sealed partial class ServerModel
 
     private void EndSession(Header header)
     {
-        Propose(header, Proposed.Data.End(header.Session, NextZxid), Proposed.Sessions.Remove(header.Session));
+        Propose(header, Proposed.Data.EndSession(header.Session, NextZxid), Proposed.Sessions.Remove(header.Session));
         (Deadlines, _serverOf) = (Deadlines.Remove(header.Session), _serverOf.Remove(header.Session));
     }
 

@@ -31,13 +31,13 @@ internal sealed partial class ServerModel
         AddWatchRequest { Mode: WatchMode.Persistent } r => client.Watches.Add(new(WatchKind.Persistent, r.Path)),
         AddWatchRequest r => client.Watches.Add(new(WatchKind.Recursive, r.Path)),
         RemoveWatchesRequest r => client.Watches.RemoveAll(watch => watch.Path == r.Path && watch.HasType(r.Type)),
-        SetWatchesRequest r => client.Watches.AddRange(Resume(client.Id, r)),
+        SetWatchesRequest r => client.Watches.AddRange(RestoreWatches(client.Id, r)),
         _ => client.Watches,
     };
 
     /// <summary>Sends a reconnected client the watch events that it has missed. Returns the client's remaining
     /// watches.</summary>
-    private IEnumerable<Watch> Resume(ConnectionId id, SetWatchesRequest r)
+    private IEnumerable<Watch> RestoreWatches(ConnectionId id, SetWatchesRequest r)
     {
         (WatchKind Kind, string Path, WatchEventType? Missed)[] oneTime =
         [

@@ -9,16 +9,16 @@ namespace Reference.Specifications.Services;
 internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableArray<LogEntry> log, int position)
 {
     /// <summary>The sessions whose activity this server hasn't reported to the leader yet.</summary>
-    private ImmutableArray<SessionId> _active = [];
+    private ImmutableArray<SessionId> _touched = [];
 
     /// <summary>This model's latest view of the transaction log, including uncommitted proposals. All simulated servers
     /// share one log.</summary>
     public ImmutableArray<LogEntry> Log { get; private set; } = log;
 
     /// <summary>The index of the last log entry that this server has applied.</summary>
-    public int Position { get; private set; } = position;
+    public int AppliedIndex { get; private set; } = position;
 
-    public LogEntry Applied => Log[Position];
+    public LogEntry Applied => Log[AppliedIndex];
 
     /// <summary>The input that told this server its current epoch and leader, or null if the server has no
     /// leader.</summary>
@@ -49,14 +49,14 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
         {
             case Activated i: Activate(i); break;
             case Deposed: Deactivate(); break;
-            case Restored i: Position = Log.Count(entry => entry.Zxid < i.Service.LastZxid); break;
+            case Restored i: AppliedIndex = Log.Count(entry => entry.Zxid < i.Service.LastZxid); break;
             case Delivered i when i.Zxid > Applied.Zxid: ApplyNext(); break;
             case ConnectRequested i when Find(i.Connection) is null: Connect(i, real.State); break;
             case Requested i when Find(i.Connection) is { } client: Accept(client, i); break;
             case ConnectionClosed i: Forget(i.Connection); break;
             case Received i: Receive(i.From, i.Message, i.At); break;
-            case AlarmRang { Alarm: Alarm.Heartbeat } i when Activation is not null: Beat(i.At, real.Effects); break;
-            case AlarmRang { Alarm: Alarm.Containers } i when Leads: DeleteEmptiedContainers(i.At); break;
+            case AlarmFired { Alarm: Alarm.Heartbeat } i when Activation is not null: OnTick(i.At, real.Effects); break;
+            case AlarmFired { Alarm: Alarm.Containers } i when Leads: DeleteEmptiedContainers(i.At); break;
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     {
         switch (message)
         {
-            case Forward m when Leads: Decide(from, m, at); break;
+            case Forward m when Leads: PrepareWrite(from, m, at); break;
             case Revalidate m when Leads: MoveSession(from, m, at); break;
             case Touched m when Leads: RestartTimeouts(m.Sessions, at); break;
             case Revalidated m when from == Activation?.Leader: FinishConnecting(m); break;
@@ -84,12 +84,12 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     private void Deactivate()
     {
         foreach (var client in Clients) Disconnect(client.Id);
-        (Activation, _active, _serverOf, Deadlines) = (null, [], [], []);
+        (Activation, _touched, _serverOf, Deadlines) = (null, [], [], []);
     }
 
     private void ApplyNext()
     {
-        var before = Log[Position++];
+        var before = Log[AppliedIndex++];
         foreach (var (type, path) in Applied.Written.Changes)
         {
             Fire(type, path);
@@ -99,15 +99,15 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
         if (Applied.Sessions.Count < before.Sessions.Count) Disconnect(Applied.Header.Session);
     }
 
-    private void Beat(Moment at, ImmutableArray<Effect> realEffects)
+    private void OnTick(Moment at, ImmutableArray<Effect> realEffects)
     {
-        if (!_active.IsEmpty) TellLeader(new Touched([.. _active.OrderBy(session => session.Value)]), at);
-        _active = [];
+        if (!_touched.IsEmpty) SendToLeader(new Touched([.. _touched.OrderBy(session => session.Value)]), at);
+        _touched = [];
         if (Leads) ExpireSilentSessions(at, realEffects);
         Expect(new SetAlarm(Alarm.Heartbeat, timing.HeartbeatMs));
     }
 
-    private void TellLeader(Message message, Moment at) => Send(Activation!.Leader, message, at);
+    private void SendToLeader(Message message, Moment at) => Send(Activation!.Leader, message, at);
 
     private void Send(ServerId to, Message message, Moment at)
     {

@@ -10,7 +10,7 @@ public static class ServiceChecks
     [
         WorldEntry.Of("spec-service", Areas.Service,
             () => "1 to 3 servers whose clients send every kind of request, compared with a model after each input",
-            SpecifiedService.MostServers, variant => new SpecifiedService(variant.Rules), typeof(Server)),
+            SpecifiedService.MaxServers, variant => new SpecifiedService(variant.Rules), typeof(Server)),
         WorldEntry.Of("spec-service-values", Areas.Service,
             () => "valid and invalid paths, IP networks, ACLs and passwords", 1, _ => new SpecifiedValues()),
         WorldEntry.Of("spec-path-map", Areas.Service,

@@ -35,8 +35,8 @@ internal static class ServiceGoals
     /// matches.</summary>
     public static string? ReachedBy(Input input, Effect effect) => (input, effect) switch
     {
-        (AlarmRang, Propose { Transaction.Operation: CloseSession }) => Expired,
-        (AlarmRang, Propose) => Container,
+        (AlarmFired, Propose { Transaction.Operation: CloseSession }) => Expired,
+        (AlarmFired, Propose) => Container,
         (_, SendServer { Message: Moved }) => Moves,
         (_, AnswerConnect { TimeoutMs: 0 }) => Refused,
         (_, Propose { Transaction.Operation: Fail { Error: SessionMoved } }) => MovedWrite,

@@ -6,10 +6,10 @@ namespace Reference.Specifications.Services;
 
 /// <summary>Compares <c>PathMap</c>, which stores a server's znodes, with a plain dictionary. This simulation chooses
 /// paths whose hashes are equal or nearly equal, because such paths are rare with a real hash function.</summary>
-internal sealed class SpecifiedPathMap : DrawnWorld<SpecifiedPathMap>, IWorld<SpecifiedPathMap>
+internal sealed class SpecifiedPathMap : RandomWorld<SpecifiedPathMap>, IWorld<SpecifiedPathMap>
 {
     private const string Collision = "three paths have the same hash", Emptied = "the last path is removed";
-    private const int HashBits = 32, MostHashes = 6, PathsPerHash = 4;
+    private const int HashBits = 32, MaxHashes = 6, PathsPerHash = 4;
 
     private static readonly Requirement LikeDictionary = new("COORD-APPLY-1",
         "every version of the map of znodes contains exactly the entries that were stored and not removed");
@@ -27,12 +27,12 @@ internal sealed class SpecifiedPathMap : DrawnWorld<SpecifiedPathMap>, IWorld<Sp
     protected override void Start()
     {
         var first = Dice.Below(int.MaxValue);
-        var hashes = Dice.UpTo(MostHashes - 1, () => first ^ (1 << Dice.Below(HashBits))).Add(first);
+        var hashes = Dice.UpTo(MaxHashes - 1, () => first ^ (1 << Dice.Below(HashBits))).Add(first);
         _paths = [.. hashes.SelectMany(_ => Enumerable.Range(0, 1 + Dice.Below(PathsPerHash)), ChosenHash.PathWith)];
-        Say(() => "the map is empty, and the first name in each path is the path's hash");
+        Note(() => "the map is empty, and the first name in each path is the path's hash");
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         moves.Add(new((int)Event.Store, 0));
         if (!_model.IsEmpty) moves.Add(new((int)Event.Remove, 0));
@@ -48,7 +48,7 @@ internal sealed class SpecifiedPathMap : DrawnWorld<SpecifiedPathMap>, IWorld<Sp
 
     private void Store(string path)
     {
-        Say(() => $"store {path}");
+        Note(() => $"store {path}");
         var entry = new Entry(path, Tree.Initial.Find("/")!);
         (_model, _map) = (_model.SetItem(path, entry), _map.With(entry));
         Reach(Collision, _model.Keys.Count(other => ChosenHash.Of(other) == ChosenHash.Of(path)) == 3);
@@ -56,7 +56,7 @@ internal sealed class SpecifiedPathMap : DrawnWorld<SpecifiedPathMap>, IWorld<Sp
 
     private void Remove(string path)
     {
-        Say(() => $"remove {path}");
+        Note(() => $"remove {path}");
         (_model, _map) = (_model.Remove(path), _map.Without(path));
         Reach(Emptied, _model.IsEmpty);
     }

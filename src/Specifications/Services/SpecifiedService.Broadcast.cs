@@ -28,7 +28,7 @@ internal sealed partial class SpecifiedService
     private SimulatedServer Boot(ServerId id, ServiceState snapshot, int position)
     {
         var core = rules.New<Server>(_timing.For(id));
-        var state = core.Begin(snapshot);
+        var state = core.InitialState(snapshot);
         Report(StateComparison.CompareData(_log[position], state.Committed));
         return new(id, core, state, new(id, _timing, _log, position));
     }
@@ -36,19 +36,19 @@ internal sealed partial class SpecifiedService
     /// <summary>A server catches up and follows the leader. If there is no leader, the server becomes leader.</summary>
     private void Join(int node)
     {
-        if (_servers[node].Model.Position < _committed && Dice.OneIn(2)) Apply(node);
+        if (_servers[node].Model.AppliedIndex < _committed && Dice.OneIn(2)) Apply(node);
         if (Leader is null) BeginEpoch();
         else if (Dice.OneIn(2)) Give(node, new Restored(ThroughSnapshot(Leader.State.Committed)));
 
         // ZAB may deliver a few transactions that the server has already applied.
-        var first = Math.Max(1, _servers[node].Model.Position + 1 - Dice.Below(3));
+        var first = Math.Max(1, _servers[node].Model.AppliedIndex + 1 - Dice.Below(3));
         for (var index = first; index <= _committed; index++) Deliver(node, index);
         Give(node, new Activated(_epoch, (Leader ?? _servers[node]).Id, Now));
         if (Dice.OneIn(8)) Misuse(_servers[node]);
     }
 
-    /// <summary>Begins a new epoch. Commits the previous leader's first N pending proposals, where N is random, and
-    /// drops the rest.</summary>
+    /// <summary>Begins a new epoch. Commits a random prefix of the previous leader's pending proposals, and drops the
+    /// rest.</summary>
     private void BeginEpoch()
     {
         _epoch += 1 + Dice.Below(2);
@@ -63,14 +63,14 @@ internal sealed partial class SpecifiedService
         var server = _servers[node];
         foreach (var leaving in server.Model.Leads ? Nodes : [node]) Give(leaving, new Deposed());
         if (Dice.OneIn(2)) return;
-        Say(() => $"{server} restarts from a snapshot", NodeOf(server.Id) + 1);
-        Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Model.Position));
+        Note(() => $"{server} restarts from a snapshot", NodeOf(server.Id) + 1);
+        Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Model.AppliedIndex));
     }
 
     private bool CanApply(SimulatedServer server) =>
-        server.IsActive && server.Model.Position < (server.Model.Leads ? _log.Length - 1 : _committed);
+        server.IsActive && server.Model.AppliedIndex < (server.Model.Leads ? _log.Length - 1 : _committed);
 
-    private void Apply(int node) => Deliver(node, _servers[node].Model.Position + 1);
+    private void Apply(int node) => Deliver(node, _servers[node].Model.AppliedIndex + 1);
 
     private void Deliver(int node, int index)
     {
@@ -85,7 +85,7 @@ internal sealed partial class SpecifiedService
         var last = _log[^1];
         _log = _log.Add(new(last.NextZxid(_epoch), Empty.Header, new(last.Data, DoneResult.Instance), last.Sessions));
         _transactions = _transactions.Add(Empty);
-        Say(() => "ZAB proposes an empty transaction");
+        Note(() => "ZAB proposes an empty transaction");
     }
 
     /// <summary>Copies a server's znodes and sessions as if they were written to a snapshot and read again.</summary>

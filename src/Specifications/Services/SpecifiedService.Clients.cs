@@ -22,11 +22,11 @@ internal sealed partial class SpecifiedService
         var seenZxid = Dice.OneIn(2) ? 0 : Dice.Near(model.Applied.Zxid);
         var timeoutMs = (int)Dice.Near(Dice.AnyOf(0, _timing.MinTimeoutMs, _timing.MaxTimeoutMs, _timing.MaxTimeoutMs));
         var request = new ConnectRequested(new(++_connections), Dice.ClientAddress(), seenZxid, timeoutMs,
-            SessionId.None, Blob.None, DrawA: 0, DrawB: 0, Now);
+            SessionId.None, Blob.None, RandomA: 0, RandomB: 0, Now);
         if (!model.Clients.IsEmpty && Dice.OneIn(20)) Give(node, request with { Connection = model.Clients[0].Id });
         else if (_recentSessions.IsEmpty || Dice.OneIn(2)) OpenSession(node, request);
         else ContinueSession(node, request, Dice.AnyIn(_recentSessions));
-        if (Dice.OneIn(3)) Settle();
+        if (Dice.OneIn(3)) DeliverAll();
     }
 
     /// <summary>Makes a client ask for a new session. To provoke a collision of session ids, the simulation sometimes
@@ -35,7 +35,7 @@ internal sealed partial class SpecifiedService
     {
         var random = new Draws((ulong)Dice.Below(int.MaxValue));
         var draws = (A: Dice.OneIn(3) ? _lastDraws.A : random.Next(), B: Dice.OneIn(3) ? _lastDraws.B : random.Next());
-        Give(node, request with { DrawA = draws.A, DrawB = draws.B });
+        Give(node, request with { RandomA = draws.A, RandomB = draws.B });
 
         var server = _servers[node];
         if (server.Model.Clients.FirstOrDefault(c => c.Id == request.Connection)?.Session is not { } id) return;
@@ -51,7 +51,7 @@ internal sealed partial class SpecifiedService
     private void ContinueSession(int node, ConnectRequested request, AnswerConnect old)
     {
         var isWrong = Dice.OneIn(4);
-        if (isWrong) Say(() => $"a client uses a wrong password for the session {old.Session}");
+        if (isWrong) Note(() => $"a client uses a wrong password for the session {old.Session}");
         var password = isWrong ? Dice.WrongPassword(old.Password) : old.Password;
         Give(node, request with { Session = old.Session, Password = password });
         if (_servers.Length == 1 || !Dice.OneIn(4)) return;
@@ -60,8 +60,8 @@ internal sealed partial class SpecifiedService
         ReceiveStray(node, new Revalidated(request.Connection, session, old.TimeoutMs));
     }
 
-    /// <summary>A client sends a few requests without waiting for the responses.</summary>
-    private void Ask(int node, Func<RandomRequests, Request> draw)
+    /// <summary>Makes a random client send one or two requests without waiting for the responses.</summary>
+    private void SendRequests(int node, Func<RandomRequests, Request> draw)
     {
         var client = AnyClient(node);
         for (var left = 1 + Dice.Below(2); left > 0; left--)

@@ -41,14 +41,14 @@ internal sealed partial class SpecifiedService
 
     private void ReceiveStray(int node, Message message)
     {
-        Say(() => "the simulation forges the next message");
+        Note(() => "the simulation forges the next message");
         Give(node, new Received(Dice.AnyIn(_servers.RemoveAt(node)).Id, message, Now));
     }
 
     private bool HasWork(SimulatedServer server) => !server.Inbox.IsEmpty || CanApply(server);
 
     /// <summary>Delivers all messages and transactions, and checks that every client has its responses.</summary>
-    private void Settle()
+    private void DeliverAll()
     {
         while (Broken is null && _servers.FirstOrDefault(HasWork) is { } server)
         {

@@ -5,15 +5,15 @@ namespace Reference.Specifications.Services;
 
 /// <summary>Simulates up to three servers whose clients send every kind of request. After each input, a server must
 /// agree with its <see cref="ServerModel"/>.</summary>
-internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<SpecifiedService>, IWorld<SpecifiedService>
+internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<SpecifiedService>, IWorld<SpecifiedService>
 {
-    public const int MostServers = 3;
+    public const int MaxServers = 3;
 
     /// <summary>How far the simulated wall clock is ahead of the clock that measures timeouts. The clocks differ so
     /// that a run fails if a server reads the wrong clock.</summary>
     private const long WallOffsetMs = 1_000_000;
 
-    private const int MostClients = 3;
+    private const int MaxClients = 3;
 
     private ImmutableArray<SimulatedServer> _servers = [];
     private Timing _timing = null!;
@@ -21,7 +21,7 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
 
     private enum Event
     {
-        Start, Join, Connect, Write, Read, Watch, Receive, Apply, Settle, Timer,
+        Start, Join, Connect, Write, Read, Watch, Receive, Apply, DeliverAll, Timer,
         Disconnect, Leave, StrayMessage, EmptyTransaction, Silence,
     }
 
@@ -39,15 +39,15 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
 
     protected override void Start()
     {
-        var (count, firstId) = (1 + Dice.Below(MostServers), Dice.AnyOf(1, 1, sbyte.MaxValue));
-        (_timing, _log) = (Timing.Draw(Dice), [LogEntry.First()]);
+        var (count, firstId) = (1 + Dice.Below(MaxServers), Dice.AnyOf(1, 1, sbyte.MaxValue));
+        (_timing, _log) = (Timing.Random(Dice), [LogEntry.First()]);
         _servers = [.. Enumerable.Range(firstId, count).Select(id => Boot(new(id), ServiceState.Initial, 0))];
-        Say(() => $"the ensemble has {Words.Count(count, "server")}, numbered from {firstId}");
-        Say(_timing.ToString);
+        Note(() => $"the ensemble has {Words.Count(count, "server")}, numbered from {firstId}");
+        Note(_timing.ToString);
         foreach (var node in Nodes) Join(node);
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var node = 0; node < _servers.Length; node++)
         {
@@ -64,13 +64,13 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
         {
             case Event.Join: Join(node); break;
             case Event.Connect: Connect(node); break;
-            case Event.Write: Ask(node, requests => requests.Write()); break;
-            case Event.Read: Ask(node, requests => requests.Read()); break;
-            case Event.Watch: Ask(node, requests => requests.AboutWatches()); break;
+            case Event.Write: SendRequests(node, requests => requests.Write()); break;
+            case Event.Read: SendRequests(node, requests => requests.Read()); break;
+            case Event.Watch: SendRequests(node, requests => requests.AboutWatches()); break;
             case Event.Receive: Receive(node); break;
             case Event.Apply: Apply(node); break;
-            case Event.Settle: Settle(); break;
-            case Event.Timer: RingAnyTimer(node); break;
+            case Event.DeliverAll: DeliverAll(); break;
+            case Event.Timer: FireAnyTimer(node); break;
             case Event.Disconnect: Give(node, new ConnectionClosed(AnyClient(node).Id)); break;
             case Event.Leave: Leave(node); break;
             case Event.StrayMessage: RepeatMessage(node); break;
@@ -82,11 +82,11 @@ internal sealed partial class SpecifiedService(Rules rules) : DrawnWorld<Specifi
     private bool IsPossible(Event kind, SimulatedServer server) => kind switch
     {
         Event.Join => !server.IsActive,
-        Event.Connect => server.Model.Clients.Length < MostClients,
+        Event.Connect => server.Model.Clients.Length < MaxClients,
         Event.Write or Event.Read or Event.Watch => server.Model.Clients.Any(client => client.IsConfirmed),
         Event.Receive => !server.Inbox.IsEmpty,
         Event.Apply => CanApply(server),
-        Event.Settle => HasWork(server),
+        Event.DeliverAll => HasWork(server),
         Event.Timer => !server.Timers.IsEmpty,
         Event.Disconnect => !server.Model.Clients.IsEmpty,
         Event.StrayMessage => !_recentMessages.IsEmpty,

@@ -6,7 +6,7 @@ namespace Reference.Specifications.Services;
 
 /// <summary>Gives random paths, addresses, ACLs and passwords to the functions that check them, and compares each
 /// result with the specification. This is much faster than sending the same values through a server.</summary>
-internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<SpecifiedValues>
+internal sealed class SpecifiedValues : RandomWorld<SpecifiedValues>, IWorld<SpecifiedValues>
 {
     private const string ValidPath = "a path is valid", Inside = "an address is in a network",
         Outside = "an address is outside a valid network", Denied = "a valid ACL denies a permission";
@@ -24,9 +24,9 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
 
     public static IReadOnlyList<string> Goals { get; } = [ValidPath, Inside, Outside, Denied];
 
-    protected override void Start() => Say(() => "the checks begin");
+    protected override void Start() => Note(() => "the checks begin");
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var kind = Event.Path; kind <= Event.Ids; kind++) moves.Add(new((int)kind, 0));
     }
@@ -45,7 +45,7 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
 
     private void CheckPath(string path)
     {
-        Say(() => $"is “{Wording.Printable(path)}” a path?");
+        Note(() => $"is “{Wording.Printable(path)}” a path?");
         Report(PathRule.Same(Specification.IsPath(path), Paths.IsValid(path)));
         Reach(ValidPath, Specification.IsPath(path));
     }
@@ -53,7 +53,7 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
     private void CheckNetwork(string start)
     {
         var (network, address) = (start + Dice.PrefixLength(), AddressNear(start));
-        Say(() => $"is “{network}” a network, and does it contain “{address}”?");
+        Note(() => $"is “{network}” a network, and does it contain “{address}”?");
         var (isValid, contains) = (IpNetworks.IsValid(network), IpNetworks.Contains(network, address));
         Report(NetworkRule.Same(isValid, IpPrefix.IsValid(network))?.For("“the network is valid”"));
         Report(NetworkRule.Same(contains, IpPrefix.Contains(network, address))?.For("“the address is in the network”"));
@@ -77,8 +77,8 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
     private void CheckAcl(AclList acl, KnownCaller caller)
     {
         var wanted = Dice.AnyOf(Permissions.Read, Permissions.Write, Permissions.Create, Permissions.Admin);
-        Say(() => $"the client {string.Join(", ", caller.Identities)} sets the ACL {acl}, and then needs {wanted}");
-        var stored = caller.Stored(acl);
+        Note(() => $"the client {string.Join(", ", caller.Identities)} sets the ACL {acl}, and then needs {wanted}");
+        var stored = caller.ResolveAcl(acl);
         var resolved = Access.Resolve(acl, caller.Identities);
         var isUnchanged = stored is not null && acl.Entries.SequenceEqual(stored.Entries);
         Report(AclRule.Same(stored?.ToString(), resolved?.ToString())?.For("the stored ACL"));
@@ -94,19 +94,20 @@ internal sealed class SpecifiedValues : DrawnWorld<SpecifiedValues>, IWorld<Spec
     private void CompareBlobs(byte[]? first, byte[]? second)
     {
         var (one, other, areEqual) = (Blob.Wrap(first), Blob.Wrap(second), Text(first) == Text(second));
-        Say(() => $"are the blobs {Text(first)} and {Text(second)} equal?");
+        Note(() => $"are the blobs {Text(first)} and {Text(second)} equal?");
         Report(Equality.Same(areEqual, Equals(one, other))?.For("Equals"));
         Report(Equality.Same(areEqual, one == other)?.For("the operator =="));
         Report(Equality.Same(!areEqual, one != other)?.For("the operator !="));
         Report(Equality.Same(first is null, one.IsNone)?.For(nameof(Blob.IsNone)));
-        Report(Equality.Same(first.AsSpan().SequenceEqual(second), one.IsSecret(other))?.For(nameof(Blob.IsSecret)));
+        Report(Equality.Same(first.AsSpan().SequenceEqual(second), one.FixedTimeEquals(other))
+            ?.For(nameof(Blob.FixedTimeEquals)));
 
         static string Text(byte[]? bytes) => bytes is null ? "none" : $"[{Convert.ToHexString(bytes)}]";
     }
 
     private void CompareIds(int one, int other)
     {
-        Say(() => $"which of the ids {one} and {other} comes first?");
+        Note(() => $"which of the ids {one} and {other} comes first?");
         Report(Order.Same(Math.Sign(one - other), Math.Sign(new ServerId(one).CompareTo(new(other)))));
         Report(Order.Same(Math.Sign(one - other), Math.Sign(new SessionId(one).CompareTo(new(other)))));
         Report(Order.Same(Math.Sign(one - other), Math.Sign(new ConnectionId(one).CompareTo(new(other)))));

@@ -31,7 +31,7 @@ internal static class StateComparison
     public static Broken? CompareData(LogEntry specified, ServiceState actual) =>
         Data.Same(Wording.Zxid(specified.Zxid), Wording.Zxid(actual.LastZxid))?.For("the last zxid")
         ?? CompareZnodes(specified.Data, actual.Tree)
-        ?? Data.SameItems(InOrder(specified.Sessions), InOrder(actual.Sessions))?.For("the sessions")
+        ?? Data.SameItems(Sorted(specified.Sessions), Sorted(actual.Sessions))?.For("the sessions")
         ?? CompareSizes(specified.Data, actual.Tree);
 
     public static Broken? CompareStatus(ServerModel specified, ServerState actual)
@@ -113,17 +113,17 @@ internal static class StateComparison
 
     private static Broken? CompareLeader(ServerModel specified, Leadership actual)
     {
-        var own = specified.Log[(specified.Position + 1)..].RemoveAll(entry => entry.IsEmpty);
+        var own = specified.Log[(specified.AppliedIndex + 1)..].RemoveAll(entry => entry.IsEmpty);
         // If ZAB inserts empty transactions, a leader can't predict the zxids of its own proposals.
         var knowsZxids = !own.IsEmpty && !specified.Log.Any(entry => entry.IsEmpty);
         var ended = actual.Owners.Keys.Where(session => !specified.Deadlines.ContainsKey(session));
         return Proposals.Same(own.Length, actual.Outstanding.Count)?.For("the number of proposals")
             ?? (knowsZxids ? Proposals.Same(own[^1].Zxid, actual.Proposed.LastZxid)?.For("the zxid") : null)
-            ?? Deadlines.SameItems(InOrder(specified.Deadlines), InOrder(actual.Due))?.For("the deadlines in ms")
+            ?? Deadlines.SameItems(Sorted(specified.Deadlines), Sorted(actual.Deadlines))?.For("the deadlines in ms")
             ?? Deadlines.SameItems([], ended)?.For("the ended sessions that the leader remembers");
     }
 
-    private static IEnumerable<(SessionId, T)> InOrder<T>(IReadOnlyDictionary<SessionId, T> bySession) =>
+    private static IEnumerable<(SessionId, T)> Sorted<T>(IReadOnlyDictionary<SessionId, T> bySession) =>
         bySession.OrderBy(entry => entry.Key.Value).Select(entry => (entry.Key, entry.Value));
 
     private static IEnumerable<string> PathsOf(ClientModel client) =>

@@ -9,7 +9,7 @@ internal sealed record Timing(int MinTimeoutMs, int MaxTimeoutMs, int HeartbeatM
     /// them.</summary>
     private static readonly Timing Default = new(4_000, 40_000, 1_000, 60_000);
 
-    public static Timing Draw(Dice dice) => dice.OneIn(4) ? Default
+    public static Timing Random(Dice dice) => dice.OneIn(4) ? Default
         : new(1 + dice.Below(8), 8 + dice.Below(30), 1 + dice.Below(3), 1 + dice.Below(50));
 
     public Settings For(ServerId server) => this == Default ? new(server) : new(server)

@@ -25,7 +25,7 @@ internal static class Wording
         Requested i => $"gets request {i.Xid} from client {i.Connection}: {Of(i.Request)}",
         ConnectionClosed i => $"loses the connection to client {i.Connection}",
         Received i => $"receives {i.Message} from server {i.From} at {i.At.NowMs} ms",
-        AlarmRang i => $"is woken by its {i.Alarm} timer at {i.At.NowMs} ms",
+        AlarmFired i => $"is woken by its {i.Alarm} timer at {i.At.NowMs} ms",
         _ => $"gets {input}",
     });
 

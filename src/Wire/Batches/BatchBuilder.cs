@@ -10,11 +10,12 @@ namespace Reference.Wire.Batches;
 /// <param name="ProducerEpoch">The epoch from the response to InitProducerId.</param>
 /// <param name="FirstSequence">The sequence number of the first record. Each further record has the next
 /// number.</param>
-public readonly record struct BatchNumbers(long ProducerId, short ProducerEpoch, int FirstSequence)
+public readonly record struct BatchSequence(long ProducerId, short ProducerEpoch, int FirstSequence)
 {
     /// <summary>Returns the id, epoch and sequence number of the producer's next batch. The argument is the number of
     /// records in the current batch.</summary>
-    public BatchNumbers After(int records) => this with { FirstSequence = ProducerBatch.After(FirstSequence, records) };
+    public BatchSequence After(int records) =>
+        this with { FirstSequence = ProducerBatch.After(FirstSequence, records) };
 }
 
 /// <summary>Builds a record batch in Kafka's format version 2. The caller adds the records one by one.</summary>
@@ -43,7 +44,7 @@ public sealed class BatchBuilder : IDisposable
 
     /// <summary>Returns the largest possible size of a record in bytes, if its key and value have the given
     /// sizes.</summary>
-    public static int SizeOf(int keyBytes, int valueBytes) => RecordOverhead + keyBytes + valueBytes;
+    public static int MaxSizeOf(int keyBytes, int valueBytes) => RecordOverhead + keyBytes + valueBytes;
 
     /// <summary>Adds a record. Its timestamp is in milliseconds since 1970-01-01 UTC. A missing key or value is written
     /// as null.</summary>
@@ -51,31 +52,31 @@ public sealed class BatchBuilder : IDisposable
     {
         if (!hasKey) key = default;
         if (!hasValue) value = default;
-        Reserve(SizeOf(key.Length, value.Length));
+        Reserve(MaxSizeOf(key.Length, value.Length));
         if (Count == 0) (_baseTimestamp, _maxTimestamp) = (timestampMs, timestampMs);
         _maxTimestamp = Math.Max(_maxTimestamp, timestampMs);
         Span<byte> head = stackalloc byte[RecordOverhead];
         head[0] = 0;                                                                   // attributes
         var at = 1;
-        Varint(head, ref at, timestampMs - _baseTimestamp);
-        Varint(head, ref at, Count);
-        Varint(head, ref at, hasKey ? key.Length : -1);
+        WriteVarint(head, ref at, timestampMs - _baseTimestamp);
+        WriteVarint(head, ref at, Count);
+        WriteVarint(head, ref at, hasKey ? key.Length : -1);
         Span<byte> middle = stackalloc byte[10];
         var middleLength = 0;
-        Varint(middle, ref middleLength, hasValue ? value.Length : -1);
+        WriteVarint(middle, ref middleLength, hasValue ? value.Length : -1);
         const int noHeaders = 1;
-        Varint(_bytes, ref _length, at + key.Length + middleLength + value.Length + noHeaders);
+        WriteVarint(_bytes, ref _length, at + key.Length + middleLength + value.Length + noHeaders);
         Put(head[..at]);
         Put(key);
         Put(middle[..middleLength]);
         Put(value);
-        Varint(_bytes, ref _length, 0);
+        WriteVarint(_bytes, ref _length, 0);
         Count++;
     }
 
     /// <summary>Compresses the records and completes the batch. No record can be added afterwards. The returned memory
     /// is valid until the builder is disposed.</summary>
-    public ReadOnlyMemory<byte> Seal(Compression codec, BatchNumbers? numbers = null)
+    public ReadOnlyMemory<byte> Seal(Compression codec, BatchSequence? sequence = null)
     {
         if (codec != Compression.None) Compress(codec);
         var header = _bytes.AsSpan(0, RecordBatch.HeaderSize);
@@ -87,11 +88,11 @@ public sealed class BatchBuilder : IDisposable
         BinaryPrimitives.WriteInt32BigEndian(header[RecordBatch.LastOffsetDeltaAt..], Count - 1);
         BinaryPrimitives.WriteInt64BigEndian(header[RecordBatch.BaseTimestampAt..], _baseTimestamp);
         BinaryPrimitives.WriteInt64BigEndian(header[RecordBatch.MaxTimestampAt..], _maxTimestamp);
-        BinaryPrimitives.WriteInt64BigEndian(header[RecordBatch.ProducerIdAt..], numbers?.ProducerId ?? -1);
-        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatch.ProducerEpochAt..], numbers?.ProducerEpoch ?? -1);
-        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatch.BaseSequenceAt..], numbers?.FirstSequence ?? -1);
+        BinaryPrimitives.WriteInt64BigEndian(header[RecordBatch.ProducerIdAt..], sequence?.ProducerId ?? -1);
+        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatch.ProducerEpochAt..], sequence?.ProducerEpoch ?? -1);
+        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatch.BaseSequenceAt..], sequence?.FirstSequence ?? -1);
         BinaryPrimitives.WriteInt32BigEndian(header[RecordBatch.CountAt..], Count);
-        RecordBatch.Seal(_bytes.AsSpan(0, _length));
+        RecordBatch.UpdateCrc(_bytes.AsSpan(0, _length));
         return _bytes.AsMemory(0, _length);
     }
 
@@ -105,8 +106,8 @@ public sealed class BatchBuilder : IDisposable
     private void Compress(Compression codec)
     {
         var compressed = new ArrayBufferWriter<byte>(_length);
-        BatchCompression.Write(codec, _bytes.AsSpan(RecordBatch.HeaderSize, _length - RecordBatch.HeaderSize),
-            compressed);
+        var records = _bytes.AsSpan(RecordBatch.HeaderSize, _length - RecordBatch.HeaderSize);
+        BatchCompression.Write(codec, records, compressed);
         _length = RecordBatch.HeaderSize;
         Reserve(compressed.WrittenCount);
         Put(compressed.WrittenSpan);
@@ -118,17 +119,17 @@ public sealed class BatchBuilder : IDisposable
         _length += bytes.Length;
     }
 
-    private void Reserve(int more)
+    private void Reserve(int bytes)
     {
-        if (_bytes.Length - _length >= more) return;
-        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(_length + more, 2 * _bytes.Length));
+        if (_bytes.Length - _length >= bytes) return;
+        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(_length + bytes, 2 * _bytes.Length));
         _bytes.AsSpan(0, _length).CopyTo(larger);
         ArrayPool<byte>.Shared.Return(_bytes);
         _bytes = larger;
     }
 
     /// <summary>Writes a number in the zigzag varint format of Protocol Buffers.</summary>
-    private static void Varint(Span<byte> bytes, ref int at, long value)
+    private static void WriteVarint(Span<byte> bytes, ref int at, long value)
     {
         var raw = (ulong)((value << 1) ^ (value >> 63));
         for (; raw >= 0x80; raw >>= 7) bytes[at++] = (byte)(raw | 0x80);

@@ -36,7 +36,7 @@ public static class BatchCompression
             default:
                 using (var memory = new MemoryStream())
                 {
-                    using (var stream = Compressing(codec, memory)) stream.Write(records);
+                    using (var stream = OpenCompressor(codec, memory)) stream.Write(records);
                     to.Write(memory.GetBuffer().AsSpan(0, (int)memory.Length));
                 }
                 break;
@@ -47,7 +47,7 @@ public static class BatchCompression
     /// <exception cref="UnreadableRecordsException">The records can't be decompressed, or have more than
     /// <paramref name="maxBytes"/> bytes after decompression.</exception>
     [Rule("LOG-BATCH-5")]
-    public static byte[] Change(RecordBatch batch, Compression codec, int maxBytes) =>
+    public static byte[] Recompress(RecordBatch batch, Compression codec, int maxBytes) =>
         Build(batch, batch.Count, codec, Decompression.All(batch, maxBytes));
 
     /// <summary>Creates a batch with new records. The header's offsets, timestamps, leader epoch and producer are
@@ -62,11 +62,11 @@ public static class BatchCompression
         to.Write(batch.Bytes[..RecordBatch.HeaderSize]);
         if (count > 0) Write(codec, records, to);
         var bytes = to.WrittenSpan.ToArray();
-        RecordBatch.Describe(bytes, count, count > 0 ? codec : Compression.None);
+        RecordBatch.UpdateHeader(bytes, count, count > 0 ? codec : Compression.None);
         return bytes;
     }
 
-    private static Stream Compressing(Compression codec, Stream to) => codec == Compression.Gzip
+    private static Stream OpenCompressor(Compression codec, Stream to) => codec == Compression.Gzip
         ? new GZipStream(to, CompressionLevel.Fastest, leaveOpen: true)
         : LZ4Stream.Encode(to, Lz4, leaveOpen: true);
 

@@ -16,10 +16,10 @@ public enum BatchFault : short
 /// <param name="Fault">The kind of error, or <see cref="BatchFault.None"/> for a valid batch.</param>
 /// <param name="Why">An explanation for the client and the log, or null for a valid batch.</param>
 /// <param name="Record">The index of the first bad record, or −1 if the error concerns the whole batch.</param>
-/// <param name="GreatestTimestamp">The greatest timestamp of the records, or −1 if no record has one.</param>
-public readonly record struct BatchVerdict(BatchFault Fault, string? Why, int Record, long GreatestTimestamp)
+/// <param name="MaxTimestamp">The greatest timestamp of the records, or −1 if no record has one.</param>
+public readonly record struct BatchVerdict(BatchFault Fault, string? Why, int Record, long MaxTimestamp)
 {
-    public static BatchVerdict Good(long greatestTimestamp) => new(BatchFault.None, null, -1, greatestTimestamp);
+    public static BatchVerdict Good(long maxTimestamp) => new(BatchFault.None, null, -1, maxTimestamp);
 
     public static BatchVerdict Bad(BatchFault fault, string why, int record = -1) => new(fault, why, record, -1);
 }

@@ -43,8 +43,8 @@ public abstract class Decompression(long maxBytes) : IDisposable
         return all.WrittenSpan.ToArray();
     }
 
-    /// <summary>Decompresses the next chunk of a batch. The result starts with the last <c>unread</c> bytes of the
-    /// previous chunk, because a record can span two chunks.</summary>
+    /// <summary>Decompresses the next piece of a batch. The result starts with the last <c>unread</c> bytes of the
+    /// previous piece, because a record can span two pieces.</summary>
     /// <remarks>After the last piece, the result contains only the unread bytes.</remarks>
     /// <exception cref="UnreadableRecordsException">The records can't be decompressed, or become larger than
     /// allowed.</exception>
@@ -52,7 +52,7 @@ public abstract class Decompression(long maxBytes) : IDisposable
     {
         try
         {
-            MakeRoom(unread, NextBytes());
+            MakeRoom(unread, MaxPieceBytes());
             var read = Decompress(_piece.AsSpan(unread));
             _total += read;
             _length = unread + read;
@@ -75,13 +75,13 @@ public abstract class Decompression(long maxBytes) : IDisposable
     }
 
     /// <summary>Returns the largest possible size of the next decompressed piece, in bytes.</summary>
-    protected virtual int NextBytes() => PieceBytes;
+    protected virtual int MaxPieceBytes() => PieceBytes;
 
     /// <summary>Decompresses the next piece of the records into a buffer. Returns the number of bytes, or 0 at the
     /// end.</summary>
     protected abstract int Decompress(Span<byte> to);
 
-    /// <summary>Releases what the codec holds.</summary>
+    /// <summary>Releases the codec's buffers and streams.</summary>
     protected virtual void Close()
     {
     }
@@ -95,15 +95,15 @@ public abstract class Decompression(long maxBytes) : IDisposable
     protected UnreadableRecordsException TooLarge() =>
         new(BatchFault.MessageTooLarge, -1, $"the records have more than {maxBytes} bytes after decompression");
 
-    private void MakeRoom(int unread, int more)
+    private void MakeRoom(int unread, int pieceBytes)
     {
         var rest = _piece.AsSpan(_length - unread, unread);
-        if (_piece.Length >= unread + more)
+        if (_piece.Length >= unread + pieceBytes)
         {
             rest.CopyTo(_piece);
             return;
         }
-        var larger = ArrayPool<byte>.Shared.Rent(unread + more);
+        var larger = ArrayPool<byte>.Shared.Rent(unread + pieceBytes);
         rest.CopyTo(larger);
         Release(_piece);
         _piece = larger;

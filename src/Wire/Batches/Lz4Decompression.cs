@@ -16,11 +16,11 @@ public sealed class Lz4Decompression : Decompression
     private const uint Magic = 0x184D2204;
     private const int HeaderBytes = 7, ContentSizeBytes = 8, HistoryBytes = 64 * 1024;
     private const int VersionMask = 0xC0, Version = 0x40;
-    private const int IndependentBit = 0x20, BlockSumBit = 0x10, ContentSizeBit = 0x08, DictionaryBit = 0x01;
-    private const uint StoredBit = 1u << 31;
+    private const int IndependentBit = 0x20, BlockChecksumBit = 0x10, ContentSizeBit = 0x08, DictionaryBit = 0x01;
+    private const uint UncompressedBit = 1u << 31;
 
     private readonly int _blockBytes;
-    private readonly bool _hasSums;
+    private readonly bool _hasChecksums;
     private readonly byte[]? _history;      // the last decompressed bytes, because blocks may refer to them
     private int _historyLength;
     private ReadOnlyMemory<byte> _rest;
@@ -35,32 +35,32 @@ public sealed class Lz4Decompression : Decompression
             throw Malformed($"the LZ4 flags {flags:x2} aren't supported");
         if (size < 4) throw Malformed($"the LZ4 block size {size} is invalid");
         var end = HeaderBytes + ((flags & ContentSizeBit) != 0 ? ContentSizeBytes : 0);
-        if (bytes.Length < end || SumOf(bytes[4..(end - 1)]) != bytes[end - 1])
+        if (bytes.Length < end || ChecksumOf(bytes[4..(end - 1)]) != bytes[end - 1])
             throw Malformed("the LZ4 header is damaged");
 
-        (_blockBytes, _hasSums, _rest) = (1 << (8 + 2 * size), (flags & BlockSumBit) != 0, records[end..]);
+        (_blockBytes, _hasChecksums, _rest) = (1 << (8 + 2 * size), (flags & BlockChecksumBit) != 0, records[end..]);
         if ((flags & IndependentBit) == 0) _history = ArrayPool<byte>.Shared.Rent(HistoryBytes);
     }
 
-    protected override int NextBytes() => _blockBytes;
+    protected override int MaxPieceBytes() => _blockBytes;
 
     protected override int Decompress(Span<byte> to)
     {
         if (_rest.Length < sizeof(uint)) throw Malformed("the LZ4 frame has no end");
         var head = ReadUInt32LittleEndian(_rest.Span);
         if (head == 0) return 0;
-        var length = (int)(head & ~StoredBit);
-        var next = sizeof(uint) + (long)length + (_hasSums ? sizeof(uint) : 0);
+        var length = (int)(head & ~UncompressedBit);
+        var next = sizeof(uint) + (long)length + (_hasChecksums ? sizeof(uint) : 0);
         if (length > _blockBytes || next > _rest.Length)
             throw Malformed($"an LZ4 block has the invalid length {length}");
 
         var block = _rest.Span.Slice(sizeof(uint), length);
-        var sum = _rest.Span[(sizeof(uint) + length)..];
-        if (_hasSums && XxHash32.HashToUInt32(block) != ReadUInt32LittleEndian(sum))
+        var checksum = _rest.Span[(sizeof(uint) + length)..];
+        if (_hasChecksums && XxHash32.HashToUInt32(block) != ReadUInt32LittleEndian(checksum))
             throw Malformed("an LZ4 block is damaged");
-        var bytes = (head & StoredBit) != 0 ? Copy(block, to) : Decode(block, to[.._blockBytes]);
+        var bytes = (head & UncompressedBit) != 0 ? Copy(block, to) : Decode(block, to[.._blockBytes]);
         if (bytes <= 0) throw Malformed("an LZ4 block is damaged");
-        if (_history is not null) Remember(to[..bytes]);
+        if (_history is not null) AddToHistory(to[..bytes]);
         _rest = _rest[(int)next..];
         return bytes;
     }
@@ -70,7 +70,7 @@ public sealed class Lz4Decompression : Decompression
         if (_history is not null) ArrayPool<byte>.Shared.Return(_history);
     }
 
-    private static byte SumOf(ReadOnlySpan<byte> header) => (byte)(XxHash32.HashToUInt32(header) >> 8);
+    private static byte ChecksumOf(ReadOnlySpan<byte> header) => (byte)(XxHash32.HashToUInt32(header) >> 8);
 
     private int Decode(ReadOnlySpan<byte> block, Span<byte> to) =>
         LZ4Codec.Decode(block, to, _history.AsSpan(0, _historyLength));
@@ -81,7 +81,7 @@ public sealed class Lz4Decompression : Decompression
         return block.Length;
     }
 
-    private void Remember(ReadOnlySpan<byte> written)
+    private void AddToHistory(ReadOnlySpan<byte> written)
     {
         if (written.Length > HistoryBytes) written = written[^HistoryBytes..];
         var kept = Math.Min(_historyLength, HistoryBytes - written.Length);

@@ -123,20 +123,20 @@ public readonly ref struct RecordBatch(ReadOnlySpan<byte> bytes)
 
     /// <summary>Writes the base offset and the leader epoch into a batch. The checksum doesn't cover these two
     /// fields.</summary>
-    public static void Place(Span<byte> batch, long baseOffset, int leaderEpoch)
+    public static void SetOffsetAndEpoch(Span<byte> batch, long baseOffset, int leaderEpoch)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch, baseOffset);
         BinaryPrimitives.WriteInt32BigEndian(batch[LeaderEpochAt..], leaderEpoch);
     }
 
     /// <summary>Updates the length, codec, record count and checksum of a batch whose records were replaced.</summary>
-    public static void Describe(Span<byte> batch, int count, Compression codec)
+    public static void UpdateHeader(Span<byte> batch, int count, Compression codec)
     {
         var attributes = BinaryPrimitives.ReadInt16BigEndian(batch[AttributesAt..]) & ~CompressionMask;
         BinaryPrimitives.WriteInt32BigEndian(batch[LengthAt..], batch.Length - LengthEnd);
         BinaryPrimitives.WriteInt32BigEndian(batch[CountAt..], count);
         BinaryPrimitives.WriteInt16BigEndian(batch[AttributesAt..], (short)(attributes | (ushort)codec));
-        Seal(batch);
+        UpdateCrc(batch);
     }
 
     /// <summary>Sets the timestamp of all records in a batch to the time when the leader appends the batch. Only the
@@ -146,21 +146,21 @@ public readonly ref struct RecordBatch(ReadOnlySpan<byte> bytes)
         var attributes = BinaryPrimitives.ReadInt16BigEndian(batch[AttributesAt..]);
         BinaryPrimitives.WriteInt16BigEndian(batch[AttributesAt..], (short)(attributes | LogAppendTimeBit));
         BinaryPrimitives.WriteInt64BigEndian(batch[MaxTimestampAt..], nowMs);
-        Seal(batch);
+        UpdateCrc(batch);
     }
 
     /// <summary>Writes the greatest timestamp of the records into the header, unless the header already contains
     /// it.</summary>
     [Rule("LOG-BATCH-4")]
-    public static void StampGreatest(Span<byte> batch, long timestamp)
+    public static void SetMaxTimestamp(Span<byte> batch, long timestamp)
     {
         if (new RecordBatch(batch).MaxTimestamp == timestamp) return;
         BinaryPrimitives.WriteInt64BigEndian(batch[MaxTimestampAt..], timestamp);
-        Seal(batch);
+        UpdateCrc(batch);
     }
 
     /// <summary>Computes the checksum of a batch and writes it into the batch.</summary>
-    public static void Seal(Span<byte> batch) =>
+    public static void UpdateCrc(Span<byte> batch) =>
         BinaryPrimitives.WriteUInt32BigEndian(batch[CrcAt..], new RecordBatch(batch).ComputeCrc());
 
     /// <inheritdoc/>

@@ -38,7 +38,7 @@ public ref struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
     public ReadOnlySpan<byte> Value { get; private set; }
 
     /// <summary>All bytes of the record, including its length.</summary>
-    public ReadOnlySpan<byte> Whole { get; private set; }
+    public ReadOnlySpan<byte> Bytes { get; private set; }
 
     /// <summary>Reads the next record. Returns false after the last record.</summary>
     /// <exception cref="UnreadableRecordsException">The bytes aren't a record.</exception>
@@ -46,12 +46,12 @@ public ref struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
     {
         if (_index == _batch.Count) return false;
         var start = _at;
-        var length = Next();
+        var length = ReadVarint();
         if (length < 1 || length > _records.Length - _at) throw Malformed();
         var end = _at + (int)length;
         _at++;
-        var timestampDelta = Next();
-        Offset = _batch.BaseOffset + Next();
+        var timestampDelta = ReadVarint();
+        Offset = _batch.BaseOffset + ReadVarint();
         Timestamp = _batch.IsLogAppendTime ? _batch.MaxTimestamp : _batch.BaseTimestamp + timestampDelta;
         HasKey = TryReadBytes(out var key);
         Key = key;
@@ -59,7 +59,7 @@ public ref struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
         Value = value;
         if (_at > end) throw Malformed();
         _headersAt = _at;
-        Whole = _records[start..end];
+        Bytes = _records[start..end];
         (_at, _index) = (end, _index + 1);
         return true;
     }
@@ -71,7 +71,7 @@ public ref struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
         var reader = this;
         reader._at = _headersAt;
         var keys = new List<string>();
-        for (var left = reader.Next(); left > 0; left--)
+        for (var left = reader.ReadVarint(); left > 0; left--)
         {
             reader.TryReadBytes(out var key);
             reader.TryReadBytes(out _);
@@ -80,12 +80,12 @@ public ref struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
         return keys;
     }
 
-    private long Next() => Varint.TryRead(_records, ref _at, out var value) ? value : throw Malformed();
+    private long ReadVarint() => Varint.TryRead(_records, ref _at, out var value) ? value : throw Malformed();
 
     private bool TryReadBytes(out ReadOnlySpan<byte> bytes)
     {
         bytes = default;
-        var length = Next();
+        var length = ReadVarint();
         if (length < 0) return false;
         if (length > _records.Length - _at) throw Malformed();
         bytes = _records.Slice(_at, (int)length);

@@ -8,14 +8,14 @@ namespace Reference.Wire.Batches;
 /// describes the bytes.</remarks>
 public ref struct RecordScanner : IDisposable
 {
-    private const int LongestVarint = 10, LeastRecord = 6;
+    private const int MaxVarintBytes = 10, MinRecordBytes = 6;
 
     private readonly Decompression? _pieces;
     private readonly int _count, _lastOffsetDelta;
-    private readonly long _baseTimestamp, _stampedMs;
+    private readonly long _baseTimestamp, _appendTimeMs;
     private ReadOnlySpan<byte> _piece;
     private int _at;
-    private long _passed;       // bytes that were read from earlier pieces
+    private long _pieceStart;       // bytes that were read from earlier pieces
 
     /// <summary>Starts before the first record.</summary>
     /// <param name="batch">One whole batch with a correct checksum.</param>
@@ -25,7 +25,7 @@ public ref struct RecordScanner : IDisposable
     {
         var header = new RecordBatch(batch.Span);
         (_count, _lastOffsetDelta, _baseTimestamp) = (header.Count, header.LastOffsetDelta, header.BaseTimestamp);
-        _stampedMs = header.IsLogAppendTime ? header.MaxTimestamp : -1;
+        _appendTimeMs = header.IsLogAppendTime ? header.MaxTimestamp : -1;
         if (header.Compression == Compression.None) _piece = header.Records;
         else if (_count > 0) _pieces = Decompression.Of(header.Compression, RecordBatch.RecordsOf(batch), maxBytes);
     }
@@ -48,24 +48,24 @@ public ref struct RecordScanner : IDisposable
     {
         if (Index + 1 >= _count)
         {
-            if (!IsAtEnd()) throw Wrong("is followed by unexpected bytes");
+            if (!IsAtEnd()) throw Invalid("is followed by unexpected bytes");
             return false;
         }
         Index++;
-        var length = Next();
-        if (length < LeastRecord) throw Wrong("has the invalid length {0}", length);
-        var start = _passed + _at;
+        var length = ReadVarint();
+        if (length < MinRecordBytes) throw Invalid("has the invalid length {0}", length);
+        var start = _pieceStart + _at;
         Skip(1);
-        var timestamp = _baseTimestamp + Next();
-        Timestamp = _stampedMs >= 0 ? _stampedMs : timestamp;
-        var delta = Next();
-        if (delta <= OffsetDelta || delta > _lastOffsetDelta) throw Wrong("has the invalid offset delta {0}", delta);
+        var timestamp = _baseTimestamp + ReadVarint();
+        Timestamp = _appendTimeMs >= 0 ? _appendTimeMs : timestamp;
+        var delta = ReadVarint();
+        if (delta <= OffsetDelta || delta > _lastOffsetDelta) throw Invalid("has the invalid offset delta {0}", delta);
         OffsetDelta = (int)delta;
         HasKey = SkipField();
         SkipField();
         SkipHeaders();
-        if (_passed + _at - start != length)
-            throw Wrong("has {0} bytes, but its length says {1}", _passed + _at - start, length);
+        if (_pieceStart + _at - start != length)
+            throw Invalid("has {0} bytes, but its length says {1}", _pieceStart + _at - start, length);
         return true;
     }
 
@@ -74,11 +74,11 @@ public ref struct RecordScanner : IDisposable
 
     private void SkipHeaders()
     {
-        var headers = Next();
-        if (headers < 0) throw Wrong("has {0} headers", headers);
+        var headers = ReadVarint();
+        if (headers < 0) throw Invalid("has {0} headers", headers);
         for (; headers > 0; headers--)
         {
-            if (!SkipField()) throw Wrong("has a header without a name");
+            if (!SkipField()) throw Invalid("has a header without a name");
             SkipField();
         }
     }
@@ -87,7 +87,7 @@ public ref struct RecordScanner : IDisposable
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool SkipField()
     {
-        var length = Next();
+        var length = ReadVarint();
         if (length < 0) return false;
         Skip(length);
         return true;
@@ -96,18 +96,18 @@ public ref struct RecordScanner : IDisposable
     /// <summary>Reads the next varint. Varints of one or two bytes take a fast path, because nearly all varints in a
     /// record are that short.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private long Next()
+    private long ReadVarint()
     {
-        if (_piece[_at..] is not [var low, var high, ..] || (low & high) >= 0x80) return NextOfAnyLength();
+        if (_piece[_at..] is not [var low, var high, ..] || (low & high) >= 0x80) return ReadVarintSlow();
         var raw = low < 0x80 ? low : low & 0x7F | high << 7;
         _at += low < 0x80 ? 1 : 2;
         return (raw >> 1) ^ -(raw & 1);
     }
 
-    private long NextOfAnyLength()
+    private long ReadVarintSlow()
     {
-        while (_piece.Length - _at < LongestVarint && TakePiece()) { }
-        return Varint.TryRead(_piece, ref _at, out var value) ? value : throw Wrong("ends too early");
+        while (_piece.Length - _at < MaxVarintBytes && TakePiece()) { }
+        return Varint.TryRead(_piece, ref _at, out var value) ? value : throw Invalid("ends too early");
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -117,7 +117,7 @@ public ref struct RecordScanner : IDisposable
         {
             bytes -= _piece.Length - _at;
             _at = _piece.Length;
-            if (!TakePiece()) throw Wrong("ends too early");
+            if (!TakePiece()) throw Invalid("ends too early");
         }
         _at += (int)bytes;
     }
@@ -129,14 +129,14 @@ public ref struct RecordScanner : IDisposable
     {
         if (_pieces is null) return false;
         var left = _piece.Length - _at;
-        (_passed, _at) = (_passed + _at, 0);
+        (_pieceStart, _at) = (_pieceStart + _at, 0);
         _piece = _pieces.Next(left);
         return _piece.Length > left;
     }
 
-    // A caller that formatted its own message would have to clear stack space for the formatter for every record.
+    // The message is formatted here, so that callers needn't clear stack space for a formatter on every record.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private readonly UnreadableRecordsException Wrong(string format, long first = 0, long second = 0) =>
+    private readonly UnreadableRecordsException Invalid(string format, long first = 0, long second = 0) =>
         new(BatchFault.InvalidRecord, Index,
             (Index < 0 ? "the batch " : $"record {Index} ") + string.Format(format, first, second));
 }

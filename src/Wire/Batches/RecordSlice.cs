@@ -17,7 +17,7 @@ public readonly struct RecordSlice
     public int Length { get; }
 
     /// <summary>The size of the buffer in bytes. The buffer is often larger than the batches in it.</summary>
-    public int Held => _buffer?.Length ?? 0;
+    public int Capacity => _buffer?.Length ?? 0;
 
     /// <summary>The bytes of the record batches. They must not be used after <see cref="Release"/> is called.</summary>
     public ReadOnlyMemory<byte> Memory => _buffer.AsMemory(0, Length);

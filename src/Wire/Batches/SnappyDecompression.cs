@@ -5,15 +5,15 @@ namespace Reference.Wire.Batches;
 
 /// <summary>Decompresses records that were compressed with Snappy. The compressed data is either a single block, or
 /// several blocks in the format of Java clients.</summary>
-/// <remarks>The framing begins with a magic number of eight bytes and two versions (int32). Each block begins with its
-/// length (int32).</remarks>
+/// <remarks>The format of Java clients begins with a magic number of eight bytes and two versions (int32). Each block
+/// begins with its length (int32).</remarks>
 public sealed class SnappyDecompression : Decompression
 {
     private const int HeaderBytes = 16;
 
     /// <summary>The largest possible ratio of a Snappy block's decompressed size to its compressed size. A block that
     /// declares a larger size is rejected before memory is allocated.</summary>
-    private const int MostExpansion = 22;
+    private const int MaxExpansion = 22;
 
     private readonly long _maxBytes;
     private readonly bool _isFramed;
@@ -28,13 +28,13 @@ public sealed class SnappyDecompression : Decompression
 
     private static ReadOnlySpan<byte> Magic => [0x82, 0x53, 0x4E, 0x41, 0x50, 0x50, 0x59, 0x00];
 
-    protected override int NextBytes()
+    protected override int MaxPieceBytes()
     {
         if (_rest.IsEmpty) return 0;
         var block = Block();
         var bytes = Snappy.GetUncompressedLength(block);
-        var most = (long)MostExpansion * block.Length;
-        if (bytes < 0 || bytes > most)
+        var max = (long)MaxExpansion * block.Length;
+        if (bytes < 0 || bytes > max)
             throw Malformed($"a Snappy block of {block.Length} bytes claims to expand to {bytes}");
         return bytes <= _maxBytes ? bytes : throw TooLarge();
     }

@@ -5,8 +5,8 @@ using ZstdSharp;
 namespace Reference.Wire.Batches;
 
 /// <summary>Decompresses records that consist of one or several Zstandard frames.</summary>
-/// <remarks>Most batches are small, and are decompressed at once. For a batch of 10 KB, this takes a third of the time
-/// that the same batch needs piece by piece.</remarks>
+/// <remarks>Most batches are small, and are decompressed in a single pass. For a batch of 10 KB, a single pass is three
+/// times as fast as decompressing piece by piece.</remarks>
 public sealed class ZstdDecompression : Decompression
 {
     /// <summary>A batch is decompressed in a single pass if its decompressed size is at most this number of
@@ -17,21 +17,20 @@ public sealed class ZstdDecompression : Decompression
     private static readonly ConcurrentBag<Decompressor> Idle = [];
 
     private readonly Decompressor _codec;
-    private readonly int _nextBytes;
+    private readonly int _maxPieceBytes;
     private ReadOnlyMemory<byte> _rest;
 
     public ZstdDecompression(ReadOnlyMemory<byte> records, long maxBytes) : base(maxBytes)
     {
-        var most = MostBytes(records.Span);
-        IsOnePass = most <= OnePassBytes;
-        (_rest, _nextBytes) = (records, IsOnePass ? (int)most : PieceBytes);
+        var maxSize = MaxSizeOf(records.Span);
+        IsOnePass = maxSize <= OnePassBytes;
+        (_rest, _maxPieceBytes) = (records, IsOnePass ? (int)maxSize : PieceBytes);
         _codec = Idle.TryTake(out var idle) ? idle : new();
     }
 
-    /// <summary>Whether the batch is decompressed in a single pass instead of piece by piece.</summary>
     private bool IsOnePass { get; }
 
-    protected override int NextBytes() => _nextBytes;
+    protected override int MaxPieceBytes() => _maxPieceBytes;
 
     protected override int Decompress(Span<byte> to) => IsOnePass ? DecompressAll(to) : DecompressPiece(to);
 
@@ -70,7 +69,7 @@ public sealed class ZstdDecompression : Decompression
 
     /// <summary>Returns the largest size that the records can have after decompression. The codec calculates this size
     /// from the headers of frames and blocks.</summary>
-    private static ulong MostBytes(ReadOnlySpan<byte> records)
+    private static ulong MaxSizeOf(ReadOnlySpan<byte> records)
     {
         try
         {

@@ -4,11 +4,9 @@ namespace Reference.Wire.Jute;
 
 /// <summary>Has one method for each type of field in ZooKeeper's protocol. Implementations read, write or measure the
 /// fields of a record.</summary>
-/// <remarks>
-/// The protocol uses the format Jute, with the highest byte of a number first. An int has 4 bytes, a long has 8, and a
+/// <remarks>The protocol uses the format Jute, whose numbers are big-endian. An int has 4 bytes, a long has 8, and a
 /// boolean has 1. A string (in UTF-8) or a buffer begins with an int, which is its length, or −1 for null. A vector
-/// begins with an int, which is the number of its elements, or −1 for null.
-/// </remarks>
+/// begins with an int, which is the number of its elements, or −1 for null.</remarks>
 public interface IJute
 {
     void Int(ref int value);
@@ -34,7 +32,7 @@ public interface IJute
 
     /// <summary>The operations of a <c>multi</c> request, or their results. A special item marks the end of the
     /// list.</summary>
-    void Items<T>(ref T[]? items) where T : struct, IMultiItem;
+    void MultiItems<T>(ref T[]? items) where T : struct, IMultiItem;
 }
 
 /// <summary>A record of ZooKeeper's protocol.</summary>
@@ -42,7 +40,7 @@ public interface IRecord
 {
     /// <summary>Passes each field of the record to <c>jute</c>, in the order in which the fields are sent. The type
     /// <c>TJute</c> determines whether the fields are read, written or measured.</summary>
-    void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct;
+    void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct;
 }
 
 /// <summary>An operation of a <c>multi</c> request, or the result of an operation.</summary>
@@ -52,5 +50,5 @@ public interface IMultiItem : IRecord
     bool Done { get; }
 
     /// <summary>Turns this item into the end marker of a <c>multi</c> request or response.</summary>
-    void BecomeEnd();
+    void MarkAsEnd();
 }

@@ -15,17 +15,17 @@ public ref struct JuteReader(ReadOnlySpan<byte> frame) : IJute
     private int _position;
 
     /// <summary>The number of bytes in the frame that haven't been read yet.</summary>
-    public readonly int Left => _frame.Length - _position;
+    public readonly int Remaining => _frame.Length - _position;
 
     public T Read<T>() where T : struct, IRecord
     {
         var value = default(T);
-        value.Describe(ref this);
+        value.VisitFields(ref this);
         return value;
     }
 
     /// <summary>Reads all remaining bytes.</summary>
-    public ReadOnlySpan<byte> Rest() => Take(Left, "rest");
+    public ReadOnlySpan<byte> Rest() => Take(Remaining, "rest");
 
     public void Int(ref int value) => value = BinaryPrimitives.ReadInt32BigEndian(Take(sizeof(int), "int"));
 
@@ -33,23 +33,23 @@ public ref struct JuteReader(ReadOnlySpan<byte> frame) : IJute
 
     public void Bool(ref bool value) => value = Take(1, "boolean")[0] != 0;
 
-    public void TrailingBool(ref bool? value) => value = Left == 0 ? null : Take(1, "boolean")[0] != 0;
+    public void TrailingBool(ref bool? value) => value = Remaining == 0 ? null : Take(1, "boolean")[0] != 0;
 
     public void String(ref string? value)
     {
-        var length = Length("string", 1);
+        var length = ReadLength("string", 1);
         value = length < 0 ? null : Encoding.UTF8.GetString(Take(length, "string"));
     }
 
     public void Buffer(ref Blob value)
     {
-        var length = Length("buffer", 1);
+        var length = ReadLength("buffer", 1);
         value = length < 0 ? Blob.None : Blob.Of(Take(length, "buffer"));
     }
 
     public void Strings(ref string?[]? values)
     {
-        var count = Length("vector", sizeof(int));
+        var count = ReadLength("vector", sizeof(int));
         if (count < 0)
         {
             values = null;
@@ -62,7 +62,7 @@ public ref struct JuteReader(ReadOnlySpan<byte> frame) : IJute
 
     public void Vector<T>(ref T[]? values) where T : struct, IRecord
     {
-        var count = Length("vector", JuteSize.Least<T>());
+        var count = ReadLength("vector", JuteSize.MinBytes<T>());
         if (count < 0)
         {
             values = null;
@@ -70,12 +70,12 @@ public ref struct JuteReader(ReadOnlySpan<byte> frame) : IJute
         }
 
         values = count == 0 ? [] : new T[count];
-        for (var i = 0; i < count; i++) values[i].Describe(ref this);
+        for (var i = 0; i < count; i++) values[i].VisitFields(ref this);
     }
 
-    public void Record<T>(ref T value) where T : struct, IRecord => value.Describe(ref this);
+    public void Record<T>(ref T value) where T : struct, IRecord => value.VisitFields(ref this);
 
-    public void Items<T>(ref T[]? items) where T : struct, IMultiItem
+    public void MultiItems<T>(ref T[]? items) where T : struct, IMultiItem
     {
         var found = new List<T>();
         while (true)
@@ -90,25 +90,26 @@ public ref struct JuteReader(ReadOnlySpan<byte> frame) : IJute
 
     /// <summary>Reads a length or a count, or −1 for null. Throws if the rest of the frame is too short for this many
     /// elements.</summary>
-    private int Length(string what, int least)
+    private int ReadLength(string what, int elementBytes)
     {
         var length = 0;
         Int(ref length);
         if (length < -1) throw new MalformedFrameException($"a {what} can't have the length {length}");
-        if ((long)length * least > Left)
-            throw new MalformedFrameException($"a {what} of length {length} doesn't fit into the last {Left} bytes");
+        if ((long)length * elementBytes > Remaining)
+            throw new MalformedFrameException(
+                $"a {what} of length {length} doesn't fit into the last {Remaining} bytes");
         return length;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Take(int count, string what)
     {
-        if (count > Left) EndsEarly(count, what, Left);
+        if (count > Remaining) ThrowTruncated(count, what, Remaining);
         var taken = _frame.Slice(_position, count);
         _position += count;
         return taken;
     }
 
-    private static void EndsEarly(int count, string what, int left) =>
+    private static void ThrowTruncated(int count, string what, int left) =>
         throw new MalformedFrameException($"the frame ends too early: {what} needs {count} bytes, but {left} are left");
 }

@@ -10,7 +10,7 @@ public ref struct JuteSize : IJute
 
     /// <summary>Returns the smallest possible size of a record in bytes. <see cref="JuteReader"/> uses this size to
     /// reject a list that claims to have more records than the frame can hold.</summary>
-    public static int Least<T>() where T : struct, IRecord => Of<T>.Least;
+    public static int MinBytes<T>() where T : struct, IRecord => Of<T>.MinBytes;
 
     public void Int(ref int value) => _bytes += sizeof(int);
 
@@ -30,23 +30,23 @@ public ref struct JuteSize : IJute
 
     public void Vector<T>(ref T[]? values) where T : struct, IRecord => _bytes += sizeof(int);
 
-    public void Record<T>(ref T value) where T : struct, IRecord => value.Describe(ref this);
+    public void Record<T>(ref T value) where T : struct, IRecord => value.VisitFields(ref this);
 
-    public void Items<T>(ref T[]? items) where T : struct, IMultiItem
+    public void MultiItems<T>(ref T[]? items) where T : struct, IMultiItem
     {
         var end = default(T);
-        end.BecomeEnd();
-        end.Describe(ref this);
+        end.MarkAsEnd();
+        end.VisitFields(ref this);
     }
 
     private static class Of<T> where T : struct, IRecord
     {
-        public static readonly int Least = Measure();
+        public static readonly int MinBytes = Measure();
 
         private static int Measure()
         {
             var size = default(JuteSize);
-            default(T).Describe(ref size);
+            default(T).VisitFields(ref size);
             return size._bytes;
         }
     }

@@ -5,16 +5,16 @@ using Reference.Coordination;
 
 namespace Reference.Wire.Jute;
 
-/// <summary>Appends records to a buffer.</summary>
+/// <summary>Appends records of ZooKeeper's protocol to a buffer.</summary>
 public readonly ref struct JuteWriter(IBufferWriter<byte> buffer) : IJute
 {
     private readonly IBufferWriter<byte> _buffer = buffer;
 
     public void Write<T>(in T value) where T : struct, IRecord
     {
-        var copy = value;       // Describe takes the fields by reference, so it gets a copy.
+        var copy = value;       // VisitFields takes the fields by reference, so it gets a copy.
         var writer = this;
-        copy.Describe(ref writer);
+        copy.VisitFields(ref writer);
     }
 
     public void Int(ref int value) => Int(value);
@@ -88,11 +88,11 @@ public readonly ref struct JuteWriter(IBufferWriter<byte> buffer) : IJute
 
     public void Record<T>(ref T value) where T : struct, IRecord => Write(value);
 
-    public void Items<T>(ref T[]? items) where T : struct, IMultiItem
+    public void MultiItems<T>(ref T[]? items) where T : struct, IMultiItem
     {
         foreach (ref readonly var item in (items ?? []).AsSpan()) Write(item);
         var end = default(T);
-        end.BecomeEnd();
+        end.MarkAsEnd();
         Write(end);
     }
 }

@@ -18,7 +18,7 @@ public struct StatRecord : IRecord
     public int ChildCount;
     public long Pzxid;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Long(ref Czxid);
         jute.Long(ref Mzxid);
@@ -59,7 +59,7 @@ public struct PathAndStat : IRecord
     public string? Path;
     public StatRecord Stat;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.String(ref Path);
         jute.Record(ref Stat);
@@ -72,7 +72,7 @@ public struct DataAndStat : IRecord
     public Blob Data;
     public StatRecord Stat;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Buffer(ref Data);
         jute.Record(ref Stat);
@@ -85,7 +85,7 @@ public struct AclAndStat : IRecord
     public AclRecord[]? Acl;
     public StatRecord Stat;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Vector(ref Acl);
         jute.Record(ref Stat);
@@ -97,7 +97,7 @@ public struct NamesRecord : IRecord
 {
     public string?[]? Names;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.Strings(ref Names);
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.Strings(ref Names);
 }
 
 /// <summary>The response to <c>getChildren2</c>.</summary>
@@ -106,7 +106,7 @@ public struct NamesAndStat : IRecord
     public string?[]? Names;
     public StatRecord Stat;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Strings(ref Names);
         jute.Record(ref Stat);
@@ -119,7 +119,7 @@ public struct NumberRecord : IRecord
 {
     public int Number;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.Int(ref Number);
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.Int(ref Number);
 }
 
 /// <summary>The response to <c>whoAmI</c>. The identities contain no password hashes.</summary>
@@ -127,11 +127,12 @@ public struct IdentitiesRecord : IRecord
 {
     public IdRecord[]? Identities;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.Vector(ref Identities);
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct =>
+        jute.Vector(ref Identities);
 }
 
 /// <summary>The result of one operation in a <c>multi</c> request. Its type is the opcode of the operation, or −1 if
-/// the operation failed.</summary>
+/// the result is an error code.</summary>
 public struct MultiResultRecord : IMultiItem
 {
     public MultiHeader Header;
@@ -143,9 +144,9 @@ public struct MultiResultRecord : IMultiItem
 
     public readonly bool Done => Header.Done;
 
-    public void BecomeEnd() => Header = MultiHeader.End;
+    public void MarkAsEnd() => Header = MultiHeader.End;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Record(ref Header);
         if (Header.Done) return;
@@ -168,5 +169,6 @@ public struct MultiReply : IRecord
 {
     public MultiResultRecord[]? Results;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.Items(ref Results);
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct =>
+        jute.MultiItems(ref Results);
 }

@@ -10,7 +10,7 @@ public struct IdRecord : IRecord
     public string? Scheme;
     public string? Id;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.String(ref Scheme);
         jute.String(ref Id);
@@ -23,7 +23,7 @@ public struct AclRecord : IRecord
     public int Permissions;
     public IdRecord Identity;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Int(ref Permissions);
         jute.Record(ref Identity);
@@ -35,9 +35,11 @@ public struct AclRecord : IRecord
         for (var i = 0; i < records.Length; i++)
         {
             var entry = list.Entries[i];
-            records[i] =
-                new AclRecord { Permissions = (int)entry.Permissions,
-                    Identity = new IdRecord { Scheme = entry.Scheme, Id = entry.Id } };
+            records[i] = new AclRecord
+            {
+                Permissions = (int)entry.Permissions,
+                Identity = new IdRecord { Scheme = entry.Scheme, Id = entry.Id },
+            };
         }
 
         return records;
@@ -48,20 +50,20 @@ public struct AclRecord : IRecord
         if (records is null or []) return AclList.Empty;
         var entries = ImmutableArray.CreateBuilder<Acl>(records.Length);
         foreach (var record in records)
-            entries.Add(new Acl((Permissions)record.Permissions, record.Identity.Scheme ?? "", record.Identity.Id
-                ?? ""));
+            entries.Add(
+                new Acl((Permissions)record.Permissions, record.Identity.Scheme ?? "", record.Identity.Id ?? ""));
         var list = new AclList(entries.MoveToImmutable());
         return list.Equals(AclList.Open) ? AclList.Open : list;
     }
 }
 
-/// <summary>The body of the requests <c>getACL</c>, <c>sync</c>, <c>getAllChildrenNumber</c> and
-/// <c>getEphemerals</c>.</summary>
+/// <summary>The body of the requests <c>getACL</c>, <c>sync</c>, <c>getAllChildrenNumber</c> and <c>getEphemerals</c>.
+/// The response to <c>create</c> has the same form.</summary>
 public struct PathRecord : IRecord
 {
     public string? Path;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.String(ref Path);
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.String(ref Path);
 }
 
 /// <summary>The body of the requests <c>exists</c>, <c>getData</c>, <c>getChildren</c> and
@@ -71,7 +73,7 @@ public struct ReadRecord : IRecord
     public string? Path;
     public bool Watch;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.String(ref Path);
         jute.Bool(ref Watch);
@@ -87,7 +89,7 @@ public struct PathAndNumber : IRecord
     public string? Path;
     public int Number;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.String(ref Path);
         jute.Int(ref Number);
@@ -102,7 +104,7 @@ public struct CreateRecord : IRecord
     public AclRecord[]? Acl;
     public int Flags;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.String(ref Path);
         jute.Buffer(ref Data);
@@ -118,7 +120,7 @@ public struct SetDataRecord : IRecord
     public Blob Data;
     public int Version;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.String(ref Path);
         jute.Buffer(ref Data);
@@ -133,7 +135,7 @@ public struct SetAclRecord : IRecord
     public AclRecord[]? Acl;
     public int Version;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.String(ref Path);
         jute.Vector(ref Acl);
@@ -153,7 +155,7 @@ public struct MultiHeader : IRecord
     /// response.</summary>
     public static readonly MultiHeader End = new() { Type = -1, Done = true, Error = -1 };
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Int(ref Type);
         jute.Bool(ref Done);
@@ -173,9 +175,9 @@ public struct MultiOperationRecord : IMultiItem
 
     public readonly bool Done => Header.Done;
 
-    public void BecomeEnd() => Header = MultiHeader.End;
+    public void MarkAsEnd() => Header = MultiHeader.End;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Record(ref Header);
         if (Header.Done) return;
@@ -195,13 +197,14 @@ public struct MultiRecord : IRecord
 {
     public MultiOperationRecord[]? Operations;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct => jute.Items(ref Operations);
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct =>
+        jute.MultiItems(ref Operations);
 }
 
 /// <summary>The empty body of the requests <c>ping</c>, <c>closeSession</c> and <c>whoAmI</c>.</summary>
-public struct NothingRecord : IRecord
+public struct EmptyRecord : IRecord
 {
-    public readonly void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public readonly void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
     }
 }

@@ -13,7 +13,7 @@ public struct ConnectRequest : IRecord
     public Blob Password;
     public bool? ReadOnly;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Int(ref ProtocolVersion);
         jute.Long(ref LastZxidSeen);
@@ -34,7 +34,7 @@ public struct ConnectResponse : IRecord
     public Blob Password;
     public bool? ReadOnly;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Int(ref ProtocolVersion);
         jute.Int(ref TimeOutMs);
@@ -50,7 +50,7 @@ public struct RequestHeader : IRecord
     public int Xid;
     public int Type;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Int(ref Xid);
         jute.Int(ref Type);
@@ -64,7 +64,7 @@ public struct ReplyHeader : IRecord
     public long Zxid;
     public int Error;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Int(ref Xid);
         jute.Long(ref Zxid);
@@ -82,7 +82,7 @@ public struct WatcherEvent : IRecord
     public int State;
     public string? Path;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Int(ref Type);
         jute.Int(ref State);
@@ -97,7 +97,7 @@ public struct AuthPacket : IRecord
     public string? Scheme;
     public Blob Credentials;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Int(ref Type);
         jute.String(ref Scheme);
@@ -113,7 +113,7 @@ public struct SetWatchesRecord : IRecord
     public string?[]? Exist;
     public string?[]? Child;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Long(ref LastZxidSeen);
         jute.Strings(ref Data);
@@ -129,7 +129,7 @@ public struct SetWatches2Record : IRecord
     public string?[]? Persistent;
     public string?[]? Recursive;
 
-    public void Describe<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
     {
         jute.Record(ref OneShot);
         jute.Strings(ref Persistent);

@@ -1,5 +1,5 @@
 using Reference.Wire.Protocol;
-using static Reference.Wire.Protocol.Kinds;
+using static Reference.Wire.Protocol.FieldTypes;
 
 namespace Reference.Wire.Messages;
 
@@ -8,7 +8,7 @@ public sealed class FindCoordinatorRequest : Message, IMessage<FindCoordinatorRe
 {
     public string Key = "";
 
-    /// <summary>0 if the key is the id of a group, 1 if the key is the id of a transaction.</summary>
+    /// <summary>0 if the key is the id of a group, 1 if the key is a producer's transactional id.</summary>
     public sbyte KeyType;
 
     public static Layout<FindCoordinatorRequest> Layout { get; } = new()

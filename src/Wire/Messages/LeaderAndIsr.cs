@@ -1,5 +1,5 @@
 using Reference.Wire.Protocol;
-using static Reference.Wire.Protocol.Kinds;
+using static Reference.Wire.Protocol.FieldTypes;
 
 namespace Reference.Wire.Messages;
 

@@ -14,7 +14,7 @@ namespace Reference.Wire.Offsets;
 public static class OffsetsRecords
 {
     private const short OffsetKeyVersion = 1, GroupKeyVersion = 2, ValueVersion = 3;
-    private const int LargestBatch = 100 * 1024 * 1024;
+    private const int MaxBatchBytes = 100 * 1024 * 1024;
 
     public static void Add(BatchBuilder batch, GroupRecord record, long nowMs)
     {
@@ -26,9 +26,8 @@ public static class OffsetsRecords
     /// <summary>Returns the bytes of a record's key.</summary>
     public static byte[] KeyOf(GroupRecord record) => record switch
     {
-        OffsetRecord r =>
-            Write(OffsetKey.Layout, OffsetKeyVersion,
-                new() { Group = r.Group, Topic = r.Partition.Topic, Partition = r.Partition.Partition }),
+        OffsetRecord r => Write(OffsetKey.Layout, OffsetKeyVersion,
+            new() { Group = r.Group, Topic = r.Partition.Topic, Partition = r.Partition.Partition }),
         GenerationRecord r => Write(GroupKey.Layout, GroupKeyVersion, new() { Group = r.Group }),
         _ => throw new ArgumentException($"{record} has no key", nameof(record)),
     };
@@ -36,46 +35,58 @@ public static class OffsetsRecords
     /// <summary>Returns the bytes of a record's value, or null if the record deletes an offset or a group.</summary>
     public static byte[]? ValueOf(GroupRecord record) => record switch
     {
-        OffsetRecord { Value: { } o } =>
-            Write(OffsetValue.Layout, ValueVersion,
-                new() { Offset = o.Offset, LeaderEpoch = o.LeaderEpoch, Metadata = o.Metadata,
-                    CommitTimestamp = o.CommittedMs }),
+        OffsetRecord { Value: { } o } => Write(OffsetValue.Layout, ValueVersion, new()
+        {
+            Offset = o.Offset,
+            LeaderEpoch = o.LeaderEpoch,
+            Metadata = o.Metadata,
+            CommitTimestamp = o.CommittedMs,
+        }),
         GenerationRecord { Value: { } g } => Write(GroupValue.Layout, ValueVersion, new()
         {
-            ProtocolType = g.ProtocolType ?? "", Generation = g.Generation, Protocol = g.Protocol, Leader = g.Leader,
-                CurrentStateTimestamp = g.SinceMs,
+            ProtocolType = g.ProtocolType ?? "",
+            Generation = g.Generation,
+            Protocol = g.Protocol,
+            Leader = g.Leader,
+            CurrentStateTimestamp = g.SinceMs,
             Members = [.. g.Members.Select(m => new MemberValue
             {
-                MemberId = m.Id, GroupInstanceId = m.Instance, ClientId = m.ClientId, ClientHost = m.ClientHost,
-                    RebalanceTimeoutMs = m.RebalanceTimeoutMs, SessionTimeoutMs = m.SessionTimeoutMs,
-                Subscription = Unwrap(m.Subscription), Assignment = Unwrap(m.Assignment),
+                MemberId = m.Id,
+                GroupInstanceId = m.Instance,
+                ClientId = m.ClientId,
+                ClientHost = m.ClientHost,
+                RebalanceTimeoutMs = m.RebalanceTimeoutMs,
+                SessionTimeoutMs = m.SessionTimeoutMs,
+                Subscription = Unwrap(m.Subscription),
+                Assignment = Unwrap(m.Assignment),
             })],
         }),
         _ => null,
     };
 
-    /// <summary>Reads the records of whole batches. Records of unknown types are skipped.</summary>
+    /// <summary>Reads the records of whole batches. Skips records of unknown types, batches of transactions, and
+    /// batches that can't be decoded.</summary>
     /// <param name="batches">One or several whole batches.</param>
-    /// <param name="passOver">Receives the offset of each skipped record or batch, and the reason.</param>
+    /// <param name="onSkipped">Receives the offset of each skipped record or batch, and the reason.</param>
     /// <exception cref="DamagedRecordException">A record has a known type, but its bytes are malformed.</exception>
     [Rule("GROUP-LOAD-5")]
-    public static ImmutableArray<GroupRecord> Read(ReadOnlySpan<byte> batches, Action<long, string> passOver)
+    public static ImmutableArray<GroupRecord> Read(ReadOnlySpan<byte> batches, Action<long, string> onSkipped)
     {
         var records = ImmutableArray.CreateBuilder<GroupRecord>();
         while (batches.Length > 0)
         {
             var batch = new RecordBatch(batches);
             batches = batches[batch.Size..];
-            if (batch.IsControl) passOver(batch.BaseOffset, "the end of a transaction");
-            else if (batch.IsTransactional) passOver(batch.BaseOffset, "commits of a transaction");
-            else Read(batch, records, passOver);
+            if (batch.IsControl) onSkipped(batch.BaseOffset, "the end of a transaction");
+            else if (batch.IsTransactional) onSkipped(batch.BaseOffset, "commits of a transaction");
+            else Read(batch, records, onSkipped);
         }
         return records.ToImmutable();
     }
 
     /// <summary>Checks whether a record of <c>__consumer_offsets</c> has a known format. Returns null if it does, and a
     /// description of the problem otherwise.</summary>
-    public static string? UnknownType(byte[]? key, byte[]? value)
+    public static string? WhyUnknown(byte[]? key, byte[]? value)
     {
         if (key is null) return "a record without a key";
         if (key.Length < sizeof(short)) return "a key without a version";
@@ -95,39 +106,41 @@ public static class OffsetsRecords
         switch (version)
         {
             case 0 or OffsetKeyVersion:
-                var of = OffsetKey.Layout.For(version, flexible: false).Read(ref reader);
-                reader.End();
-                return new OffsetRecord(of.Group, new(of.Topic, of.Partition), Read(OffsetValue.Layout, value) is { } o
-                    ? new(o.Offset, o.LeaderEpoch, o.Metadata, o.CommitTimestamp) : null);
+                var offsetKey = OffsetKey.Layout.For(version, flexible: false).Read(ref reader);
+                reader.ExpectEnd();
+                return new OffsetRecord(offsetKey.Group, new(offsetKey.Topic, offsetKey.Partition),
+                    Read(OffsetValue.Layout, value) is { } o
+                        ? new(o.Offset, o.LeaderEpoch, o.Metadata, o.CommitTimestamp)
+                        : null);
             case GroupKeyVersion:
                 var group = GroupKey.Layout.For(version, flexible: false).Read(ref reader);
-                reader.End();
-                return new GenerationRecord(group.Group, Read(GroupValue.Layout, value) is { } g ? Generation(g)
-                    : null);
+                reader.ExpectEnd();
+                return new GenerationRecord(group.Group,
+                    Read(GroupValue.Layout, value) is { } g ? Generation(g) : null);
             default:
                 throw new MalformedRequestException($"a key of version {version}; 0 to {GroupKeyVersion} are known");
         }
     }
 
-    private static void Read(RecordBatch batch, ImmutableArray<GroupRecord>.Builder to, Action<long, string> passOver)
+    private static void Read(RecordBatch batch, ImmutableArray<GroupRecord>.Builder to, Action<long, string> onSkipped)
     {
         var at = batch.BaseOffset;
         try
         {
-            var reader = new RecordReader(batch, Decompression.All(batch, LargestBatch));
+            var reader = new RecordReader(batch, Decompression.All(batch, MaxBatchBytes));
             while (reader.MoveNext())
             {
                 at = reader.Offset;
                 var key = reader.HasKey ? reader.Key.ToArray() : null;
                 var value = reader.HasValue ? reader.Value.ToArray() : null;
-                if (UnknownType(key, value) is { } type) passOver(at, type);
+                if (WhyUnknown(key, value) is { } type) onSkipped(at, type);
                 else to.Add(Of(key!, value));
             }
         }
         catch (UnreadableRecordsException e)
         {
-            // Coordinators write only readable batches, so this batch contains nothing of theirs.
-            passOver(batch.BaseOffset, e.Message);
+            // Coordinators write only readable batches, so no coordinator wrote this batch.
+            onSkipped(batch.BaseOffset, e.Message);
         }
         catch (MalformedRequestException e)
         {
@@ -135,13 +148,12 @@ public static class OffsetsRecords
         }
     }
 
-    private static StoredGeneration Generation(GroupValue g) =>
-        new(g.ProtocolType.Length == 0 ? null
-            : g.ProtocolType, g.Generation, g.Protocol, g.Leader, g.CurrentStateTimestamp,
-        [.. g.Members.Select(m =>
-            new StoredMember(m.MemberId, m.GroupInstanceId, m.ClientId, m.ClientHost, m.SessionTimeoutMs,
-            m.RebalanceTimeoutMs < 0 ? m.SessionTimeoutMs
-                : m.RebalanceTimeoutMs, Wrap(m.Subscription), Wrap(m.Assignment)))]);
+    private static StoredGeneration Generation(GroupValue g) => new(
+        g.ProtocolType.Length == 0 ? null : g.ProtocolType, g.Generation, g.Protocol, g.Leader, g.CurrentStateTimestamp,
+        [.. g.Members.Select(m => new StoredMember(
+            m.MemberId, m.GroupInstanceId, m.ClientId, m.ClientHost, m.SessionTimeoutMs,
+            m.RebalanceTimeoutMs < 0 ? m.SessionTimeoutMs : m.RebalanceTimeoutMs,
+            Wrap(m.Subscription), Wrap(m.Assignment)))]);
 
     private static T? Read<T>(Layout<T> layout, byte[]? value) where T : class, new()
     {
@@ -151,7 +163,7 @@ public static class OffsetsRecords
         if (version is < 0 or > ValueVersion)
             throw new MalformedRequestException($"a value of version {version}; 0 to {ValueVersion} are known");
         var read = layout.For(version, flexible: false).Read(ref reader);
-        reader.End();
+        reader.ExpectEnd();
         return read;
     }
 

@@ -8,14 +8,14 @@ namespace Reference.Wire.Peers;
 /// <summary>Reads and writes common fields of the messages between servers. The format is MessagePack.</summary>
 public static class Fields
 {
-    private const int GreatestDepth = 500;
+    private const int MaxDepth = 500;
 
     /// <summary>Begins to read a nested value. The depth is limited, so that no message can overflow the
     /// stack.</summary>
     public static void Descend(this ref MessagePackReader reader)
     {
-        if (++reader.Depth > GreatestDepth)
-            throw new MessagePackSerializationException($"values are nested more than {GreatestDepth} levels deep");
+        if (++reader.Depth > MaxDepth)
+            throw new MessagePackSerializationException($"values are nested more than {MaxDepth} levels deep");
     }
 
     public static void Write(this ref MessagePackWriter writer, Zxid zxid) => writer.Write(zxid.Value);

@@ -4,7 +4,7 @@ using Reference.Coordination;
 namespace Reference.Wire.Peers;
 
 /// <summary>Encodes the messages that servers exchange about clients and their sessions, in MessagePack. A message
-/// begins with the number of its kind.</summary>
+/// begins with a number that identifies its kind.</summary>
 public static class ServiceMessageCodec
 {
     public static void Write(ref MessagePackWriter writer, Message message)
@@ -56,9 +56,8 @@ public static class ServiceMessageCodec
         var kind = reader.ReadInt32();
         return kind switch
         {
-            1 =>
-                new Forward(reader.ReadSessionId(), reader.ReadConnectionId(), reader.ReadInt32(),
-                    ReadIdentities(ref reader), ReadRequest(ref reader)),
+            1 => new Forward(reader.ReadSessionId(), reader.ReadConnectionId(), reader.ReadInt32(),
+                ReadIdentities(ref reader), ReadRequest(ref reader)),
             2 => new Revalidate(reader.ReadConnectionId(), reader.ReadSessionId(), reader.ReadBlob()),
             3 => new Revalidated(reader.ReadConnectionId(), reader.ReadSessionId(), reader.ReadInt32()),
             4 => new Moved(reader.ReadSessionId()),
@@ -146,9 +145,8 @@ public static class ServiceMessageCodec
         var kind = reader.ReadInt32();
         return kind switch
         {
-            1 =>
-                new CreateRequest(reader.ReadText(), reader.ReadBlob(), reader.ReadAclList(),
-                    (CreateMode)reader.ReadInt32(), reader.ReadBoolean()),
+            1 => new CreateRequest(reader.ReadText(), reader.ReadBlob(), reader.ReadAclList(),
+                (CreateMode)reader.ReadInt32(), reader.ReadBoolean()),
             2 => new DeleteRequest(reader.ReadText(), reader.ReadInt32()),
             3 => new DeleteContainerRequest(reader.ReadText()),
             4 => new SetDataRequest(reader.ReadText(), reader.ReadBlob(), reader.ReadInt32()),

@@ -4,8 +4,8 @@ using Reference.Coordination;
 
 namespace Reference.Wire.Peers;
 
-/// <summary>Encodes all znodes and sessions in MessagePack. The server can serve clients meanwhile, because the encoded
-/// state is immutable.</summary>
+/// <summary>Encodes all znodes and sessions in MessagePack. The server can serve clients during the encoding, because
+/// the encoded state is immutable.</summary>
 /// <remarks>A snapshot consists of the last zxid, the sessions, and the znodes.
 /// Each parent comes before its children.</remarks>
 public static class SnapshotCodec
@@ -80,8 +80,8 @@ public static class SnapshotCodec
         var data = reader.ReadBlob();
         var read = reader.ReadAclList();
         if (!lists.TryGetValue(read, out var acl)) lists.Add(read, acl = read);
-        return new(path, new(data, acl, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(),
-            reader.ReadInt64(),
+        return new(path, new(data, acl,
+            reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(),
             reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64()));
     }
 }

@@ -6,8 +6,8 @@ namespace Reference.Wire.Peers;
 
 /// <summary>Encodes changes to znodes and sessions in MessagePack. ZAB's messages and the log on disk contain the
 /// encoded changes.</summary>
-/// <remarks>A transaction consists of the fields of its header, the number of its operation, and the
-/// fields of the operation.</remarks>
+/// <remarks>A transaction consists of the fields of its header, a number for the kind of its operation, and the fields
+/// of the operation.</remarks>
 public static class TransactionCodec
 {
     public static void Write(ref MessagePackWriter writer, Transaction transaction)
@@ -98,9 +98,8 @@ public static class TransactionCodec
         {
             1 => new CreateSession(reader.ReadInt32(), reader.ReadBlob()),
             2 => new CloseSession(),
-            3 =>
-                new Create(reader.ReadText(), reader.ReadBlob(), reader.ReadAclList(), reader.ReadInt64(),
-                    reader.ReadBoolean()),
+            3 => new Create(
+                reader.ReadText(), reader.ReadBlob(), reader.ReadAclList(), reader.ReadInt64(), reader.ReadBoolean()),
             4 => new Delete(reader.ReadText()),
             5 => new DeleteContainer(reader.ReadText()),
             6 => new SetData(reader.ReadText(), reader.ReadBlob(), reader.ReadInt32()),

@@ -3,7 +3,7 @@ using Reference.Zab;
 
 namespace Reference.Wire.Peers;
 
-/// <summary>Encodes ZAB's messages in MessagePack. A message begins with the number of its kind.</summary>
+/// <summary>Encodes ZAB's messages in MessagePack. A message begins with a number that identifies its kind.</summary>
 public static class ZabCodec
 {
     public static void Write(ref MessagePackWriter writer, Message message)
@@ -41,9 +41,10 @@ public static class ZabCodec
         var kind = reader.ReadInt32();
         return kind switch
         {
-            1 =>
-                new Notification(ReadVote(ref reader), reader.ReadInt32(),
-                    (Standing)reader.ReadInt32()) { HasAcceptedEpoch = reader.ReadBoolean() },
+            1 => new Notification(ReadVote(ref reader), reader.ReadInt32(), (Standing)reader.ReadInt32())
+            {
+                HasAcceptedEpoch = reader.ReadBoolean(),
+            },
             2 => new CEpoch(reader.ReadInt32()) { HasVote = reader.ReadBoolean() },
             3 => new NewEpoch(reader.ReadInt32()),
             4 => new AckEpoch(reader.ReadBoolean(), reader.ReadInt32(), reader.ReadZxid(), ReadZxids(ref reader)),

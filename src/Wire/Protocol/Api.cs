@@ -47,7 +47,7 @@ public sealed record Api<TRequest, TResponse>(ApiKey Key, short First, short Las
     private T Read<T>(ref WireReader reader, short version) where T : Message, IMessage<T>, new()
     {
         var message = T.Layout.For(version, Flexible.Contains(version)).Read(ref reader);
-        reader.End();
+        reader.ExpectEnd();
         return message;
     }
 

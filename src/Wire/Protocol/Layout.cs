@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Reference.Wire.Protocol;
 
 /// <summary>Returns a reference to one field of a message, through which the field is read and written.</summary>
-public delegate ref V Place<in T, V>(T message);
+public delegate ref V FieldRef<in T, V>(T message);
 
 /// <summary>A field of a structure, with the API versions that contain the field.</summary>
 /// <param name="Name">The name of the C# member that holds the value.</param>
@@ -12,10 +12,10 @@ public delegate ref V Place<in T, V>(T message);
 /// <param name="NullableVersions">The versions in which the field may be null.</param>
 /// <param name="Tag">The number of a tagged field, or −1 for an ordinary field.</param>
 /// <param name="Codec">Creates the codec of the field for one version.</param>
-/// <remarks>Fields and their codecs don't have the structure as a type argument. With that argument, the native
-/// compiler would generate 24,000 more types, for the lists and queries of each structure.</remarks>
+/// <remarks>This type and <see cref="FieldCodec"/> deliberately aren't generic. If they had the message type as a type
+/// argument, the native compiler would generate 24,000 more types.</remarks>
 public sealed record Field(string Name, Versions Versions, Versions NullableVersions, int Tag,
-    Func<Form, FieldCodec> Codec)
+    Func<FieldFormat, FieldCodec> Codec)
 {
     internal FieldCodec For(short version, bool flexible) =>
         Codec(new(version, flexible, NullableVersions.Contains(version)));
@@ -26,8 +26,8 @@ public abstract class FieldCodec
 {
     public abstract void Read(ref WireReader reader, object message);
     public abstract void Write(WireWriter writer, object message);
-    public abstract bool IsDefault(object message, object fresh);
-    public abstract int Bytes { get; }
+    public abstract bool IsDefault(object message, object defaults);
+    public abstract int MinBytes { get; }
 }
 
 /// <summary>Lists the fields of a structure in the order in which they are sent. This list describes all versions of an
@@ -40,23 +40,24 @@ public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
 
     /// <summary>Adds a field to the message layout. The parameter <c>versions</c> says which API versions have the
     /// field. The default is all versions.</summary>
-    public void Add<V>(Kind<V> kind, Place<T, V> place, string versions = "0+",
-        [CallerArgumentExpression(nameof(place))] string name = "") =>
-        Add(kind, place, versions, kind.MayBeNull ? Versions.Parse(versions) : Versions.None, -1, name);
+    public void Add<V>(FieldType<V> type, FieldRef<T, V> fieldRef, string versions = "0+",
+        [CallerArgumentExpression(nameof(fieldRef))] string name = "") =>
+        Add(type, fieldRef, versions, type.MayBeNull ? Versions.Parse(versions) : Versions.None, -1, name);
 
     /// <summary>Adds a field that can be null in some versions of the API, but not in all.</summary>
-    public void Add<V>(Kind<V> kind, Place<T, V> place, string versions, Versions nullable,
-        [CallerArgumentExpression(nameof(place))] string name = "") =>
-        Add(kind, place, versions, nullable, -1, name);
+    public void Add<V>(FieldType<V> type, FieldRef<T, V> fieldRef, string versions, Versions nullable,
+        [CallerArgumentExpression(nameof(fieldRef))] string name = "") =>
+        Add(type, fieldRef, versions, nullable, -1, name);
 
     /// <summary>Adds a tagged field. A message leaves out the field if the field has its default value.</summary>
-    public void Add<V>(Kind<V> kind, Place<T, V> place, string versions, int tag,
-        [CallerArgumentExpression(nameof(place))] string name = "") =>
-        Add(kind, place, versions, kind.MayBeNull ? Versions.Parse(versions) : Versions.None, tag, name);
+    public void Add<V>(FieldType<V> type, FieldRef<T, V> fieldRef, string versions, int tag,
+        [CallerArgumentExpression(nameof(fieldRef))] string name = "") =>
+        Add(type, fieldRef, versions, type.MayBeNull ? Versions.Parse(versions) : Versions.None, tag, name);
 
-    private void Add<V>(Kind<V> kind, Place<T, V> place, string versions, Versions nullable, int tag, string name) =>
+    private void Add<V>(FieldType<V> type, FieldRef<T, V> fieldRef, string versions, Versions nullable, int tag,
+        string name) =>
         _fields.Add(new(name[(name.LastIndexOf('.') + 1)..], Versions.Parse(versions), nullable, tag,
-            form => new PlacedCodec<V>(place, kind.Reader(form), kind.Writer(form), kind.Bytes(form))));
+            format => new FieldRefCodec<V>(fieldRef, type.Reader(format), type.Writer(format), type.MinBytes(format))));
 
     /// <summary>Returns the codec for one version of an API.</summary>
     public Codec<T> For(short version, bool flexible)
@@ -78,17 +79,18 @@ public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private sealed class PlacedCodec<V>(Place<T, V> place, ReadValue<V> read, WriteValue<V> write, int bytes)
+    private sealed class FieldRefCodec<V>(FieldRef<T, V> fieldRef, ReadValue<V> read, WriteValue<V> write, int bytes)
         : FieldCodec
     {
-        public override int Bytes => bytes;
-        public override void Read(ref WireReader reader, object message) => place((T)message) = read(ref reader);
-        public override void Write(WireWriter writer, object message) => write(writer, place((T)message));
-        public override bool IsDefault(object message, object fresh) => (place((T)message), place((T)fresh)) switch
-        {
-            (Array { Length: 0 }, Array { Length: 0 }) => true,
-            var (mine, its) => EqualityComparer<V>.Default.Equals(mine, its),
-        };
+        public override int MinBytes => bytes;
+        public override void Read(ref WireReader reader, object message) => fieldRef((T)message) = read(ref reader);
+        public override void Write(WireWriter writer, object message) => write(writer, fieldRef((T)message));
+        public override bool IsDefault(object message, object defaults) =>
+            (fieldRef((T)message), fieldRef((T)defaults)) switch
+            {
+                (Array { Length: 0 }, Array { Length: 0 }) => true,
+                var (actual, initial) => EqualityComparer<V>.Default.Equals(actual, initial),
+            };
     }
 }
 
@@ -99,18 +101,18 @@ public sealed class Codec<T> where T : class, new()
     private readonly FieldCodec[] _fields;
     private readonly (int Tag, FieldCodec Codec)[] _tagged;
     private readonly bool _flexible;
-    private readonly T _fresh = new();
+    private readonly T _defaults = new();
 
     internal Codec(FieldCodec[] fields, (int, FieldCodec)[] tagged, bool flexible)
     {
         _fields = fields;
         _tagged = tagged;
         _flexible = flexible;
-        Bytes = fields.Sum(f => f.Bytes) + (flexible ? 1 : 0);
+        MinBytes = fields.Sum(f => f.MinBytes) + (flexible ? 1 : 0);
     }
 
     /// <summary>The minimum number of bytes that this structure takes when it is encoded.</summary>
-    internal int Bytes { get; }
+    internal int MinBytes { get; }
 
     /// <summary>Reads one structure.</summary>
     /// <exception cref="MalformedRequestException">The bytes aren't a valid structure in this version.</exception>
@@ -130,7 +132,7 @@ public sealed class Codec<T> where T : class, new()
 
     /// <summary>Reads the number of tagged fields, and then the tag, size and value of each field. Unknown fields are
     /// skipped.</summary>
-    /// <remarks>The tags must rise.</remarks>
+    /// <remarks>The tags must be in increasing order.</remarks>
     private void ReadTags(ref WireReader reader, T message)
     {
         var last = -1L;
@@ -141,29 +143,29 @@ public sealed class Codec<T> where T : class, new()
                 throw new MalformedRequestException($"the tagged field {tag} comes after {last}; tags must rise");
             last = tag;
             var size = reader.UnsignedVarint();
-            if (size > reader.Left)
+            if (size > reader.Remaining)
                 throw new MalformedRequestException(
-                    $"a tagged field has {size} bytes, but only {reader.Left} are left");
-            var field = reader.Sub((int)size);
+                    $"a tagged field has {size} bytes, but only {reader.Remaining} are left");
+            var field = reader.Slice((int)size);
             foreach (var known in _tagged)
             {
                 if (known.Tag != tag) continue;
                 known.Codec.Read(ref field, message);
-                field.End();
+                field.ExpectEnd();
             }
         }
     }
 
     private void WriteTags(WireWriter writer, T message)
     {
-        uint set = 0;
-        foreach (var (_, codec) in _tagged) set += codec.IsDefault(message, _fresh) ? 0u : 1u;
-        writer.UnsignedVarint(set);
-        if (set == 0) return;
+        uint count = 0;
+        foreach (var (_, codec) in _tagged) count += codec.IsDefault(message, _defaults) ? 0u : 1u;
+        writer.UnsignedVarint(count);
+        if (count == 0) return;
         using var scratch = new WireWriter();
         foreach (var (tag, codec) in _tagged)
         {
-            if (codec.IsDefault(message, _fresh)) continue;
+            if (codec.IsDefault(message, _defaults)) continue;
             scratch.Clear();
             codec.Write(scratch, message);
             var bytes = scratch.ToArray();

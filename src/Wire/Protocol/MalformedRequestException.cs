@@ -1,5 +1,5 @@
 namespace Reference.Wire.Protocol;
 
-/// <summary>Reports that a message is malformed or isn't supported. The broker logs the reason and closes the
-/// connection.</summary>
+/// <summary>Reports that a message is malformed or isn't supported. A broker or client that receives such a message
+/// closes the connection.</summary>
 public sealed class MalformedRequestException(string reason) : Exception(reason);

@@ -3,7 +3,8 @@ using Reference.Hosting;
 namespace Reference.Wire.Protocol;
 
 /// <summary>Record batches in a message. The batches stay in memory or in a file until the message is sent.</summary>
-/// <remarks>On the wire, their length comes first. The value <c>default</c> is null.</remarks>
+/// <remarks>On the wire, the batches follow their total length. <c>default(Records)</c> stands for a null
+/// field.</remarks>
 public readonly struct Records
 {
     private readonly bool _present;

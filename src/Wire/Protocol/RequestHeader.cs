@@ -4,7 +4,7 @@ namespace Reference.Wire.Protocol;
 /// response.</summary>
 /// <remarks>The bytes are the key (int16), the version (int16), the correlation id (int32) and the client's name (a
 /// nullable string, never compact). In flexible versions, tagged fields follow.</remarks>
-public readonly record struct RequestHeader(ApiKey Key, short Version, int Correlation, string? ClientId)
+public readonly record struct RequestHeader(ApiKey Key, short Version, int CorrelationId, string? ClientId)
 {
     /// <summary>Reads the header of a request up to its tagged fields. Only some versions of an API have tagged fields
     /// in the header.</summary>
@@ -17,7 +17,7 @@ public readonly record struct RequestHeader(ApiKey Key, short Version, int Corre
     {
         writer.Int16((short)Key);
         writer.Int16(Version);
-        writer.Int32(Correlation);
+        writer.Int32(CorrelationId);
         writer.String(ClientId, compact: false);
         if (flexible) writer.UnsignedVarint(0);
     }
@@ -29,10 +29,10 @@ public readonly record struct RequestHeader(ApiKey Key, short Version, int Corre
         {
             reader.UnsignedVarint();
             var size = reader.UnsignedVarint();
-            if (size > reader.Left)
+            if (size > reader.Remaining)
                 throw new MalformedRequestException(
-                    $"a tagged field of the header has {size} bytes, but only {reader.Left} are left");
-            reader.Sub((int)size);
+                    $"a tagged field of the header has {size} bytes, but only {reader.Remaining} are left");
+            reader.Slice((int)size);
         }
     }
 }

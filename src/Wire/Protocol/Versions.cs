@@ -15,7 +15,8 @@ public readonly record struct Versions(short First, short Last)
     {
         if (text.EndsWith('+')) return new(Number(text.AsSpan(..^1)), short.MaxValue);
         var dash = text.IndexOf('-');
-        return dash < 0 ? new(Number(text), Number(text))
+        return dash < 0
+            ? new(Number(text), Number(text))
             : new(Number(text.AsSpan(..dash)), Number(text.AsSpan(dash + 1)));
     }
 
@@ -23,6 +24,10 @@ public readonly record struct Versions(short First, short Last)
         short.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture);
 
     /// <inheritdoc/>
-    public override string ToString() => Last < First ? "none" : Last == short.MaxValue ? $"{First}+" : First == Last
-        ? $"{First}" : $"{First}-{Last}";
+    public override string ToString()
+    {
+        if (Last < First) return "none";
+        if (Last == short.MaxValue) return $"{First}+";
+        return First == Last ? $"{First}" : $"{First}-{Last}";
+    }
 }

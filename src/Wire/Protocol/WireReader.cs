@@ -6,7 +6,7 @@ namespace Reference.Wire.Protocol;
 /// <summary>Reads the values of Kafka's protocol from one frame. The reader checks every length before it reserves
 /// memory.</summary>
 /// <remarks>Numbers are big-endian. A string begins with its length as int16, arrays and records begin with theirs as
-/// int32, and the length −1 means null. A compact length is an unsigned varint that is greater by one. All methods
+/// int32, and the length −1 means null. The compact form stores the length plus one, as an unsigned varint. All methods
 /// throw a <see cref="MalformedRequestException"/> if the frame ends too early or the bytes aren't valid.</remarks>
 public ref struct WireReader
 {
@@ -25,7 +25,7 @@ public ref struct WireReader
     }
 
     /// <summary>The number of bytes that haven't been read yet.</summary>
-    public readonly int Left => _span.Length - _at;
+    public readonly int Remaining => _span.Length - _at;
 
     /// <summary>Reads one byte. Every value except 0 means true.</summary>
     public bool Boolean() => Take(1)[0] != 0;
@@ -82,24 +82,24 @@ public ref struct WireReader
     public int Count(bool compact, int elementBytes)
     {
         var count = compact ? CompactLength() : Int32();
-        if (count < -1 || (long)count * elementBytes > Left)
-            throw new MalformedRequestException($"an array at byte {_at} has {count} elements, but only {Left} bytes "
-                + $"are left");
+        if (count < -1 || (long)count * elementBytes > Remaining)
+            throw new MalformedRequestException(
+                $"an array at byte {_at} has {count} elements, but only {Remaining} bytes are left");
         return count;
     }
 
     /// <summary>Returns a reader for the next bytes of the frame. The current reader continues after these
     /// bytes.</summary>
-    public WireReader Sub(int length)
+    public WireReader Slice(int length)
     {
         Take(length);
         return new(_memory.Slice(_at - length, length));
     }
 
     /// <summary>Throws if the frame continues after the end of the message.</summary>
-    public readonly void End()
+    public readonly void ExpectEnd()
     {
-        if (Left != 0) throw new MalformedRequestException($"{Left} bytes follow the end of the message");
+        if (Remaining != 0) throw new MalformedRequestException($"{Remaining} bytes follow the end of the message");
     }
 
     private int CompactLength()
@@ -112,8 +112,9 @@ public ref struct WireReader
 
     private ReadOnlySpan<byte> Take(int length)
     {
-        if ((uint)length > (uint)Left)
-            throw new MalformedRequestException($"{length} bytes are expected at byte {_at}, but only {Left} are left");
+        if ((uint)length > (uint)Remaining)
+            throw new MalformedRequestException(
+                $"{length} bytes are expected at byte {_at}, but only {Remaining} are left");
         _at += length;
         return _span.Slice(_at - length, length);
     }

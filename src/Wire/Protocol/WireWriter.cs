@@ -12,15 +12,15 @@ public sealed class WireWriter : IDisposable
 {
     /// <summary>Record batches of up to this many bytes are copied into the writer's buffer. Copying them costs less
     /// than sending them with a separate write.</summary>
-    private const int CopyBytes = 4096;
+    private const int MaxCopyBytes = 4096;
 
     /// <summary>If the writer's buffer is larger than this number of bytes, <see cref="Clear"/> replaces it with a
     /// small buffer.</summary>
-    private const int KeepBytes = 256 * 1024;
+    private const int MaxKeptBytes = 256 * 1024;
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(1024);
     private int _length;
-    private int _frame;
+    private int _frameStart;
     private readonly List<(int At, Records Records)> _slices = [];
     private long _sliceBytes;
     private long _frameSliceBytes;
@@ -31,44 +31,44 @@ public sealed class WireWriter : IDisposable
 
     /// <summary>The number of bytes in the writer's buffer. Large record batches aren't included, because the writer
     /// doesn't copy them.</summary>
-    public int Copied => _length;
+    public int BufferedBytes => _length;
 
     /// <summary>Begins a frame and leaves room for its length.</summary>
     public void BeginFrame()
     {
-        _frame = _length;
+        _frameStart = _length;
         _frameSliceBytes = _sliceBytes;
         Int32(0);
     }
 
     /// <summary>Ends the frame and writes its length at the beginning.</summary>
     public void EndFrame() =>
-        BinaryPrimitives.WriteInt32BigEndian(_buffer.AsSpan(_frame),
-            checked((int)(_length - _frame - 4 + _sliceBytes - _frameSliceBytes)));
+        BinaryPrimitives.WriteInt32BigEndian(_buffer.AsSpan(_frameStart),
+            checked((int)(_length - _frameStart - 4 + _sliceBytes - _frameSliceBytes)));
 
     /// <summary>Removes the frame that <see cref="BeginFrame"/> started last.</summary>
     public void DropFrame()
     {
-        _slices.RemoveAll(slice => slice.At > _frame);
-        _length = _frame;
+        _slices.RemoveAll(slice => slice.At > _frameStart);
+        _length = _frameStart;
         _sliceBytes = _frameSliceBytes;
     }
 
-    public void Boolean(bool value) => Room(1)[0] = value ? (byte)1 : (byte)0;
+    public void Boolean(bool value) => Reserve(1)[0] = value ? (byte)1 : (byte)0;
 
-    public void Int8(sbyte value) => Room(1)[0] = (byte)value;
+    public void Int8(sbyte value) => Reserve(1)[0] = (byte)value;
 
-    public void Int16(short value) => BinaryPrimitives.WriteInt16BigEndian(Room(2), value);
+    public void Int16(short value) => BinaryPrimitives.WriteInt16BigEndian(Reserve(2), value);
 
-    public void Int32(int value) => BinaryPrimitives.WriteInt32BigEndian(Room(4), value);
+    public void Int32(int value) => BinaryPrimitives.WriteInt32BigEndian(Reserve(4), value);
 
-    public void Int64(long value) => BinaryPrimitives.WriteInt64BigEndian(Room(8), value);
+    public void Int64(long value) => BinaryPrimitives.WriteInt64BigEndian(Reserve(8), value);
 
     /// <summary>Writes a number in one to five bytes. Each byte holds seven bits, the lowest bits first.</summary>
     public void UnsignedVarint(uint value)
     {
-        for (; value >= 0x80; value >>= 7) Room(1)[0] = (byte)(value | 0x80);
-        Room(1)[0] = (byte)value;
+        for (; value >= 0x80; value >>= 7) Reserve(1)[0] = (byte)(value | 0x80);
+        Reserve(1)[0] = (byte)value;
     }
 
     public void String(string? value, bool compact)
@@ -76,7 +76,7 @@ public sealed class WireWriter : IDisposable
         var bytes = value is null ? -1 : Encoding.UTF8.GetByteCount(value);
         if (compact) UnsignedVarint((uint)(bytes + 1));
         else Int16(checked((short)bytes));
-        if (bytes > 0) Encoding.UTF8.GetBytes(value, Room(bytes));
+        if (bytes > 0) Encoding.UTF8.GetBytes(value, Reserve(bytes));
     }
 
     /// <summary>Writes the number of elements of an array, or −1 for null.</summary>
@@ -92,9 +92,9 @@ public sealed class WireWriter : IDisposable
     {
         Count(records.IsNull ? -1 : records.Length, compact);
         if (records.Length == 0) return;
-        if (records.File is null && records.Length <= CopyBytes) records.Memory.Span.CopyTo(Room(records.Length));
-        else if (records.File is { } file && records.Length <= CopyBytes)
-            ReadInto(file, records.FileOffset, Room(records.Length));
+        if (records.File is null && records.Length <= MaxCopyBytes) records.Memory.Span.CopyTo(Reserve(records.Length));
+        else if (records.File is { } file && records.Length <= MaxCopyBytes)
+            ReadInto(file, records.FileOffset, Reserve(records.Length));
         else
         {
             _slices.Add((_length, records));
@@ -103,7 +103,7 @@ public sealed class WireWriter : IDisposable
     }
 
     /// <summary>Writes bytes without their length.</summary>
-    public void Raw(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Room(bytes.Length));
+    public void Raw(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Reserve(bytes.Length));
 
     /// <summary>Returns the written bytes as a sequence of chunks. Large record batches are chunks of their own,
     /// because the writer doesn't copy them into its buffer.</summary>
@@ -140,7 +140,7 @@ public sealed class WireWriter : IDisposable
         _slices.Clear();
         _length = 0;
         _sliceBytes = 0;
-        if (_buffer.Length <= KeepBytes) return;
+        if (_buffer.Length <= MaxKeptBytes) return;
         ArrayPool<byte>.Shared.Return(_buffer);
         _buffer = ArrayPool<byte>.Shared.Rent(1024);
     }
@@ -162,7 +162,7 @@ public sealed class WireWriter : IDisposable
                 + $"{into.Length - read} bytes before the end of the records to send");
     }
 
-    private Span<byte> Room(int bytes)
+    private Span<byte> Reserve(int bytes)
     {
         if (_buffer.Length - _length < bytes) Grow(bytes);
         _length += bytes;

@@ -58,12 +58,12 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
         }
         if (replayed.State != recorded.State) throw Failure($"the new state differs from the trace: {step.State}");
 
-        if (_hasher.HashedWholeState) Check(_core.OfNodes, step.State);
-        Check(_core.OfSteps, (State, step.State));
+        if (_hasher.HashedWholeState) Check(_core.StateInvariants, step.State);
+        Check(_core.StepInvariants, (State, step.State));
         State = step.State;
     }
 
-    public void CheckLastState() => Check(_core.OfNodes, State);
+    public void CheckLastState() => Check(_core.StateInvariants, State);
 
     private Step<TState, TEffect> Take(object input)
     {

@@ -7,15 +7,15 @@ internal readonly record struct StepHashes(uint Effects, uint State);
 /// <summary>Hashes the successive steps of one state machine, both for recording and for replaying a trace.</summary>
 /// <remarks>A small state is hashed completely after every step. The larger a state is, the more steps pass between two
 /// complete hashes, so the average cost of a step stays constant. The steps in between use
-/// <see cref="TracedCore{TState, TInput, TEffect}.Sketch"/>.</remarks>
+/// <see cref="TracedCore{TState, TInput, TEffect}.QuickHash"/>.</remarks>
 internal sealed class StepHasher<TState, TInput, TEffect>(TracedCore<TState, TInput, TEffect> core)
     where TState : IFingerprinted
     where TInput : class
     where TEffect : class
 {
-    private const long MostItemsOfSmallState = 8, SketchesPerItem = 16;
+    private const long MaxItemsOfSmallState = 8, QuickHashesPerItem = 16;
 
-    private long _sketchesLeft;
+    private long _quickHashesLeft;
 
     /// <summary>Whether the latest call of <see cref="Next"/> hashed the state machine's whole state, and not just a
     /// part of it.</summary>
@@ -25,14 +25,14 @@ internal sealed class StepHasher<TState, TInput, TEffect>(TracedCore<TState, TIn
 
     private ulong HashOf(TState state)
     {
-        HashedWholeState = _sketchesLeft == 0;
+        HashedWholeState = _quickHashesLeft == 0;
         if (!HashedWholeState)
         {
-            _sketchesLeft--;
-            return core.Sketch(state);
+            _quickHashesLeft--;
+            return core.QuickHash(state);
         }
         var items = core.CountItems(state);
-        if (items > MostItemsOfSmallState) _sketchesLeft = items * SketchesPerItem;
+        if (items > MaxItemsOfSmallState) _quickHashesLeft = items * QuickHashesPerItem;
         return Fingerprint.Of(state);
     }
 

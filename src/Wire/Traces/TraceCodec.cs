@@ -13,8 +13,8 @@ namespace Reference.Wire.Traces;
 /// <summary>Writes and reads the settings, states and inputs of state machines in MessagePack. The build generates most
 /// methods of this class.</summary>
 /// <remarks>A record is written as its constructor parameters, followed by its other settable properties. If a variable
-/// can hold values of several types, the name of the actual type comes first. After its first use, a number replaces
-/// the name. Therefore one codec must read a whole file from its beginning. The generator is in
+/// can hold values of several types, the name of the actual type comes first. Each name is written only once, and later
+/// values refer to it by a number. Therefore one codec must read a whole file from its beginning. The generator is in
 /// <c>eng/Traces</c>.</remarks>
 [Encodes(
     typeof(Zab.Input), typeof(Zab.PeerSettings), typeof(Zab.Durable),

@@ -32,7 +32,7 @@ public sealed class TraceWriter : IDisposable
 
     /// <summary>Starts a trace in the file with the given path.</summary>
     /// <exception cref="UserError">The file can't be written.</exception>
-    public static TraceWriter At(string path)
+    public static TraceWriter Create(string path)
     {
         try
         {
@@ -49,8 +49,8 @@ public sealed class TraceWriter : IDisposable
     /// <param name="core">The kind of the state machine.</param>
     /// <param name="name">The name by which a replay refers to the state machine.</param>
     /// <param name="header">The settings and the initial state of the state machine.</param>
-    public IStepObserver<TState, TInput, TEffect> Of<TState, TInput, TEffect>(TracedCore<TState, TInput, TEffect> core,
-        string name, params object[] header)
+    public IStepObserver<TState, TInput, TEffect> ObserverFor<TState, TInput, TEffect>(
+        TracedCore<TState, TInput, TEffect> core, string name, params object[] header)
         where TState : IFingerprinted
         where TInput : class
         where TEffect : class

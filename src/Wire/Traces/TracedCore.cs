@@ -5,23 +5,23 @@ namespace Reference.Wire.Traces;
 /// <param name="Kind">The name of this kind in a trace.</param>
 /// <param name="Begin">Creates a state machine from its header in a trace. Returns the initial state and the function
 /// that takes a step.</param>
-/// <param name="OfNodes">The invariants of a single state.</param>
-/// <param name="OfSteps">The invariants of a step, which compare the states before and after it.</param>
+/// <param name="StateInvariants">The invariants of a single state.</param>
+/// <param name="StepInvariants">The invariants of a step, which compare the states before and after it.</param>
 public sealed record TracedCore<TState, TInput, TEffect>(
     string Kind,
     Func<IReadOnlyList<object>, (TState Initial, Func<TState, TInput, Step<TState, TEffect>> Take)> Begin,
-    ImmutableArray<Invariant<TState>> OfNodes,
-    ImmutableArray<Invariant<(TState Before, TState After)>> OfSteps) : ITracedCore
+    ImmutableArray<Invariant<TState>> StateInvariants,
+    ImmutableArray<Invariant<(TState Before, TState After)>> StepInvariants) : ITracedCore
     where TState : IFingerprinted
     where TInput : class
     where TEffect : class
 {
     /// <summary>Computes a quick hash of a state. The hash may leave out any part of the state that grows without
     /// limit.</summary>
-    public Func<TState, ulong> Sketch { get; init; } = state => Fingerprint.Of(state);
+    public Func<TState, ulong> QuickHash { get; init; } = state => Fingerprint.Of(state);
 
     /// <summary>A function that estimates the cost of hashing a whole state. It counts the items, such as transactions
-    /// or znodes, that the cheaper hash function <c>Sketch</c> skips.</summary>
+    /// or znodes, that the cheaper hash function <c>QuickHash</c> skips.</summary>
     public Func<TState, int> CountItems { get; init; } = _ => 0;
 
     /// <inheritdoc/>

@@ -17,47 +17,48 @@ public static class TracedCores
         header => (Peer.Recover((Durable)header[1]), new Peer((PeerSettings)header[0]).Take),
         NodeState.Invariants, NodeState.StepInvariants)
     {
-        Sketch = Sketch,
+        QuickHash = QuickHash,
         CountItems = s => s.Durable.History.Entries.Count + s.Outstanding.Writes.Count,
     };
 
     /// <summary>Describes how to trace and replay the state machine of the coordination service. A trace stores the
     /// server's <see cref="Settings"/> and its initial <see cref="ServiceState"/>.</summary>
     public static readonly TracedCore<ServerState, Coordination.Input, Coordination.Effect> Service = new("service",
-        header =>
-            (new Server((Settings)header[0]).Begin((ServiceState)header[1]), new Server((Settings)header[0]).Take),
+        header => (
+            new Server((Settings)header[0]).InitialState((ServiceState)header[1]),
+            new Server((Settings)header[0]).Take),
         Invariants.OfServers, Invariants.OfSteps)
     {
-        Sketch = Sketch,
+        QuickHash = QuickHash,
         CountItems = s => s.Committed.Tree.Count + s.Connections.Values.Sum(c => 1 + c.Waiting.Count)
             + (s.Leadership?.Outstanding.Count ?? 0),
     };
 
     /// <summary>Describes how to trace and replay the state machine of a partition's replica. The trace stores the
     /// <see cref="ReplicaIdentity"/> and the initial <see cref="ReplicaState"/>, which a replay needs.</summary>
-    public static readonly TracedCore<ReplicaState, ReplicaInput, ReplicaEffect> OneReplica = new("replica",
-        header =>
-            ((ReplicaState)header[1],
-                new Replica(((ReplicaIdentity)header[0]).Me, ((ReplicaIdentity)header[0]).LagTimeMaxMs).Take),
+    public static readonly TracedCore<ReplicaState, ReplicaInput, ReplicaEffect> PartitionReplica = new("replica",
+        header => (
+            (ReplicaState)header[1],
+            new Replica(((ReplicaIdentity)header[0]).Me, ((ReplicaIdentity)header[0]).LagTimeMaxMs).Take),
         ReplicaInvariants.OfState, ReplicaInvariants.OfStep)
     {
-        Sketch = Sketch,
+        QuickHash = QuickHash,
         CountItems = s => s.Lead?.Producers?.States.Count ?? 0,
     };
 
     /// <summary>Describes how to trace and replay the controller's state machine. A trace stores the
     /// <see cref="ControllerSettings"/>.</summary>
-    public static readonly TracedCore<ControllerState, Replication.Controllers.Input,
-        Replication.Controllers.Effect> OneController = new("controller",
-        header => (ControllerState.Initial, new Controller((ControllerSettings)header[0]).Take),
-        ControllerState.Invariants, ControllerState.StepInvariants);
+    public static readonly TracedCore<ControllerState, Replication.Controllers.Input, Replication.Controllers.Effect>
+        ClusterController = new("controller",
+            header => (ControllerState.Initial, new Controller((ControllerSettings)header[0]).Take),
+            ControllerState.Invariants, ControllerState.StepInvariants);
 
     /// <summary>Describes how to trace and replay the state machine that registers a broker in ZooKeeper. A trace
     /// stores the <see cref="RegistrarSettings"/> and the initial <see cref="RegistrarState"/>.</summary>
-    public static readonly TracedCore<RegistrarState, Replication.Controllers.Input,
-        Replication.Controllers.Effect> Registration = new("registrar",
-        header => ((RegistrarState)header[1], new Registrar((RegistrarSettings)header[0]).Take),
-        [], []);
+    public static readonly TracedCore<RegistrarState, Replication.Controllers.Input, Replication.Controllers.Effect>
+        Registration = new("registrar",
+            header => ((RegistrarState)header[1], new Registrar((RegistrarSettings)header[0]).Take),
+            [], []);
 
     /// <summary>Describes how to trace and replay the state machine of a group coordinator. A trace stores the
     /// coordinator's <see cref="GroupSettings"/>.</summary>
@@ -65,7 +66,7 @@ public static class TracedCores
         header => (CoordinatorState.Start, new Coordinator((GroupSettings)header[0]).Take),
         CoordinatorState.Invariants, CoordinatorState.StepInvariants)
     {
-        Sketch = Sketch,
+        QuickHash = QuickHash,
         CountItems = s => s.Groups.Count,
     };
 
@@ -76,14 +77,14 @@ public static class TracedCores
         [], []);
 
     public static readonly IReadOnlyList<ITracedCore> All =
-        [Broadcast, Service, OneReplica, OneController, Registration, GroupCoordinator, GroupMember];
+        [Broadcast, Service, PartitionReplica, ClusterController, Registration, GroupCoordinator, GroupMember];
 
-    private static ulong Sketch(NodeState s)
+    private static ulong QuickHash(NodeState s)
     {
         var history = s.Durable.History;
         var fingerprint = new Fingerprint();
-        fingerprint.Add(s
-            with { Durable = s.Durable with { History = new(history.Last, []) }, Outstanding = Outstanding.None });
+        fingerprint.Add(
+            s with { Durable = s.Durable with { History = new(history.Last, []) }, Outstanding = Outstanding.None });
         fingerprint.Add(history.Base);
         fingerprint.Add(history.Entries.Count);
         fingerprint.Add(s.Outstanding.Writes.Count);
@@ -91,7 +92,7 @@ public static class TracedCores
         return fingerprint.Value;
     }
 
-    private static ulong Sketch(ReplicaState s)
+    private static ulong QuickHash(ReplicaState s)
     {
         var fingerprint = new Fingerprint();
         fingerprint.Add(s.Lead?.Producers is null ? s : s with { Lead = s.Lead with { Producers = null } });
@@ -99,7 +100,7 @@ public static class TracedCores
         return fingerprint.Value;
     }
 
-    private static ulong Sketch(CoordinatorState s)
+    private static ulong QuickHash(CoordinatorState s)
     {
         var fingerprint = new Fingerprint();
         fingerprint.Add(s with { Groups = s.Groups.Clear() });
@@ -107,7 +108,7 @@ public static class TracedCores
         return fingerprint.Value;
     }
 
-    private static ulong Sketch(ServerState s)
+    private static ulong QuickHash(ServerState s)
     {
         var fingerprint = new Fingerprint();
         fingerprint.Add((int)s.Role);
@@ -117,7 +118,7 @@ public static class TracedCores
         fingerprint.Add(s.Connections.Count);
         fingerprint.Add(s.Attached.Count);
         fingerprint.Add(s.Watches.Count);
-        fingerprint.Add(s.Heard.Count);
+        fingerprint.Add(s.TouchedSessions.Count);
         fingerprint.Add(s.Leadership?.Proposed);
         fingerprint.Add(s.Leadership?.Outstanding.Count ?? 0);
         return fingerprint.Value;

@@ -13,34 +13,36 @@ namespace Reference.Worlds.Breaking;
 /// reductions.</summary>
 /// <remarks><paramref name="Difference"/> names an invariant that only one of the two explorations breaks. It is null
 /// if no such invariant was found.</remarks>
-public sealed record Comparison(string World, string Mutant, Exploration Reduced, Exploration Whole, string? Difference)
+public sealed record Comparison(
+    string World, string Mutant, Exploration Reduced, Exploration Unreduced, string? Difference)
 {
     /// <summary>Whether a search stopped too early to show if state-space reductions change its result.</summary>
     public bool IsUndecided { get; private init; }
 
     /// <summary>Checks that state-space reductions don't change which invariants an injected bug violates. To do so,
     /// the method explores the simulation once with the reductions and once without them.</summary>
-    /// <remarks>An exploration ends at the first broken invariant, and simplifications may change which invariant is
-    /// first. So an invariant that only one exploration breaks is then evaluated alone in the other
-    /// exploration.</remarks>
+    /// <remarks>A search stops at the first violation, and reductions may change which violation comes first. If only
+    /// one search violates an invariant, the other search is therefore repeated with that invariant alone.</remarks>
     public static Comparison Of(ComparedMutant mutant, Bounds bounds)
     {
-        var (reduced, whole) = (mutant.Explore([], true, bounds), mutant.Explore([], false, bounds));
-        var (seen, real) = (InvariantOf(reduced), InvariantOf(whole));
-        var (hides, invents) = (Misses(true, real, seen), Misses(false, seen, real));
-        var difference = hides is true ? $"reductions hide {real}"
-            : invents is true ? $"only reductions break {seen}" : null;
-        var agree = seen is null && real is null ? reduced.Fixpoint && whole.Fixpoint
+        var (reduced, unreduced) = (mutant.Explore([], true, bounds), mutant.Explore([], false, bounds));
+        var (inReduced, inFull) = (InvariantOf(reduced), InvariantOf(unreduced));
+        var (hides, invents) = (Misses(true, inFull, inReduced), Misses(false, inReduced, inFull));
+        var difference = hides is true ? $"reductions hide {inFull}"
+            : invents is true ? $"only reductions break {inReduced}"
+            : null;
+        var agree = inReduced is null && inFull is null
+            ? reduced.Fixpoint && unreduced.Fixpoint
             : hides is false && invents is false;
-        return new(mutant.World, mutant.Name, reduced, whole, difference)
+        return new(mutant.World, mutant.Name, reduced, unreduced, difference)
         {
             IsUndecided = difference is null && !agree,
         };
 
         // Returns null if the search stops early without breaking the invariant.
-        bool? Misses(bool reduced, string? invariant, string? own)
+        bool? Misses(bool reduced, string? invariant, string? alreadyFound)
         {
-            if (invariant is null || invariant == own) return false;
+            if (invariant is null || invariant == alreadyFound) return false;
             var found = mutant.Explore([invariant], reduced, bounds);
             return InvariantOf(found) == invariant ? false : found.Fixpoint ? true : null;
         }
@@ -48,7 +50,7 @@ public sealed record Comparison(string World, string Mutant, Exploration Reduced
 
     /// <summary>Returns one line that compares the explorer's results with and without state-space reduction.</summary>
     public override string ToString() =>
-        $"{World} {Mutant}: {Verdict(Reduced)} with reductions, {Verdict(Whole)} without"
+        $"{World} {Mutant}: {Verdict(Reduced)} with reductions, {Verdict(Unreduced)} without"
         + (Difference is null ? "" : $": DIFFERENT, {Difference}")
         + (IsUndecided ? ": UNDECIDED, a search stopped before it had visited all states" : "");
 
@@ -60,22 +62,23 @@ public sealed record Comparison(string World, string Mutant, Exploration Reduced
 
 /// <summary>A small simulation of a protocol with one deliberate bug.</summary>
 /// <param name="World">The name of the simulation.</param>
-/// <param name="Name">The number and name of a known bug, or the name of the wrong rule.</param>
-/// <param name="Explore">Explores the simulation with the wrong rule.</param>
+/// <param name="Name">The number and name of a known bug, or the id of a generated bug.</param>
+/// <param name="Explore">Explores the simulation with the injected bug.</param>
 public sealed record ComparedMutant(string World, string Name, ExploreMutant Explore)
 {
-    /// <summary>The known bugs whose simulations are small enough for an exhaustive search.</summary>
-    public static IEnumerable<ComparedMutant> FromZoo =>
-        ZooBugs.All.Where(a => a.Explore is not null)
-            .Select(a => new ComparedMutant(a.World, $"{a.Id} {a.Name}", a.Explore!));
+    /// <summary>The known bugs whose simulations can be searched both with and without state-space
+    /// reductions.</summary>
+    public static IEnumerable<ComparedMutant> FromZoo => ZooBugs.All
+        .Where(bug => bug.Explore is not null)
+        .Select(bug => new ComparedMutant(bug.World, $"{bug.Id} {bug.Name}", bug.Explore!));
 
     /// <summary>Small simulations, each with a deliberate bug in one protocol rule.</summary>
     public static IEnumerable<ComparedMutant> FromRules =>
         from world in ComparedWorld.All
         from form in RuleBreaking.Breakable.SelectMany(r => NaiveForm.Of(r)).DistinctBy(f => (f.Method, f.Name))
         where world.Cores.Contains(form.Core) && !IsReplacedByOracle(form)
-        select new ComparedMutant(world.Name, form.Id, (judged, reduced, bounds) =>
-            Begun(() => world.Explore(Rules.True.With(form.Player), judged, reduced, bounds)));
+        select new ComparedMutant(world.Name, form.Id, (invariants, reduced, bounds) =>
+            ExploreGuarded(() => world.Explore(Rules.Correct.With(form.Subclass), invariants, reduced, bounds)));
 
     /// <summary>Returns whether an injected bug is in ZAB's leader election. Election bugs have no effect in this
     /// class's simulations, which appoint leaders directly.</summary>
@@ -84,13 +87,13 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
 
     /// <summary>Explores the states of a simulation. An injected bug can make a state machine throw an exception during
     /// setup. This method reports that exception as an invariant violation.</summary>
-    private static Exploration Begun(Func<Exploration> explore)
+    private static Exploration ExploreGuarded(Func<Exploration> explore)
     {
         try
         {
             return explore();
         }
-        catch (Exception e) when (Thrown.IsByCore(e))
+        catch (Exception e) when (Thrown.IsCoreFailure(e))
         {
             var none = ImmutableSortedDictionary<string, long>.Empty;
             return new(0, 0, 0, false, null, 0, none, none, none, 0, 0, 0, new(0, [], Thrown.Of(e)));
@@ -108,7 +111,7 @@ public sealed record ComparedWorld(
 {
     /// <summary>Small simulations that test whether state-space reductions make the exhaustive search miss bugs. Each
     /// simulation gets deliberate bugs, and is then searched with and without the reductions.</summary>
-    /// <remarks>Together, these simulations use every simplification.</remarks>
+    /// <remarks>Together, these simulations use every reduction.</remarks>
     public static ImmutableArray<ComparedWorld> All { get; } =
     [
         Zab("zab-broadcast", rounds: 1, crashes: 0, proposals: 2),
@@ -121,32 +124,33 @@ public sealed record ComparedWorld(
     ];
 
     private static ComparedWorld Zab(string name, int rounds, int crashes, int proposals) =>
-        new(name, [typeof(Peer)], (rules, judged, reduced, bounds) =>
+        new(name, [typeof(Peer)], (rules, invariants, reduced, bounds) =>
         {
             var setup = EnsembleWorlds.Oracle(
-                s => rules.New<Peer>(s), servers: 2, rounds, crashes, breaks: 0, proposals, judged: judged);
+                s => rules.New<Peer>(s), servers: 2, rounds, crashes, breaks: 0, proposals, invariants: invariants);
             return Explorer.Run(new ZabModel(setup with { Reduced = reduced }), bounds);
         });
 
     private static ComparedWorld Isr(string name, int shrinks, int expands, int crashes) =>
-        new(name, [typeof(Replica)], (rules, judged, reduced, bounds) =>
+        new(name, [typeof(Replica)], (rules, invariants, reduced, bounds) =>
         {
             var setup = PartitionWorlds.Isr(
                 me => rules.New<Replica>(me, ReplicaSetup.LagMs), brokers: 2, minInSync: 1, epochs: 2, records: 1,
-                shrinks, expands, crashes, judged);
-            return Explored(() => IsrWorld.Start(setup with { Tells = false, Reduced = reduced }), setup, bounds);
+                shrinks, expands, crashes, invariants);
+            return ExploreFrom(() => IsrWorld.Start(setup with { Narrates = false, Reduced = reduced }), setup, bounds);
         });
 
-    private static ComparedWorld Cluster(string name, int crashes, int expiries) =>
-        new(name, [typeof(Controller), typeof(Registrar), typeof(ControllerFence)], (rules, judged, reduced, bounds) =>
+    private static ComparedWorld Cluster(string name, int crashes, int expiries) => new(
+        name, [typeof(Controller), typeof(Registrar), typeof(ControllerFence)],
+        (rules, invariants, reduced, bounds) =>
         {
-            var setup =
-                ClusterWorlds.Cluster(rules, judged, brokers: 2, minInSync: 1, crashes: crashes, expiries: expiries);
-            var made = setup.Narration(false) with { Reduced = reduced };
-            return Explored(() => ClusterWorld.Start(made), setup.Partition, bounds);
+            var setup = ClusterWorlds.Cluster(
+                rules, invariants, brokers: 2, minInSync: 1, crashes: crashes, expiries: expiries);
+            var made = setup.WithNarration(false) with { Reduced = reduced };
+            return ExploreFrom(() => ClusterWorld.Start(made), setup.Partition, bounds);
         });
 
-    private static Exploration Explored<TWorld>(Func<TWorld> start, IsrSetup setup, Bounds bounds)
+    private static Exploration ExploreFrom<TWorld>(Func<TWorld> start, IsrSetup setup, Bounds bounds)
         where TWorld : class, IWorld<TWorld> =>
-        Explorer.Run(new WorldModel<Guarded<TWorld>>(() => new(start(), setup.Judges(Thrown.Claim))), bounds);
+        Explorer.Run(new WorldModel<Guarded<TWorld>>(() => new(start(), setup.Checks(Thrown.InvariantId))), bounds);
 }

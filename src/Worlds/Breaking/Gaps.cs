@@ -9,9 +9,9 @@ public static partial class Gaps
     /// <summary>Parses the table in <c>spec/gaps.md</c>, whose rows have the form <c>| RULE | reason |</c>. Each row
     /// explains why violating one protocol rule causes no failure in the simulations.</summary>
     public static ImmutableSortedDictionary<string, string> Read(IEnumerable<string> lines) => lines
-        .Select(line => Row().Match(line)).Where(match => match.Success)
-        .ToImmutableSortedDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value,
-            StringComparer.Ordinal);
+        .Select(line => Row().Match(line))
+        .Where(row => row.Success)
+        .ToImmutableSortedDictionary(row => row.Groups[1].Value, row => row.Groups[2].Value, StringComparer.Ordinal);
 
     [GeneratedRegex(@"^\| ([A-Z]+-[A-Z]+-\d+) \| (.+) \|$")]
     private static partial Regex Row();

@@ -21,19 +21,20 @@ public static class Mutants
     /// <remarks>Returns null if a name is unknown.</remarks>
     public static Stage? Stage(string world, string? mutant, string? invariant = null)
     {
-        if (mutant is not null && ZooBugs.All.Concat(ZooBugs.Controls).FirstOrDefault(a => a.Id == mutant) is { } bug)
+        if (mutant is not null
+            && ZooBugs.All.Concat(ZooBugs.HarmlessChanges).FirstOrDefault(known => known.Id == mutant) is { } bug)
             return StageOf(bug, world, invariant);
         if (WorldCatalog.Find(world) is not { } entry) return null;
-        if (mutant is null) return entry.Make(Rules.True, [], null);
+        if (mutant is null) return entry.Make(Rules.Correct, [], null);
         if (!RuntimeFeature.IsDynamicCodeSupported)
-            throw new InvalidDataException($"a native executable can't compile the wrong rule {mutant}, but "
-                + "dotnet run can");
-        return NaiveForm.Named(mutant) is { } form ? entry.Make(Rules.True.With(form.Player), [], mutant) : null;
+            throw new InvalidDataException(
+                $"a native executable can't compile the wrong rule {mutant}, but dotnet run can");
+        return NaiveForm.Find(mutant) is { } form ? entry.Make(Rules.Correct.With(form.Subclass), [], mutant) : null;
     }
 
     private static Stage? StageOf(ZooBug bug, string world, string? invariant)
     {
-        var byHarm = bug.ByHarm();
+        var byHarm = bug.DetectedByHarm();
         if (byHarm.World == world && byHarm.Invariants.Any(id => id == invariant)) return byHarm.Stage;
         return bug.World == world ? bug.Stage : null;
     }

@@ -15,7 +15,7 @@ namespace Reference.Worlds.Breaking;
 /// <param name="Name">The name of the mistake, such as <c>nothing</c> or <c>always</c>.</param>
 public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 {
-    private const int CallsBetweenStackChecks = 64, MostStackFrames = 500;
+    private const int CallsBetweenStackChecks = 64, MaxStackFrames = 500;
     private static readonly ConcurrentDictionary<(NaiveForm Form, Type Parent), Type> Subclasses = [];
     private static readonly ConcurrentDictionary<Type, ILookup<string, (NaiveForm Form, int Rules)>> ByCore = [];
     private static int _calls;
@@ -24,7 +24,7 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     public Type Core => Method.ReflectedType!;
 
     /// <summary>A generated subclass of the state machine. The subclass contains this deliberate bug.</summary>
-    public Type Player => Over(Core);
+    public Type Subclass => SubclassOf(Core);
 
     /// <summary>The name of this generated bug, such as <c>ZAB-SYNC-9/AnswerNewLeader/nothing</c>. Saved runs refer to
     /// the bug by this name.</summary>
@@ -43,10 +43,11 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 
     /// <summary>Generates versions of a protocol rule that are wrong on purpose, for example a version that does
     /// nothing. Returns all these versions.</summary>
-    /// <remarks>Methods that carry out few other rules come first.</remarks>
+    /// <remarks>A method can implement several rules. Bugs in the methods with the fewest rules come first.</remarks>
     public static ImmutableArray<NaiveForm> Of(string rule, IEnumerable<Type>? cores = null) =>
-        [.. (cores ?? Cores).SelectMany(core => FormsIn(core)[rule]).OrderBy(f => f.Rules)
-            .ThenBy(f => Emitted.IsStep(f.Form.Method.ReturnType)).Select(f => f.Form)];
+        [.. (cores ?? Cores).SelectMany(core => FormsIn(core)[rule])
+            .OrderBy(f => f.Rules).ThenBy(f => Emitted.IsStep(f.Form.Method.ReturnType))
+            .Select(f => f.Form)];
 
     /// <summary>Returns the ids of the protocol rules into which this class can inject a bug. Only rules of the state
     /// machine <c>core</c> are listed.</summary>
@@ -54,15 +55,15 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 
     /// <summary>Finds a deliberately wrong version of a protocol rule by its name. Returns null if no version has this
     /// name.</summary>
-    public static NaiveForm? Named(string id, IEnumerable<Type>? cores = null) => id.Split('/') is [var rule, _, _]
-        ? Of(rule, cores).FirstOrDefault(f => f.Id == id) : null;
+    public static NaiveForm? Find(string id, IEnumerable<Type>? cores = null) =>
+        id.Split('/') is [var rule, _, _] ? Of(rule, cores).FirstOrDefault(f => f.Id == id) : null;
 
     /// <summary>The types of all state machines that run in at least one simulation.</summary>
     public static ImmutableArray<Type> Cores => [.. WorldCatalog.All.SelectMany(w => w.Cores).Distinct()];
 
     /// <summary>Generates a subclass of <c>parent</c> that injects this deliberate bug by overriding one protocol rule.
     /// The parent class may already contain other injected bugs.</summary>
-    public Type Over(Type parent)
+    public Type SubclassOf(Type parent)
     {
         lock (Subclasses) return Subclasses.GetOrAdd((this, parent), key => Emit(key.Parent));
     }
@@ -75,7 +76,7 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     {
         RuntimeHelpers.EnsureSufficientExecutionStack();
         if (!OperatingSystem.IsBrowser() || ++_calls % CallsBetweenStackChecks != 0) return;
-        if (new StackTrace().FrameCount > MostStackFrames) throw new InsufficientExecutionStackException();
+        if (new StackTrace().FrameCount > MaxStackFrames) throw new InsufficientExecutionStackException();
     }
 
     private static ILookup<string, (NaiveForm Form, int Rules)> FormsIn(Type core) => ByCore.GetOrAdd(core, _ =>
@@ -86,14 +87,15 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 
     private static IEnumerable<string> FormsOf(MethodInfo method)
     {
-        var (returns, takes) = (method.ReturnType, method.GetParameters());
+        var (returns, parameters) = (method.ReturnType, method.GetParameters());
         if (returns == typeof(void)) return ["nothing"];
         if (Emitted.IsStep(returns))
-            return takes.Length > 0 && takes[0].ParameterType == returns.GetGenericArguments()[0]
-                ? ["nothing", "silent"] : [];
+            return parameters.Length > 0 && parameters[0].ParameterType == returns.GetGenericArguments()[0]
+                ? ["nothing", "silent"]
+                : [];
         if (returns == typeof(bool)) return ["always", "never"];
         var forms = new List<string>();
-        if (takes.Any(p => p.ParameterType == returns)) forms.Add("unchanged");
+        if (parameters.Any(p => p.ParameterType == returns)) forms.Add("unchanged");
         if (returns.IsValueType || IsEnumerable(returns) || IsRecord(returns) || EmptyOf(returns) is not null)
             forms.Add("empty");
         return forms;
@@ -119,14 +121,14 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
         {
             case "nothing" when returns != typeof(void):
                 il.Emit(OpCodes.Ldarg_1);
-                il.Emit(OpCodes.Call, typeof(NaiveForm)
-                    .GetMethod(Method.GetParameters().Length > 2 ? nameof(Ignored)
-                        : nameof(Nothing))!.MakeGenericMethod(returns.GetGenericArguments()));
+                var idle = Method.GetParameters().Length > 2 ? nameof(Ignored) : nameof(Nothing);
+                il.Emit(OpCodes.Call,
+                    typeof(NaiveForm).GetMethod(idle)!.MakeGenericMethod(returns.GetGenericArguments()));
                 break;
             case "silent":
                 Emitted.CallBase(il, inherited);
-                il.Emit(OpCodes.Call, typeof(NaiveForm)
-                    .GetMethod(nameof(Silent))!.MakeGenericMethod(returns.GetGenericArguments()));
+                il.Emit(OpCodes.Call,
+                    typeof(NaiveForm).GetMethod(nameof(Silent))!.MakeGenericMethod(returns.GetGenericArguments()));
                 break;
             case "always" or "never":
                 il.Emit(Name == "always" ? OpCodes.Ldc_I4_1 : OpCodes.Ldc_I4_0);
@@ -135,18 +137,19 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
                 il.Emit(OpCodes.Ldarg,
                     (short)(1 + Array.FindIndex(Method.GetParameters(), p => p.ParameterType == returns)));
                 break;
+            case "empty" when IsEnumerable(returns):
+                var empty = typeof(Enumerable).GetMethod(nameof(Enumerable.Empty))!;
+                il.Emit(OpCodes.Call, empty.MakeGenericMethod(returns.GetGenericArguments()));
+                break;
             case "empty":
-                il.Emit(OpCodes.Call, IsEnumerable(returns)
-                    ? typeof(Enumerable)
-                        .GetMethod(nameof(Enumerable.Empty))!.MakeGenericMethod(returns.GetGenericArguments())
-                    : typeof(NaiveForm).GetMethod(nameof(Empty))!.MakeGenericMethod(returns));
+                il.Emit(OpCodes.Call, typeof(NaiveForm).GetMethod(nameof(Empty))!.MakeGenericMethod(returns));
                 break;
         }
         il.Emit(OpCodes.Ret);
         return type.CreateType();
     }
 
-    /// <summary>Returns the given state unchanged, and no effects.</summary>
+    /// <summary>The step of a rule that is switched off: the state is unchanged, and there are no effects.</summary>
     public static Step<TState, TEffect> Nothing<TState, TEffect>(TState s) => new(s, []);
 
     /// <summary>Returns the given state unchanged, no effects, and the reason why the input was ignored.</summary>
@@ -163,14 +166,15 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 
     /// <summary>Returns the empty instance of an immutable collection type, or null for any other type.</summary>
     private static object? EmptyOf(Type type) => type.Namespace == typeof(ImmutableArray).Namespace
-        ? type.GetField(nameof(ImmutableArray<>.Empty))?.GetValue(null) : null;
+        ? type.GetField(nameof(ImmutableArray<>.Empty))?.GetValue(null)
+        : null;
 
     private static object? Empty(Type type)
     {
         if (EmptyOf(type) is { } none) return none;
         if (type.IsValueType) return Activator.CreateInstance(type);
-        return IsRecord(type)
-            ? Activator.CreateInstance(type,
-                [.. type.GetConstructors()[0].GetParameters().Select(p => Empty(p.ParameterType))]) : null;
+        if (!IsRecord(type)) return null;
+        var parameters = type.GetConstructors()[0].GetParameters();
+        return Activator.CreateInstance(type, [.. parameters.Select(p => Empty(p.ParameterType))]);
     }
 }

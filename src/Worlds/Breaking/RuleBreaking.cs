@@ -8,21 +8,24 @@ using Reference.Worlds.Zoo;
 namespace Reference.Worlds.Breaking;
 
 /// <summary>Describes how a simulation detected a deliberate bug in a protocol rule.</summary>
-/// <param name="Broken">The known bug or the wrong version that replaced the rule.</param>
-/// <param name="World">The name of the simulation in which the check noticed the wrong rule.</param>
-/// <param name="Kept">The shortened run that breaks an invariant, or null.</param>
-/// <param name="LostGoal">A situation that runs no longer reach, if no invariant was broken. Otherwise null.</param>
-public sealed record Noticed(string Broken, string World, Counterexample? Kept, string? LostGoal);
+/// <param name="Bug">Describes the injected bug.</param>
+/// <param name="World">The name of the simulation in which the check noticed the injected bug.</param>
+/// <param name="Counterexample">The shortened run that breaks an invariant, or null.</param>
+/// <param name="LostGoal">A coverage goal that only the correct code reaches. Null if the bug violated an
+/// invariant.</param>
+public sealed record Detection(string Bug, string World, Counterexample? Counterexample, string? LostGoal);
 
 /// <summary>Shows why each protocol rule is needed, by simulating a faulty version of the rule and searching for an
 /// invariant violation.</summary>
 public static partial class RuleBreaking
 {
     /// <summary>The numbers of all protocol rules into which a simulation can inject a deliberate bug.</summary>
-    /// <remarks>The rules are in the order of their state machines and numbers.</remarks>
+    /// <remarks>The rules are grouped by state machine, and then sorted by number.</remarks>
     public static ImmutableArray<string> Breakable { get; } =
-        [.. NaiveForm.Cores.SelectMany(core => RuleRecorder.RuleMethods(core).SelectMany(m => m.Rules).Distinct()
-            .OrderBy(r => r, SpecRule.ById)).Distinct()];
+        [.. NaiveForm.Cores
+            .SelectMany(core =>
+                RuleRecorder.RuleMethods(core).SelectMany(m => m.Rules).Distinct().OrderBy(r => r, SpecRule.ById))
+            .Distinct()];
 
     /// <summary>The distinct prefixes of the rule numbers, such as <c>ZAB</c> in ZAB-SYNC-9.</summary>
     public static ImmutableArray<string> Areas { get; } =
@@ -30,20 +33,22 @@ public static partial class RuleBreaking
 
     /// <summary>Returns the known bugs that violate the given protocol rule.</summary>
     /// <remarks>The bugs that the specification names for this rule come first.</remarks>
-    public static ImmutableArray<ZooBug> BugsOf(string rule, string why)
+    public static ImmutableArray<ZooBug> BugsOf(string rule, string specText)
     {
-        var named = NamedBugs(why);
-        return [.. ZooBugs.All.Select(a => (ZooBug: a, Named: named.Contains(a.Id), Rules: Overridden(a)))
-            .Where(a => a.Named || a.Rules.Contains(rule)).OrderBy(a => a.Named ? 0 : a.Rules.Length)
-            .Select(a => a.ZooBug)];
+        var named = NamedBugs(specText);
+        return [.. ZooBugs.All
+            .Select(bug => (Bug: bug, Named: named.Contains(bug.Id), Rules: RulesBrokenBy(bug)))
+            .Where(known => known.Named || known.Rules.Contains(rule))
+            .OrderBy(known => known.Named ? 0 : known.Rules.Length)
+            .Select(known => known.Bug)];
     }
 
     /// <summary>Returns the bug ids that a text mentions, for example in <c>bugs A1, A2</c> or <c>B3 to
     /// B6</c>.</summary>
-    private static ImmutableHashSet<string> NamedBugs(string why)
+    private static ImmutableHashSet<string> NamedBugs(string specText)
     {
         var ids = ImmutableHashSet.CreateBuilder<string>();
-        foreach (Match match in Named().Matches(why))
+        foreach (Match match in Named().Matches(specText))
         {
             ids.Add(match.Groups[1].Value + match.Groups[2].Value);
             if (match.Groups[3].Success)
@@ -58,79 +63,85 @@ public static partial class RuleBreaking
     [GeneratedRegex(@"\b([A-G])(\d+)(?: to [A-G](\d+))?\b")]
     private static partial Regex Named();
 
-    /// <summary>Returns the numbers of the rules that a known bug breaks.</summary>
-    public static ImmutableArray<string> Overridden(ZooBug bug) =>
-        typeof(ZooBugs).Assembly.GetTypes()
-            .FirstOrDefault(t => t.Name == bug.Name && t.Namespace == typeof(ZooBugs).Namespace) is not { } type ? []
-            : [.. RuleRecorder.RuleMethods(type).Where(m => m.Method.DeclaringType!.Assembly == type.Assembly)
-                .SelectMany(m => m.Rules).Distinct()];
+    /// <summary>Returns the ids of the protocol rules whose methods a known bug overrides. If the bug consists of
+    /// several classes, only the first class counts.</summary>
+    public static ImmutableArray<string> RulesBrokenBy(ZooBug bug)
+    {
+        var type = typeof(ZooBugs).Assembly.GetTypes()
+            .FirstOrDefault(t => t.Name == bug.Name && t.Namespace == typeof(ZooBugs).Namespace);
+        if (type is null) return [];
+        var overrides = RuleRecorder.RuleMethods(type).Where(m => m.Method.DeclaringType!.Assembly == type.Assembly);
+        return [.. overrides.SelectMany(m => m.Rules).Distinct()];
+    }
 
     /// <summary>Injects one bug after another into a protocol rule, until a simulation violates an invariant. Returns
     /// how the bug was detected, or null if no bug was detected.</summary>
-    /// <remarks>If no invariant is broken, the result may name a situation that runs no longer reach.</remarks>
+    /// <remarks>If no invariant is violated, the result may name a coverage goal that only the correct code
+    /// reaches.</remarks>
     /// <param name="rule">The number of the rule.</param>
-    /// <param name="why">The text below the rule in the specification, which may name bugs.</param>
+    /// <param name="specText">The text below the rule in the specification, which may name bugs.</param>
     /// <param name="seed">The seed of the random runs.</param>
     /// <param name="runs">The number of simulated runs for each wrong version and each simulation.</param>
-    /// <param name="bugs">Whether to try the known bugs first.</param>
-    /// <param name="goalIsEnough">Whether to stop as soon as runs no longer reach some situation.</param>
-    public static Noticed? Hunt(string rule, string why, ulong seed, long runs, bool bugs = true,
+    /// <param name="tryKnownBugs">Whether to try the known bugs first.</param>
+    /// <param name="goalIsEnough">Whether to stop as soon as a bug keeps the runs from reaching a coverage
+    /// goal.</param>
+    public static Detection? Search(string rule, string specText, ulong seed, long runs, bool tryKnownBugs = true,
         bool goalIsEnough = false)
     {
-        foreach (var bug in bugs ? BugsOf(rule, why) : [])
-            if (bug.Hunt(seed, Effort.Usual).Found is { } found)
+        foreach (var bug in tryKnownBugs ? BugsOf(rule, specText) : [])
+            if (bug.Search(seed, Effort.Default).Found is { } found)
                 return new($"bug {bug.Id}, {bug.Name}", bug.World,
                     Counterexample.Of(bug.Stage, bug.Stage.Shrink(found), "break"), null);
 
-        Noticed? goal = null;
-        var rest = new List<Stage>();
-        var few = Math.Max(200, runs / 10);
+        Detection? goal = null;
+        var undetected = new List<Stage>();
+        var quickRuns = Math.Max(200, runs / 10);
         foreach (var form in NaiveForm.Of(rule))
-            foreach (var world in WorldsOf(form).Where(w => w.Name != Dear))
+            foreach (var world in WorldsOf(form).Where(w => w.Name != SlowWorld))
             {
                 if (goal is not null && goalIsEnough) return goal;
-                var stage = world.Make(Rules.True.With(form.Player), [], form.Id);
-                var result = stage.Simulate(seed, few);
-                if (result.Found is { } found) return Kept(stage, found);
-                if (Lost(result, RightRun(world, seed, few)) is { } lost)
+                var stage = world.Make(Rules.Correct.With(form.Subclass), [], form.Id);
+                var result = stage.Simulate(seed, quickRuns);
+                if (result.Found is { } found) return DetectionOf(stage, found);
+                if (LostGoalOf(result, BaselineOf(world, seed, quickRuns)) is { } lost)
                     goal ??= new(form.About, world.Name, null, lost);
-                else rest.Add(stage);
+                else undetected.Add(stage);
             }
         if (goal is not null && goalIsEnough) return goal;
         foreach (var form in NaiveForm.Of(rule))
-            foreach (var world in WorldsOf(form).Where(w => w.Name == Dear))
+            foreach (var world in WorldsOf(form).Where(w => w.Name == SlowWorld))
             {
-                var stage = world.Make(Rules.True.With(form.Player), [], form.Id);
-                if (stage.Simulate(seed, Math.Max(10, runs / 50)).Found is { } found) return Kept(stage, found);
+                var stage = world.Make(Rules.Correct.With(form.Subclass), [], form.Id);
+                if (stage.Simulate(seed, Math.Max(10, runs / 50)).Found is { } found) return DetectionOf(stage, found);
             }
-        foreach (var stage in rest)
+        foreach (var stage in undetected)
         {
             var result = stage.Simulate(seed + 1, runs);
-            if (result.Found is { } found) return Kept(stage, found);
-            if (Lost(result, RightRun(WorldCatalog.Find(stage.World)!, seed + 1, runs)) is { } lost)
-                goal ??= new(NaiveForm.Named(stage.Mutant!)!.About, stage.World, null, lost);
+            if (result.Found is { } found) return DetectionOf(stage, found);
+            if (LostGoalOf(result, BaselineOf(WorldCatalog.Find(stage.World)!, seed + 1, runs)) is { } lost)
+                goal ??= new(NaiveForm.Find(stage.Mutant!)!.About, stage.World, null, lost);
         }
         return goal;
     }
 
     /// <summary>The name of a simulation that is much slower than all others.</summary>
-    private const string Dear = "heal";
+    private const string SlowWorld = "heal";
 
     private static IEnumerable<WorldEntry> WorldsOf(NaiveForm form) =>
         WorldCatalog.All.Where(w => w.Cores.Contains(form.Core));
 
-    private static Noticed Kept(Stage stage, Finding found) =>
-        new(NaiveForm.Named(stage.Mutant!)!.About, stage.World, Counterexample.Of(stage, stage.Shrink(found), "break"),
-            null);
+    private static Detection DetectionOf(Stage stage, Finding found) =>
+        new(NaiveForm.Find(stage.Mutant!)!.About, stage.World,
+            Counterexample.Of(stage, stage.Shrink(found), "break"), null);
 
     /// <summary>Returns a coverage goal that simulations often reach with the correct code, but never with the injected
     /// bug. Returns null if there is no such goal.</summary>
-    private static string? Lost(SimulationResult broken, SimulationResult right) =>
-        right.Reached.FirstOrDefault(g => g.Value >= 15 && broken.Reached[g.Key] == 0).Key;
+    private static string? LostGoalOf(SimulationResult broken, SimulationResult baseline) =>
+        baseline.Reached.FirstOrDefault(g => g.Value >= 15 && broken.Reached[g.Key] == 0).Key;
 
-    private static readonly ConcurrentDictionary<(string World, ulong Seed, long Runs), SimulationResult> RightRuns =
+    private static readonly ConcurrentDictionary<(string World, ulong Seed, long Runs), SimulationResult> Baselines =
         [];
 
-    private static SimulationResult RightRun(WorldEntry world, ulong seed, long runs) =>
-        RightRuns.GetOrAdd((world.Name, seed, runs), _ => world.Make(Rules.True, [], null).Simulate(seed, runs));
+    private static SimulationResult BaselineOf(WorldEntry world, ulong seed, long runs) =>
+        Baselines.GetOrAdd((world.Name, seed, runs), _ => world.Make(Rules.Correct, [], null).Simulate(seed, runs));
 }

@@ -28,7 +28,7 @@ public sealed record ElectionCheck(string Name, string Faults, int Crashes, bool
     /// <summary>Creates an election simulation that the command <c>explore</c> can run. Its servers use the given
     /// protocol rules.</summary>
     public ExploredWorld With(Rules rules) => new(Name, World.About,
-        request => Explore(rules, request.Seed, request.Bounds), tells => World.Unguarded(new(rules, [], tells)));
+        request => Explore(rules, request.Seed, request.Bounds), narrates => World.Unguarded(new(rules, [], narrates)));
 
     /// <summary>Visits the states of the election, and looks for a livelock or a deadlock.</summary>
     public Exploration Explore(Rules rules, ulong seed, Bounds bounds)

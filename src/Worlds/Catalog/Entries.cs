@@ -18,57 +18,78 @@ public static class Entries
     /// entry's description.</summary>
     public static WorldEntry Ensemble(string name, ZabSetup limits, string? note = null)
     {
-        var entry = WorldEntry.Of(name, Areas.Zab, () => Limits.Of(limits) + (note is null ? "" : $"; {note}"),
+        var entry = WorldEntry.Of(name, Areas.Zab, () => LimitsText.Of(limits) + (note is null ? "" : $"; {note}"),
             limits.Servers, v => ZabWorld.Start(Setup(v)), typeof(Peer), typeof(Recovery));
-        return limits.Grain == Grain.Whole ? entry : entry with
+        return limits.Scope == ZabScope.Detailed ? entry : entry with
         {
-            Packed = Setup, Proof = limits.Grain == Grain.Oracle ? Proof.Invariants : Proof.AllStates,
+            ModelSetup = Setup,
+            Proof = limits.Scope == ZabScope.Oracle ? Proof.Invariants : Proof.AllStates,
         };
 
         ZabSetup Setup(Variant v) => limits with
         {
-            Rules = Peers(v), Judged = v.Judged, Reduced = v.Reduced ?? limits.Reduced,
+            Rules = PeerFactory(v),
+            Invariants = v.Invariants,
+            Reduced = v.Reduced ?? limits.Reduced,
             SyncsWhatItReads = v.Rules.New<Recovery>().SyncsWhatItReads,
         };
     }
 
     /// <summary>Returns a function that creates the state machine of a ZAB server.</summary>
-    public static Func<PeerSettings, Peer> Peers(Variant variant) => settings => variant.Rules.New<Peer>(settings);
+    public static Func<PeerSettings, Peer> PeerFactory(Variant variant) =>
+        settings => variant.Rules.New<Peer>(settings);
 
     /// <summary>Creates the catalog entry for a simulated partition that has no controller. The simulation itself
     /// chooses the partition's leaders.</summary>
-    public static WorldEntry Isr(string name, IsrSetup limits) =>
-        WorldEntry.Of(name, Areas.Replicas, () => Limits.Of(limits), limits.Brokers, v => IsrWorld.Start(
-            new(limits.Brokers, limits.MinInSync, limits.Epochs, limits.Records, limits.Shrinks, limits.Expands,
-                limits.Crashes, me => v.Rules.New<Replica>(me, ReplicaSetup.LagMs))
-            {
-                Judged = v.Judged, Tells = v.Tells, Reduced = v.Reduced ?? true, Oracle = v.Rules.New<Oracle>(),
-                OnlyKills = limits.OnlyKills, LostAnswers = limits.LostAnswers,
-            }), typeof(Replica), typeof(Oracle)) with { Proof = Proof.Invariants };
+    public static WorldEntry Isr(string name, IsrSetup limits)
+    {
+        var entry = WorldEntry.Of(name, Areas.Replicas, () => LimitsText.Of(limits), limits.Brokers,
+            v => IsrWorld.Start(Setup(v)), typeof(Replica), typeof(Oracle));
+        return entry with { Proof = Proof.Invariants };
+
+        IsrSetup Setup(Variant v) => new(limits.Brokers, limits.MinInSync, limits.Epochs, limits.Records,
+            limits.Shrinks, limits.Expands, limits.Crashes, me => v.Rules.New<Replica>(me, ReplicaSetup.LagMs))
+        {
+            CheckedIds = v.Invariants,
+            Narrates = v.Narrates,
+            Reduced = v.Reduced ?? true,
+            Oracle = v.Rules.New<Oracle>(),
+            OnlyKills = limits.OnlyKills,
+            LostAnswers = limits.LostAnswers,
+        };
+    }
 
     /// <summary>Creates an entry in the catalog of simulations. The entry's simulation runs one partition together with
     /// the controller, which elects the partition's leaders.</summary>
     public static WorldEntry Cluster(string name, Func<Rules, ClusterSetup> setup)
     {
-        var limits = setup(Rules.True);
-        return WorldEntry.Of(name, Areas.Controllers, () => Limits.Of(limits), limits.Partition.Brokers, Start,
-            typeof(Replica), typeof(Controller), typeof(Registrar), typeof(ControllerFence))
-            with { Proof = Proof.Invariants };
+        var limits = setup(Rules.Correct);
+        var entry = WorldEntry.Of(name, Areas.Controllers, () => LimitsText.Of(limits), limits.Partition.Brokers, Start,
+            typeof(Replica), typeof(Controller), typeof(Registrar), typeof(ControllerFence));
+        return entry with { Proof = Proof.Invariants };
 
         ClusterWorld Start(Variant v)
         {
             var made = setup(v.Rules);
-            var partition = made.Partition with { Judged = v.Judged, Tells = v.Tells };
+            var partition = made.Partition with { CheckedIds = v.Invariants, Narrates = v.Narrates };
             return ClusterWorld.Start(made with { Partition = partition, Reduced = v.Reduced ?? true });
         }
     }
 
     /// <summary>Creates the catalog entry for a consumer group simulation that doesn't model time.</summary>
-    public static WorldEntry Group(string name, GroupSetup limits) =>
-        WorldEntry.Of(name, Areas.Groups, () => Limits.Of(limits), limits.Members + 1, v => new GroupWorld(limits with
+    public static WorldEntry Group(string name, GroupSetup limits)
+    {
+        var entry = WorldEntry.Of(name, Areas.Groups, () => LimitsText.Of(limits), limits.Members + 1,
+            v => new GroupWorld(Setup(v)), typeof(Coordinator));
+        return entry with { Proof = Proof.AllStates };
+
+        GroupSetup Setup(Variant v) => limits with
         {
-            Rules = v.Rules.New<Coordinator>(new GroupSettings(InitialDelayMs: 0)), Judged = v.Judged, Tells = v.Tells,
-        }), typeof(Coordinator)) with { Proof = Proof.AllStates };
+            Rules = v.Rules.New<Coordinator>(new GroupSettings(InitialDelayMs: 0)),
+            CheckedIds = v.Invariants,
+            Narrates = v.Narrates,
+        };
+    }
 }
 
 /// <summary>Configures how a simulated ZAB server reads its disk after a restart. The simulation has to imitate this

@@ -17,8 +17,7 @@ public static class ExploredWorlds
             EnsembleWorlds.Election(crashes: 0)),
         Of("election-crash",
             "an election: 3 servers with different histories, 1 of them starts late, 1 round, 1 crash",
-            EnsembleWorlds.Election())
-            with { IsLong = true },
+            EnsembleWorlds.Election()) with { IsLong = true },
         Of("oracle-1",
             "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 1)),
@@ -65,11 +64,11 @@ public static class ExploredWorlds
         Of("cluster-seat",
             "a partition with real controllers: 3 replicas, 2 controllers, 1 expired session, the znode /controller "
             + "is deleted once",
-            ClusterWorlds.Cluster(crashes: 0, records: 0) with { Ousts = 1 }),
+            ClusterWorlds.Cluster(crashes: 0, records: 0) with { ControllerRemovals = 1 }),
         Of("cluster-kill",
             "a partition with real controllers: 3 replicas, 2 controllers, 1 record, 1 killed broker that refuses "
             + "connections",
-            ClusterWorlds.Cluster(expiries: 0, onlyKills: true) with { Refuses = true }),
+            ClusterWorlds.Cluster(expiries: 0, onlyKills: true) with { HasRefusedConnections = true }),
         Of("cluster-crash",
             "a partition with real controllers: 3 replicas, 2 controllers, 1 record, 1 power loss",
             ClusterWorlds.Cluster(expiries: 0)),
@@ -84,13 +83,18 @@ public static class ExploredWorlds
         Of("cluster-disk-all",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 1 controller, 1 record, 3 killed "
             + "brokers, 1 disk that may lose records",
-            ClusterWorlds.Cluster(controllers: 1, crashes: 3, expands: 0, expiries: 0, onlyKills: true)
-                with { DiskLosses = 1 }) with { IsLong = true },
+            ClusterWorlds.Cluster(controllers: 1, crashes: 3, expands: 0, expiries: 0, onlyKills: true) with
+            {
+                DiskLosses = 1,
+            }) with { IsLong = true },
         Of("cluster-notes",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 record, 1 killed broker, leaders leave "
             + "notes of ISR changes, controllers read znodes one by one",
-            ClusterWorlds.Cluster(brokers: 2, expiries: 0, onlyKills: true)
-                with { LeavesNotes = true, ReadsOneByOne = true }),
+            ClusterWorlds.Cluster(brokers: 2, expiries: 0, onlyKills: true) with
+            {
+                NotifiesIsrChanges = true,
+                ReadsOneByOne = true,
+            }),
         Of("cluster-forged",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 expired session, 1 record, 1 client "
             + "that pretends to be a broker",
@@ -98,8 +102,8 @@ public static class ExploredWorlds
         Of("topic-again",
             "a partition with real controllers: 2 replicas, 1 controller, 1 broken connection, the topic is deleted "
             + "and created again",
-            ClusterWorlds.Cluster(brokers: 2, controllers: 1, minInSync: 1, crashes: 0, expiries: 0, records: 0,
-                breaks: 1) with { Deletions = 1 }),
+            ClusterWorlds.Cluster(brokers: 2, controllers: 1, minInSync: 1,
+                crashes: 0, expiries: 0, records: 0, breaks: 1) with { Deletions = 1 }),
         Of("isr-controller",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 2 controllers, 1 expired "
             + "session, 1 power loss, 1 record, leaders never expand the ISR",
@@ -110,32 +114,34 @@ public static class ExploredWorlds
             ClusterWorlds.Cluster()) with { IsLong = true },
         ExploredWorld.Of("group-2",
             "a consumer group: 2 members, 1 partition, 2 generations, 1 commit, 1 new coordinator, 1 slow member",
-            tells => new GroupWorld(GroupWorlds.Group(members: 2, partitions: 1, commits: 1, crashes: 0)
-                with { Tells = tells })),
+            narrates => new GroupWorld(
+                GroupWorlds.Group(members: 2, partitions: 1, commits: 1, crashes: 0) with { Narrates = narrates })),
         ExploredWorld.Of("group-2-crash",
             "a consumer group: 2 members, 1 partition, 2 generations, 2 commits, 1 crash, 1 new coordinator, 1 slow "
             + "member",
-            tells => new GroupWorld(GroupWorlds.Group(members: 2, partitions: 1) with { Tells = tells })),
+            narrates => new GroupWorld(GroupWorlds.Group(members: 2, partitions: 1) with { Narrates = narrates })),
         ExploredWorld.Of("group",
             "a consumer group: 3 members, 2 partitions, 2 generations, 2 commits, 1 crash, 1 new coordinator, "
             + "1 slow member",
-            tells => new GroupWorld(GroupWorlds.Group() with { Tells = tells })) with { IsLong = true },
+            narrates => new GroupWorld(GroupWorlds.Group() with { Narrates = narrates })) with { IsLong = true },
         ExploredWorld.Of("timed-group",
             "a consumer group with clocks: 2 members, 2 generations, 1 crash",
-            tells => new TimedGroup(GroupWorlds.TimedGroup(generations: 2) with { Tells = tells })),
+            narrates => new TimedGroup(GroupWorlds.TimedGroup(generations: 2) with { Narrates = narrates })),
         ExploredWorld.Of("timed-group-static",
             "a consumer group with clocks: 2 static members, 2 generations, 1 crash",
-            tells => new TimedGroup(GroupWorlds.TimedGroup(generations: 2, isStatic: true) with { Tells = tells })),
+            narrates => new TimedGroup(
+                GroupWorlds.TimedGroup(generations: 2, isStatic: true) with { Narrates = narrates })),
         ExploredWorld.Of("timed-group-more",
             "a consumer group with clocks: 2 members, 3 generations, 1 crash",
-            tells => new TimedGroup(GroupWorlds.TimedGroup() with { Tells = tells })) with { IsLong = true },
+            narrates => new TimedGroup(GroupWorlds.TimedGroup() with { Narrates = narrates })) with { IsLong = true },
         ExploredWorld.Of("timed-group-static-more",
             "a consumer group with clocks: 2 static members, 3 generations, 1 crash",
-            tells => new TimedGroup(GroupWorlds.TimedGroup(isStatic: true) with { Tells = tells }))
-            with { IsLong = true },
+            narrates => new TimedGroup(
+                GroupWorlds.TimedGroup(isStatic: true) with { Narrates = narrates })) with { IsLong = true },
         ExploredWorld.Of("timed-group-3",
             "a consumer group with clocks: 3 members, 3 generations, 1 crash",
-            tells => new TimedGroup(GroupWorlds.TimedGroup(members: 3) with { Tells = tells })) with { IsLong = true },
+            narrates => new TimedGroup(
+                GroupWorlds.TimedGroup(members: 3) with { Narrates = narrates })) with { IsLong = true },
         ExploredWorld.Of("producer",
             "an idempotent producer: 3 batches, 2 broken connections, 1 refused batch, 1 new leader, 1 restart, "
             + "1 new producer",
@@ -146,7 +152,7 @@ public static class ExploredWorlds
             () => new ProducerWorld(PartitionWorlds.Producer(records: 4, failovers: 2))),
         ExploredWorld.Of("load",
             "a leader under constant load, and a follower that fetches everything: 16 ticks",
-            () => new LoadWorld((me, lag) => new Reference.Replication.Replicas.Replica(me, lag), 16, isJudged: true)),
+            () => new LoadWorld((me, lag) => new Reference.Replication.Replicas.Replica(me, lag), 16, isChecked: true)),
         Of("isr",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 3 leader epochs, "
             + "2 records, 1 power loss, the ISR shrinks once and expands once",
@@ -167,21 +173,21 @@ public static class ExploredWorlds
             "ZAB with elections: 3 servers, 2 epochs, 2 rounds, 1 proposal, 1 crash",
             EnsembleWorlds.Full()) with { IsLong = true },
         .. ServiceWorlds.Explored.Select(name => ExploredWorld.Of(name, ServiceWorlds.About(name),
-            () => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.True))),
+            () => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.Correct))),
         ExploredWorld.Of("heal-2",
             "recovery from every state of an ensemble: 2 servers, 1 crash, 1 broken link, 1 timeout",
-            () => StandingEnsemble.Of(2, crashes: 1, breaks: 1, proposals: 0, timeOuts: 1, rings: 1),
-            world => Healing.Judge(world.Ensemble)),
+            () => RunningEnsemble.Of(2, crashes: 1, breaks: 1, proposals: 0, timeOuts: 1, shortAlarms: 1),
+            world => Healing.Check(world.Ensemble)),
         ExploredWorld.Of("heal-3",
             "recovery from every state of an ensemble: 3 servers, 1 broken link, 1 timeout",
-            () => StandingEnsemble.Of(3, crashes: 0, breaks: 1, proposals: 0, timeOuts: 1, rings: 0), world =>
-            Healing.Judge(world.Ensemble)),
+            () => RunningEnsemble.Of(3, crashes: 0, breaks: 1, proposals: 0, timeOuts: 1, shortAlarms: 0),
+            world => Healing.Check(world.Ensemble)),
         ExploredWorld.Of("start-2",
             "the start of a new ensemble, with recovery from every state: 2 servers",
-            () => StandingEnsemble.Starting(2), world => Healing.Judge(world.Ensemble)),
+            () => RunningEnsemble.Starting(2), world => Healing.Check(world.Ensemble)),
         ExploredWorld.Of("start-3",
             "the start of a new ensemble, with recovery from every state: 3 servers",
-            () => StandingEnsemble.Starting(3), world => Healing.Judge(world.Ensemble)) with { IsLong = true },
+            () => RunningEnsemble.Starting(3), world => Healing.Check(world.Ensemble)) with { IsLong = true },
         .. ProgressChecks.Explored,
         ExploredWorld.Of("timed-2",
             "ZAB with clocks: 2 servers, messages take up to a tick",
@@ -196,43 +202,43 @@ public static class ExploredWorlds
     /// <summary>The simulations that take at most a few minutes to explore.</summary>
     public static ImmutableArray<ExploredWorld> Short => [.. All.Where(w => !w.IsLong)];
 
-    /// <summary>Describes the simulation of an ensemble, so that the command <c>explore</c> can visit its
-    /// states.</summary>
-    private static ExploredWorld Of(string name, string says, ZabSetup setup) => Reducible(name, says, setup.Servers,
+    /// <summary>Creates the catalog entry for a simulated ZAB ensemble.</summary>
+    private static ExploredWorld Of(string name, string about, ZabSetup setup) => Reducible(name, about, setup.Servers,
         request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
         // A ZabSetup caches state machines. Each run gets a copy of the ZabSetup, so that runs don't share the cache.
         (_, reduced) => ZabWorld.Start(setup with { Reduced = reduced }));
 
     /// <summary>Creates the catalog entry for a simulation of one partition. The simulation appoints leaders directly,
     /// without a controller.</summary>
-    private static ExploredWorld Of(string name, string says, IsrSetup setup) => Reducible(name, says, setup.Brokers,
+    private static ExploredWorld Of(string name, string about, IsrSetup setup) => Reducible(name, about, setup.Brokers,
         request => Explore(request,
-            () => IsrWorld.Start(setup with { Reduced = request.Reduced, Seed = request.Seed, Tells = false })),
-        (tells, reduced) => IsrWorld.Start(setup with { Tells = tells, Reduced = reduced }));
+            () => IsrWorld.Start(setup with { Reduced = request.Reduced, Seed = request.Seed, Narrates = false })),
+        (narrates, reduced) => IsrWorld.Start(setup with { Narrates = narrates, Reduced = reduced }));
 
     /// <summary>Creates the catalog entry for a simulation in which controllers elect a partition's leaders.</summary>
-    private static ExploredWorld Of(string name, string says, ClusterSetup setup)
+    private static ExploredWorld Of(string name, string about, ClusterSetup setup)
     {
-        return Reducible(name, says, nodes: 1, request => Explore(request, () => Start(false, request.Reduced)), Start);
+        return Reducible(name, about, nodes: 1,
+            request => Explore(request, () => Start(false, request.Reduced)), Start);
 
-        ClusterWorld Start(bool tells, bool reduced) =>
-            ClusterWorld.Start(setup.Narration(tells) with { Reduced = reduced });
+        ClusterWorld Start(bool narrates, bool reduced) =>
+            ClusterWorld.Start(setup.WithNarration(narrates) with { Reduced = reduced });
     }
 
     /// <summary>Creates the catalog entry for a simulation whose state-space reductions can be switched off.</summary>
     /// <remarks>The first argument of <paramref name="start"/> says whether to describe events in words. The second
     /// argument says whether to use reductions.</remarks>
-    private static ExploredWorld Reducible<TWorld>(string name, string says, int nodes,
+    private static ExploredWorld Reducible<TWorld>(string name, string about, int nodes,
         Func<ExplorationRequest, Exploration> explore, Func<bool, bool, TWorld> start)
         where TWorld : class, IWorld<TWorld>
     {
-        return new(name, says, explore, tells => Make(tells, reduced: true))
+        return new(name, about, explore, narrates => Make(narrates, reduced: true))
         {
-            MakeUnreduced = tells => Make(tells, reduced: false),
+            MakeUnreduced = narrates => Make(narrates, reduced: false),
         };
 
-        Stage Make(bool tells, bool reduced) =>
-            new Stage<TWorld>(() => start(tells, reduced)) { World = name, Nodes = nodes };
+        Stage Make(bool narrates, bool reduced) =>
+            new Stage<TWorld>(() => start(narrates, reduced)) { World = name, Nodes = nodes };
     }
 
     private static Exploration Explore<TWorld>(ExplorationRequest request, Func<TWorld> start)

@@ -7,12 +7,12 @@ using static Reference.Checking.Words;
 namespace Reference.Worlds.Catalog;
 
 /// <summary>Describes the size and the limits of a simulation in one line.</summary>
-internal static class Limits
+internal static class LimitsText
 {
-    public static string Of(ZabSetup s) => $"{Kind(s.Grain)}: {s.Servers} servers" + AtMost(
-        (s.Grain == Grain.Whole ? 0 : s.Rounds, s.Grain == Grain.Oracle ? "epoch" : "election round"),
+    public static string Of(ZabSetup s) => $"{Kind(s.Scope)}: {s.Servers} servers" + AtMost(
+        (s.Scope == ZabScope.Detailed ? 0 : s.Rounds, s.Scope == ZabScope.Oracle ? "epoch" : "election round"),
         (s.Proposals, "write"), (s.Snapshots, "snapshot"), (s.Crashes, "power failure"),
-        (ZabMoves.IsOracle(s) ? 0 : s.Breaks, "broken connection"), (s.LostDisks, "emptied disk"));
+        (ZabMoves.IsReducedOracle(s) ? 0 : s.Breaks, "broken connection"), (s.LostDisks, "emptied disk"));
 
     public static string Of(IsrSetup s) => $"a partition whose leaders the simulation chooses: {Replicas(s)}" + AtMost(
         (s.Epochs, "leader epoch"), (s.Records, "record"), Crashes(s), (s.Shrinks, "ISR reduction"),
@@ -21,19 +21,20 @@ internal static class Limits
     public static string Of(ClusterSetup s) =>
         $"a partition with {Count(s.Controllers, "possible controller")}: {Replicas(s.Partition)}" + AtMost(
             (s.Partition.Records, "record"), Crashes(s.Partition), (s.Expiries, "expired session"),
-            (s.Breaks, "broken connection"), (s.Deletions, "deleted topic"), (s.Ousts, "forced controller election"),
+            (s.Breaks, "broken connection"), (s.Deletions, "deleted topic"),
+            (s.ControllerRemovals, "forced controller election"),
             (s.Forgeries, "forged request"), (s.DiskLosses, "damaged disk"));
 
     public static string Of(GroupSetup s) =>
         $"a consumer group: {s.Members} members, {Count(s.Partitions, "partition")}" + AtMost(
             (s.Generations, "generation"), (s.Commits, "commit"), (s.Crashes, "killed member"),
-            (s.Failovers, "new coordinator"), (s.Slow, "slow member"));
+            (s.Failovers, "new coordinator"), (s.Stalls, "slow member"));
 
-    private static string Kind(Grain grain) => grain switch
+    private static string Kind(ZabScope scope) => scope switch
     {
-        Grain.Whole => "ZAB with elections and heartbeats",
-        Grain.Full => "ZAB with elections",
-        Grain.Election => "only the election of ZAB",
+        ZabScope.Detailed => "ZAB with elections and heartbeats",
+        ZabScope.Full => "ZAB with elections",
+        ZabScope.Election => "only the election of ZAB",
         _ => "ZAB with leaders that the simulation chooses",
     };
 
@@ -41,7 +42,8 @@ internal static class Limits
 
     private static (int, string) Crashes(IsrSetup s) => (s.Crashes, s.OnlyKills ? "killed broker" : "power failure");
 
-    private static string AtMost(params (int Most, string Noun)[] limits) =>
-        limits.Where(l => l.Most > 0).Select(l => Count(l.Most, l.Noun)).ToList() is [_, ..] some
-            ? $", at most {List(some)}" : "";
+    private static string AtMost(params (int Max, string Noun)[] limits) =>
+        limits.Where(l => l.Max > 0).Select(l => Count(l.Max, l.Noun)).ToList() is [_, ..] some
+            ? $", at most {List(some)}"
+            : "";
 }

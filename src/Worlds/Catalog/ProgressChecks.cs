@@ -21,7 +21,7 @@ public sealed record ProgressCheck(WorldEntry World, Func<Rules, ulong, Finding?
 /// <summary>Lists the simulations that check that the protocols don't get stuck after faults.</summary>
 public static class ProgressChecks
 {
-    private const int Runs = 40, StepsPerRun = 100, MostStates = 30_000, LongSessionMs = 10_000;
+    private const int Runs = 40, StepsPerRun = 100, MaxStates = 30_000, LongSessionMs = 10_000;
 
     /// <summary>The simulations that test recovery from random faults. The command <c>walk</c> runs them.</summary>
     public static ImmutableArray<WorldEntry> Recoveries { get; } =
@@ -31,7 +31,7 @@ public static class ProgressChecks
             3, v => StartPartition(v).WithRecovery(), typeof(Replica)),
         WorldEntry.Of("heal-service", Areas.Service,
             () => "recovery of the coordination service: 3 servers accept clients, respond, and end silent sessions",
-            6, v => ServiceWorlds.Start(ServiceWorlds.Large, v.Rules, v.Judged).WithRecovery(), typeof(Server)),
+            6, v => ServiceWorlds.Start(ServiceWorlds.Large, v.Rules, v.Invariants).WithRecovery(), typeof(Server)),
         Group("heal-group", isStatic: false),
         Group("heal-group-static", isStatic: true),
         WorldEntry.Of("heal-group-stalled", Areas.Groups,
@@ -42,7 +42,7 @@ public static class ProgressChecks
             3, v => StartLongSessions(v).WithLostHeartbeats(), typeof(Coordinator), typeof(GroupConsumer)),
         WorldEntry.Of("heal-writes", Areas.Zab,
             () => "a leader finishes its writes: 3 servers without elections, 1 crash, 3 writes",
-            3, v => PendingWrites.Start(Entries.Peers(v), v.Judged), typeof(Peer)),
+            3, v => PendingWrites.Start(Entries.PeerFactory(v), v.Invariants), typeof(Peer)),
         WorldEntry.Of("heal-load", Areas.Replicas,
             () => "recovery of a partition: 3 replicas catch up, and then acknowledge a constant stream of records",
             3, v => StartPartition(v).WithLoadAfterRecovery(), typeof(Replica)),
@@ -55,16 +55,19 @@ public static class ProgressChecks
     /// <summary>The simulations in which the command <c>explore</c> looks for livelocks and deadlocks.</summary>
     public static ImmutableArray<ExploredWorld> Explored { get; } =
     [
-        ElectionCheck.OneCrash.With(Rules.True),
-        ElectionCheck.TwoCrashes.With(Rules.True),
-        ElectionCheck.SilentFailure.With(Rules.True),
+        ElectionCheck.OneCrash.With(Rules.Correct),
+        ElectionCheck.TwoCrashes.With(Rules.Correct),
+        ElectionCheck.SilentFailure.With(Rules.Correct),
     ];
 
     /// <summary>An election with a deliberate bug, which shows how the command <c>explore</c> reports a
     /// livelock.</summary>
-    public static ExploredWorld Livelock =>
-        (ElectionCheck.SilentFailure with { Name = "election-livelock" }).With(Rules.True.With(typeof(KeepsOldVote)))
-            with { Says = "election-ends-silent, but a server keeps its old vote in a later round", HasBug = true };
+    public static ExploredWorld Livelock => (ElectionCheck.SilentFailure with { Name = "election-livelock" })
+        .With(Rules.Correct.With(typeof(KeepsOldVote))) with
+    {
+        Says = "election-ends-silent, but a server keeps its old vote in a later round",
+        HasBug = true,
+    };
 
     /// <summary>The quick liveness checks, which look for runs in which a protocol gets stuck. A check that passes
     /// takes about a second.</summary>
@@ -80,31 +83,31 @@ public static class ProgressChecks
     public static WorldEntry Recovery(string name) => Recoveries.Single(world => world.Name == name);
 
     private static ProgressCheck Simulated(WorldEntry world) => new(world, (rules, seed) =>
-        world.Unguarded(new(rules, [], Tells: false)).Simulate(seed, Runs, stepsPerRun: StepsPerRun).Found);
+        world.Unguarded(new(rules, [], Narrates: false)).Simulate(seed, Runs, stepsPerRun: StepsPerRun).Found);
 
     private static ProgressCheck Searched(ElectionCheck election) => new(election.World,
-        (rules, seed) => election.Explore(rules, seed, new(MostStates)).Violation?.In(election.Name));
+        (rules, seed) => election.Explore(rules, seed, new(MaxStates)).Violation?.In(election.Name));
 
     private static WorldEntry Group(string name, bool isStatic) => WorldEntry.Of(name, Areas.Groups,
         () => $"recovery of a consumer group: 2 {(isStatic ? "static " : "")}members, 1 crash, 1 new coordinator",
         3, v => StartGroup(v, isStatic).WithRecovery(), typeof(Coordinator), typeof(GroupConsumer));
 
     private static TimedGroup StartGroup(Variant v, bool isStatic) =>
-        new(GroupWorlds.TimedGroup(v.Rules, v.Judged, isStatic) with { Tells = v.Tells });
+        new(GroupWorlds.TimedGroup(v.Rules, v.Invariants, isStatic) with { Narrates = v.Narrates });
 
     private static TimedGroup StartLongSessions(Variant v) =>
         new(new TimedGroupSetup(v.Rules, Crashes: 0, IsStatic: true, SessionTimeoutMs: LongSessionMs)
         {
-            Judged = v.Judged,
-            Tells = v.Tells,
+            CheckedIds = v.Invariants,
+            Narrates = v.Narrates,
         });
 
     private static ReplicaWorld StartPartition(Variant v) =>
-        PartitionWorlds.Partition3(me => v.Rules.New<Replica>(me, ReplicaSetup.LagMs), v.Judged);
+        PartitionWorlds.Partition3(me => v.Rules.New<Replica>(me, ReplicaSetup.LagMs), v.Invariants);
 
     private static ClusterWorld StartCluster(Variant v)
     {
-        var setup = ClusterWorlds.Cluster(v.Rules, v.Judged, brokers: 2, records: 0, expiries: 2, onlyKills: true);
-        return ClusterWorld.Start(setup.Narration(v.Tells) with { Ousts = 2 });
+        var setup = ClusterWorlds.Cluster(v.Rules, v.Invariants, brokers: 2, records: 0, expiries: 2, onlyKills: true);
+        return ClusterWorld.Start(setup.WithNarration(v.Narrates) with { ControllerRemovals = 2 });
     }
 }

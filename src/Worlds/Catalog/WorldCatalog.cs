@@ -13,12 +13,11 @@ using Server = Reference.Coordination.Server;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The simulations for random runs. The command <c>walk</c> can start each of them by its name.</summary>
+/// <summary>The main simulations for random runs. <see cref="ProgressChecks.Recoveries"/> lists further ones.</summary>
 /// <remarks>Most known bugs run in these simulations, or in smaller forms of them.</remarks>
 public static class WorldCatalog
 {
-    /// <summary>All simulations that the command <c>walk</c> can start by name. To add a simulation, add an entry to
-    /// this list.</summary>
+    /// <summary>The simulations in this catalog. The command <c>walk</c> can start each of them by name.</summary>
     public static ImmutableArray<WorldEntry> All { get; } =
     [
         Entries.Ensemble("zab", new(3, Crashes: 3, Breaks: 3, Proposals: 5, Snapshots: 2, s => new(s))),
@@ -29,33 +28,35 @@ public static class WorldCatalog
         Entries.Ensemble("election", EnsembleWorlds.Election(), "the histories differ, and one server starts late"),
         WorldEntry.Of("heal", Areas.Zab,
             () => "recovery from any state: 3 servers with all kinds of faults, until the faults stop",
-            3, v => LivenessWorlds.Heal(Entries.Peers(v), judged: v.Judged), typeof(Peer)),
+            3, v => LivenessWorlds.Heal(Entries.PeerFactory(v), invariants: v.Invariants), typeof(Peer)),
         WorldEntry.Of("timed3", Areas.Zab,
             () => "ZAB with clocks and real timeouts: 3 servers, at most 2 pauses, 1 crash and 1 broken connection",
-            3, v => LivenessWorlds.Timed3(Entries.Peers(v), judged: v.Judged), typeof(Peer)),
+            3, v => LivenessWorlds.Timed3(Entries.PeerFactory(v), invariants: v.Invariants), typeof(Peer)),
         WorldEntry.Of("timed-session", Areas.Service,
             () => "the coordination service with clocks: 3 servers, 3 clients, at most 2 new leaders and 1 dead client",
-            3, v => LivenessWorlds.TimedSession(s => v.Rules.New<Server>(s), judged: v.Judged), typeof(Server)),
+            3, v => LivenessWorlds.TimedSession(s => v.Rules.New<Server>(s), invariants: v.Invariants), typeof(Server)),
         WorldEntry.Of("partition3", Areas.Replicas,
             () => "a partition with all kinds of faults: 3 replicas, min.insync.replicas=2, at most 6 records",
-            3, v => PartitionWorlds.Partition3(Numbering(v.Rules), v.Judged), typeof(Replica), typeof(ProducerRules)),
+            3, v => PartitionWorlds.Partition3(ReplicaFactory(v.Rules), v.Invariants),
+            typeof(Replica), typeof(ProducerRules)),
         WorldEntry.Of("partition2", Areas.Replicas,
             () => "a partition without power failures: 2 replicas, min.insync.replicas=1, at most 5 records",
-            2, v => PartitionWorlds.Partition2(Numbering(v.Rules), v.Judged), typeof(Replica), typeof(ProducerRules)),
+            2, v => PartitionWorlds.Partition2(ReplicaFactory(v.Rules), v.Invariants),
+            typeof(Replica), typeof(ProducerRules)),
         Entries.Isr("isr", PartitionWorlds.Isr()),
         Entries.Cluster("cluster", rules => ClusterWorlds.Cluster(rules)),
         WorldEntry.Of("producer", Areas.Producers,
             () => "an idempotent producer: at most 3 batches, 2 broken connections, 1 refused batch, 1 new leader, "
                 + "1 restart and 1 new producer",
-            2, v => new ProducerWorld(PartitionWorlds.Producer(v.Rules.New<ProducerRules>(), v.Judged)),
+            2, v => new ProducerWorld(PartitionWorlds.Producer(v.Rules.New<ProducerRules>(), v.Invariants)),
             typeof(ProducerRules)) with { Proof = Proof.AllStates },
         Entries.Group("group", GroupWorlds.Group()),
         TimedGroup("timed-group", isStatic: false),
         TimedGroup("timed-group-static", isStatic: true),
         WorldEntry.Of("load", Areas.Replicas,
             () => "a leader under constant load, and a follower that fetches everything: at most 16 clock ticks",
-            2, v => new LoadWorld((me, lag) => v.Rules.New<Replica>(me, lag), 16, isJudged: true), typeof(Replica))
-            with { Proof = Proof.AllStates },
+            2, v => new LoadWorld((me, lag) => v.Rules.New<Replica>(me, lag), 16, isChecked: true),
+            typeof(Replica)) with { Proof = Proof.AllStates },
         .. ServiceWorlds.All.Keys.Select(Service),
     ];
 
@@ -64,7 +65,7 @@ public static class WorldCatalog
 
     /// <summary>Returns a function that creates replicas. The argument selects which implementations of <c>Replica</c>
     /// and <c>ProducerRules</c> are used.</summary>
-    private static Func<BrokerId, Replica> Numbering(Rules rules)
+    private static Func<BrokerId, Replica> ReplicaFactory(Rules rules)
     {
         var producers = rules.New<ProducerRules>();
         // The Replica subclasses that reproduce known bugs have no constructor with a ProducerRules parameter.
@@ -72,18 +73,23 @@ public static class WorldCatalog
         return me => rules.New<Replica>(me, ReplicaSetup.LagMs, producers);
     }
 
-    private static WorldEntry TimedGroup(string name, bool isStatic) => WorldEntry.Of(name, Areas.Groups,
-        () => $"a consumer group with clocks: 2 {(isStatic ? "static " : "")}members that poll in time or not, "
-            + "at most 3 generations and 1 killed member",
-        3, v => new TimedGroup(GroupWorlds.TimedGroup(v.Rules, v.Judged, isStatic) with { Tells = v.Tells }),
-        typeof(Coordinator), typeof(GroupConsumer)) with { Proof = Proof.AllStates };
+    private static WorldEntry TimedGroup(string name, bool isStatic)
+    {
+        var entry = WorldEntry.Of(name, Areas.Groups,
+            () => $"a consumer group with clocks: 2 {(isStatic ? "static " : "")}members that poll in time or not, "
+                + "at most 3 generations and 1 killed member",
+            3,
+            v => new TimedGroup(GroupWorlds.TimedGroup(v.Rules, v.Invariants, isStatic) with { Narrates = v.Narrates }),
+            typeof(Coordinator), typeof(GroupConsumer));
+        return entry with { Proof = Proof.AllStates };
+    }
 
     private static WorldEntry Service(string name)
     {
         var setup = ServiceWorlds.All[name];
-        return WorldEntry.Of(name, Areas.Service,
-            () => $"{ServiceWorlds.About(name)}; at most {setup.Asks} requests from each client",
-            setup.Servers + setup.Clients, v => ServiceWorlds.Start(setup, v.Rules, v.Judged), typeof(Server))
-            with { Proof = ServiceWorlds.Explored.Contains(name) ? Proof.AllStates : Proof.Nothing };
+        var entry = WorldEntry.Of(name, Areas.Service,
+            () => $"{ServiceWorlds.About(name)}; at most {setup.MaxRequests} requests from each client",
+            setup.Servers + setup.Clients, v => ServiceWorlds.Start(setup, v.Rules, v.Invariants), typeof(Server));
+        return entry with { Proof = ServiceWorlds.Explored.Contains(name) ? Proof.AllStates : Proof.Nothing };
     }
 }

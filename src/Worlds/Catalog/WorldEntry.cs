@@ -5,11 +5,11 @@ namespace Reference.Worlds.Catalog;
 
 /// <summary>The options for running a simulation, such as which bugs to inject and which invariants to check.</summary>
 /// <param name="Rules">Creates the state machines, whose rules may be wrong on purpose.</param>
-/// <param name="Judged">The invariants to evaluate. If the list is empty, all invariants are evaluated.</param>
-/// <param name="Tells">Whether the simulation must describe each event in words, which takes time.</param>
-/// <param name="Reduced">Whether the simulation uses simplifications that speed up a search. Null selects the
-/// simulation's default.</param>
-public sealed record Variant(Rules Rules, ImmutableArray<string> Judged, bool Tells = true, bool? Reduced = null);
+/// <param name="Invariants">The ids of the invariants to check. An empty list selects all invariants.</param>
+/// <param name="Narrates">Whether the simulation must describe each event in words, which takes time.</param>
+/// <param name="Reduced">Whether to use state-space reductions. Null selects the simulation's default.</param>
+public sealed record Variant(
+    Rules Rules, ImmutableArray<string> Invariants, bool Narrates = true, bool? Reduced = null);
 
 /// <summary>The names of the protocols that can be simulated.</summary>
 public static class Areas
@@ -52,7 +52,7 @@ public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type>
 
     /// <summary>A function that creates the settings for <see cref="ZabModel"/>, a fast model for exploring small ZAB
     /// ensembles. The property is null if this simulation can't use that model.</summary>
-    public Func<Variant, ZabSetup>? Packed { get; init; }
+    public Func<Variant, ZabSetup>? ModelSetup { get; init; }
 
     /// <summary>Creates an entry for the catalog of simulations. <c>nodes</c> is the number of nodes that the
     /// simulation's diagrams show.</summary>
@@ -62,7 +62,7 @@ public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type>
 
     /// <summary>Creates the simulation. The parameter <c>mutant</c> is the name of an injected bug, or null. If a bug
     /// is injected and a state machine throws an exception, the simulation reports an invariant violation.</summary>
-    public abstract Stage Make(Rules rules, ImmutableArray<string> judged, string? mutant);
+    public abstract Stage Make(Rules rules, ImmutableArray<string> invariants, string? mutant);
 
     /// <summary>Creates the simulation without an exception handler, so that exceptions from its state machines reach
     /// the caller.</summary>
@@ -79,25 +79,29 @@ public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type>
 
         public override IReadOnlyList<string> Goals => TWorld.Goals;
 
-        public override Stage Make(Rules rules, ImmutableArray<string> judged, string? mutant) =>
-            mutant is null ? Unguarded(new(rules, judged))
-                : new Stage<Guarded<TWorld>>(() => new(StartWrong(new(rules, judged))))
-                { World = Name, Mutant = mutant, Nodes = Nodes };
+        public override Stage Make(Rules rules, ImmutableArray<string> invariants, string? mutant) => mutant is null
+            ? Unguarded(new(rules, invariants))
+            : new Stage<Guarded<TWorld>>(() => new(StartWithBug(new(rules, invariants))))
+            {
+                World = Name,
+                Mutant = mutant,
+                Nodes = Nodes,
+            };
 
         public override Stage Unguarded(Variant variant, string? mutant = null) =>
             new Stage<TWorld>(() => Start(variant)) { World = Name, Mutant = mutant, Nodes = Nodes };
 
-        public override Exploration Explore(Variant variant, ulong seed, Bounds bounds) => Packed is null
-            ? Explorer.Run(new WorldModel<TWorld>(() => Start(variant with { Tells = false }), seed), bounds)
-            : Explorer.Run(new ZabModel(Packed(variant), seed), bounds);
+        public override Exploration Explore(Variant variant, ulong seed, Bounds bounds) => ModelSetup is null
+            ? Explorer.Run(new WorldModel<TWorld>(() => Start(variant with { Narrates = false }), seed), bounds)
+            : Explorer.Run(new ZabModel(ModelSetup(variant), seed), bounds);
 
-        private TWorld StartWrong(Variant variant)
+        private TWorld StartWithBug(Variant variant)
         {
             try
             {
                 return Start(variant);
             }
-            catch (Exception e) when (Thrown.IsByCore(e) || e is MissingMethodException)
+            catch (Exception e) when (Thrown.IsCoreFailure(e) || e is MissingMethodException)
             {
                 throw new InvalidDataException("the servers can't start without the rules that are switched off", e);
             }

@@ -7,9 +7,9 @@ namespace Reference.Worlds.Clusters;
 
 /// <summary>The limits of a small simulated Kafka cluster. They say how many faults and changes may happen in one
 /// run.</summary>
-/// <param name="Rules">Creates the state machines.</param>
-/// <param name="Partition">The replicas, with their own limits.</param>
-/// <param name="Controllers">The number of brokers that may become controller. These are the first brokers.</param>
+/// <param name="Rules">Creates the protocol's state machines, possibly with injected bugs.</param>
+/// <param name="Partition">The settings and limits for the partition's replicas.</param>
+/// <param name="Controllers">The number of brokers that may become controller, starting with broker 1.</param>
 /// <param name="Expiries">The total number of times that the session of a running broker may end. The session of a
 /// stopped broker may end at any time.</param>
 /// <param name="Breaks">The total number of times that a connection from a controller to a broker may break while a
@@ -23,7 +23,7 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
 
     /// <summary>The maximum number of times that an operator deletes the znode <c>/controller</c> in one run. The
     /// brokers then elect another controller, although the old controller is still connected.</summary>
-    public int Ousts { get; init; }
+    public int ControllerRemovals { get; init; }
 
     /// <summary>The maximum number of forged requests in one run. A client sends these requests in the name of a
     /// controller or a follower.</summary>
@@ -34,10 +34,10 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
 
     /// <summary>Whether the simulation lets a controller detect a stopped broker through a refused
     /// connection.</summary>
-    public bool Refuses { get; init; }
+    public bool HasRefusedConnections { get; init; }
 
     /// <summary>Whether a leader that changes the ISR also creates a znode to inform the controller.</summary>
-    public bool LeavesNotes { get; init; }
+    public bool NotifiesIsrChanges { get; init; }
 
     /// <summary>Whether the simulation splits a controller's read of several znodes into one step per znode. If so,
     /// znodes can change between the steps.</summary>
@@ -47,16 +47,15 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <remarks>See spec/exploration.md.</remarks>
     public bool Reduced { get; init; } = true;
 
-    /// <summary>Returns a copy of these settings. The parameter says whether the simulation describes each event in
-    /// words.</summary>
-    public ClusterSetup Narration(bool tells) => this with { Partition = Partition with { Tells = tells } };
+    /// <summary>Returns a copy of these settings in which the text description of each event is switched on or
+    /// off.</summary>
+    public ClusterSetup WithNarration(bool narrates) =>
+        this with { Partition = Partition with { Narrates = narrates } };
 
     /// <summary>The state machine of each controller.</summary>
-    public ImmutableArray<Controller> Control { get; private init; } =
-        [.. Enumerable.Range(1, Controllers)
-            .Select(id =>
-                Rules.New<Controller>(new ControllerSettings(new(id)) { AutoLeaderRebalance = false,
-                    MinInsyncReplicas = Partition.MinInSync }))];
+    public ImmutableArray<Controller> ControllerCores { get; private init; } =
+        [.. Enumerable.Range(1, Controllers).Select(id => Rules.New<Controller>(
+            new ControllerSettings(new(id)) { AutoLeaderRebalance = false, MinInsyncReplicas = Partition.MinInSync }))];
 
     /// <summary>For each broker, the state machine that registers the broker in the ensemble.</summary>
     public ImmutableArray<Registrar> Registrars { get; private init; } =
@@ -67,14 +66,19 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     public ControllerFence Fence { get; private init; } = Rules.New<ControllerFence>();
 
     /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
-    public bool Judges(string invariant) => Partition.Judges(invariant);
+    public bool Checks(string invariant) => Partition.Checks(invariant);
 
     /// <summary>Returns a copy of these settings that removes the injected bugs from three components: the controller,
     /// broker registration and controller fencing.</summary>
-    internal ClusterSetup Corrected()
+    internal ClusterSetup WithoutBugs()
     {
-        var correct = new ClusterSetup(Rules.True, Partition, Controllers);
-        return this with { Control = correct.Control, Registrars = correct.Registrars, Fence = correct.Fence };
+        var correct = new ClusterSetup(Rules.Correct, Partition, Controllers);
+        return this with
+        {
+            ControllerCores = correct.ControllerCores,
+            Registrars = correct.Registrars,
+            Fence = correct.Fence,
+        };
     }
 }
 
@@ -86,29 +90,29 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
 /// numbers.</param>
 /// <param name="IsAwaited">Whether the controller still waits for the response. If not, the connection is gone, and the
 /// request arrives late or never.</param>
-/// <param name="Hash">The fingerprint of the contents.</param>
-public sealed partial record RequestUnderWay(
+/// <param name="Hash">The fingerprint of <paramref name="Request"/>.</param>
+public sealed partial record RequestInFlight(
     int From, int To, [NotInFingerprint("the field Hash replaces it")] ControllerRequest Request,
     int Correlation, bool IsAwaited, ulong Hash) : IFingerprinted;
 
 /// <summary>A simulated broker's ZooKeeper session, registration and controller state. The broker's partition replica
 /// is stored separately.</summary>
-/// <param name="Session">The session that the broker believes to have, or 0.</param>
-/// <param name="Control">The state of the broker's controller.</param>
+/// <param name="Session">The id of the broker's latest session, which may have expired, or 0.</param>
+/// <param name="Controller">The state of the broker's controller.</param>
 /// <param name="Requests">The controller's requests that are in flight to the ensemble, in the order of their
 /// arrival.</param>
-/// <param name="HalfRead">The znodes that were already read for the oldest request.</param>
+/// <param name="ReadSoFar">The znodes that were already read for the oldest request.</param>
 /// <param name="Watches">The znodes that the controller watches.</param>
-/// <param name="WatchesItself">Whether the broker watches its own registration.</param>
+/// <param name="WatchesRegistration">Whether the broker watches its own registration.</param>
 /// <param name="Registration">The state of the broker's registration.</param>
 /// <param name="Seen">What the broker remembers of the controllers that it obeyed.</param>
 public sealed partial record ClusterBroker(
-    long Session, ControllerState Control, Sequence<Effect> Requests, ImmutableArray<MetadataEntry> HalfRead,
-        ImmutableSortedSet<MetadataKey> Watches, bool WatchesItself, RegistrarState Registration, ControllerSeen Seen)
-        : IFingerprinted
+    long Session, ControllerState Controller, Sequence<Effect> Requests, ImmutableArray<MetadataEntry> ReadSoFar,
+    ImmutableSortedSet<MetadataKey> Watches, bool WatchesRegistration, RegistrarState Registration, ControllerSeen Seen)
+    : IFingerprinted
 {
     /// <summary>Returns the state of a broker whose process has just started.</summary>
     public static ClusterBroker Start(string? cluster, bool tailKept, LostLogs? lost = null) =>
         new(0, ControllerState.Initial, [], [], [], false, RegistrarState.Start(cluster, tailKept, lost),
-            ControllerSeen.Nobody);
+            ControllerSeen.None);
 }

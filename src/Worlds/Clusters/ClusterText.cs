@@ -4,12 +4,12 @@ using Reference.Worlds.Partitions;
 namespace Reference.Worlds.Clusters;
 
 /// <summary>Formats a controller's requests as short texts for diagrams.</summary>
-internal static class ClusterWords
+internal static class ClusterText
 {
     /// <summary>Returns the label that a diagram shows for a controller's request to a broker.</summary>
     public static string Label(ControllerRequest request) => request switch
     {
-        LeaderAndIsr { Partitions: [var order, ..] } => PartitionWords.Label(order.State),
+        LeaderAndIsr { Partitions: [var order, ..] } => PartitionText.Label(order.State),
         StopReplica { Partitions: [{ Delete: true }, ..] } => "delete the log",
         StopReplica => "stop the replica",
         _ => "new metadata",

@@ -11,58 +11,61 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
     public IEnumerable<Move> Offer()
     {
         var plain = new List<Move>();
-        PlainMoves(plain);
+        AddRoutineMoves(plain);
         // The invariants about records assume that the topic is never deleted and that at most one broker loses data.
-        var ofReplicas = _data.Offer()
+        var ofReplicas = _replicas.Offer()
             .Where(move => _setup.Deletions == 0 && (_diskLosses == 0 || !IsrWorld.IsPowerLoss(move)));
-        return plain.Union(ofReplicas).Union(Unlimited().Listed());
+        return plain.Union(ofReplicas).Union(WithRaisedLimits().ListMoves());
     }
 
     /// <inheritdoc/>
-    public ClusterWorld? Play(Move move) => Offer().Contains(move) ? Compared.Force(move) : null;
+    public ClusterWorld? Play(Move move) => Offer().Contains(move) ? Comparable.Force(move) : null;
 
     /// <inheritdoc/>
-    public Choice Describe(Move move) => Compared.CauseOf(move).Choice;
+    public Choice Describe(Move move) => Comparable.CauseOf(move).Choice;
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(ClusterWorld before, Move move, int number) =>
-        StepComparison.Tell(before, move, this, number);
+        StepComparison.Describe(before, move, this, number);
 
     /// <inheritdoc/>
-    public Verdict? Explain() => (_broken ?? _data.Breach)?.Verdict;
+    public Verdict? Explain() => (_broken ?? _replicas.Breach)?.Verdict;
 
-    internal IComparableWorld<ClusterWorld> Compared => this;
+    internal IComparableWorld<ClusterWorld> Comparable => this;
 
     // The hash omits requests in flight, because the simulation drops a request once its receiver would refuse it.
-    ulong IComparableWorld<ClusterWorld>.Outcome =>
-        _now.Aggregate(_data.Compared.Outcome ^ _store.Hash, (hash, broker) => Kernel.Fingerprint.Of(broker, hash));
+    ulong IComparableWorld<ClusterWorld>.StateHash => _now.Aggregate(_replicas.Comparable.StateHash ^ _store.Hash,
+        (hash, broker) => Kernel.Fingerprint.Of(broker, hash));
 
-    ClusterWorld IComparableWorld<ClusterWorld>.Corrected() =>
-        this with { _setup = _setup.Corrected(), _data = _data.Compared.Corrected() };
+    ClusterWorld IComparableWorld<ClusterWorld>.WithoutBugs() =>
+        this with { _setup = _setup.WithoutBugs(), _replicas = _replicas.Comparable.WithoutBugs() };
 
     ClusterWorld? IComparableWorld<ClusterWorld>.Force(Move move)
     {
-        var data = move.Kind < Serve && !_data.Listed().Contains(move) ? _data.Unlimited(move) : _data;
-        if ((Unlimited() with { _broken = null, _data = data.Unbroken() }).After(move) is not { } after) return null;
+        var replicas = move.Kind < Serve && !_replicas.ListMoves().Contains(move)
+            ? _replicas.WithRaisedLimits(move)
+            : _replicas;
+        var world = WithRaisedLimits() with { _broken = null, _replicas = replicas.WithoutBreach() };
+        if (world.After(move) is not { } after) return null;
         return after with
         {
-            _data = after._data.Continuing(_data, move),
+            _replicas = after._replicas.RestoreLimits(_replicas, move),
             _expiries = Math.Min(_expiries, after._expiries),
             _breaks = Math.Min(_breaks, after._breaks),
-            _ousts = Math.Min(_ousts, after._ousts),
+            _removals = Math.Min(_removals, after._removals),
             _diskLosses = Math.Min(_diskLosses, after._diskLosses),
         };
     }
 
     /// <summary>Returns a copy of the simulation whose limits allow at least one more fault of each kind. A limit isn't
     /// raised if the protocol can't tolerate another such fault right now.</summary>
-    private ClusterWorld Unlimited() => this with
+    private ClusterWorld WithRaisedLimits() => this with
     {
         // A session expiry raises the leader epoch. If the topic were then deleted and created again, the epoch would
         // seem to decrease. So simulations that delete the topic get no extra expiry.
         _expiries = Math.Max(_setup.Deletions == 0 ? 1 : 0, _expiries),
         _breaks = Math.Max(1, _breaks),
-        _ousts = Math.Max(1, _ousts),
-        _diskLosses = Math.Max(_setup.Partition.MinInSync > 1 && _data.ToleratesLoss ? 1 : 0, _diskLosses),
+        _removals = Math.Max(1, _removals),
+        _diskLosses = Math.Max(_setup.Partition.MinInSync > 1 && _replicas.ToleratesLoss ? 1 : 0, _diskLosses),
     };
 }

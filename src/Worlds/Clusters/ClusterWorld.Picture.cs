@@ -11,34 +11,35 @@ public sealed partial record ClusterWorld
 {
     private const int RequestsShown = 3;
 
-    private PartitionCast Cast => _data.Cast;
+    private PartitionDiagram Diagram => _replicas.Diagram;
 
     /// <summary>The broker that is registered as the controller in the ZooKeeper ensemble, or null if there is no
     /// controller.</summary>
-    private BrokerId? Seat => (Stored.Read(MetadataKey.Controller).Node?.Value as ControllerSeat)?.Broker;
+    private BrokerId? ControllerId => (Stored.Read(MetadataKey.Controller).Node?.Value as ControllerZnode)?.Broker;
 
-    private string SeatBlock => Seat is { } seat ? $"controller {seat}" : "no controller";
+    private string ControllerIdBlock => ControllerId is { } id ? $"controller {id}" : "no controller";
 
     private string BrokersBlock =>
-        $"brokers {_setup.Partition.All.Where(id => RegistrationOf(id.Value - 1) is not null).Numbers()}";
+        $"brokers {_setup.Partition.AllBrokers.Where(id => RegistrationOf(id.Value - 1) is not null).Numbers()}";
 
     /// <inheritdoc/>
     public Picture Draw()
     {
-        var (nodes, inFlight) = _data.Draw();
+        var (nodes, inFlight) = _replicas.Draw();
         var toEnsemble = _now.SelectMany((broker, i) => broker.Requests.Take(HasSession(i) ? RequestsShown : 0)
-            .Select(request => new MessageInFlight(i + 1, Cast.Ensemble, ClusterWords.Label(request))));
-        return new([.. nodes.Take(Cast.Brokers).Select(DrawBroker), DrawEnsemble(nodes[^2]), nodes[^1]],
+            .Select(request => new MessageInFlight(i + 1, Diagram.Ensemble, ClusterText.Label(request))));
+        return new([.. nodes.Take(Diagram.Brokers).Select(DrawBroker), DrawEnsemble(nodes[^2]), nodes[^1]],
             [.. toEnsemble, .. _requests.Select(Message), .. inFlight])
         {
-            Caption = Seat is { } seat ? $"Broker {seat} is the controller, in controller epoch {Term(Stored)}."
+            Caption = ControllerId is { } id
+                ? $"Broker {id} is the controller, in controller epoch {ControllerEpochIn(Stored)}."
                 : "The ensemble names no controller.",
         };
     }
 
     /// <inheritdoc/>
-    public string Dump() => $"{_data.Dump()}\n"
-        + string.Concat(_now.Select((b, i) => $"broker {i + 1}: {b.Registration}; {b.Control}; obeyed {b.Seen}\n"))
+    public string Dump() => $"{_replicas.Dump()}\n"
+        + string.Concat(_now.Select((b, i) => $"broker {i + 1}: {b.Registration}; {b.Controller}; obeyed {b.Seen}\n"))
         + string.Join('\n', Stored.Entries.Select(entry => $"{entry.Key} = {entry.Value}"));
 
     private NodePicture DrawBroker(NodePicture replica, int i) => replica with
@@ -49,9 +50,9 @@ public sealed partial record ClusterWorld
 
     private static IEnumerable<string> ControllerBlocks(ClusterBroker broker)
     {
-        if (!broker.Control.IsController) yield break;
+        if (!broker.Controller.IsController) yield break;
         yield return "controller";
-        yield return KnownBlock(broker.Control);
+        yield return KnownBrokersBlock(broker.Controller);
         if (broker.Watches.Contains(MetadataKey.Brokers)) yield return "watch";
     }
 
@@ -60,15 +61,15 @@ public sealed partial record ClusterWorld
         Disk =
         [
             .. StateOf(Stored) is null ? [] : ensemble.Disk,
-            new(BlockKind.Other, SeatBlock),
+            new(BlockKind.Other, ControllerIdBlock),
             new(BlockKind.Other, BrokersBlock),
         ],
     };
 
-    private static string KnownBlock(ControllerState controller) => $"knows {controller.Brokers.Keys.Numbers()}";
+    private static string KnownBrokersBlock(ControllerState controller) => $"knows {controller.Brokers.Keys.Numbers()}";
 
     private MetadataNode? RegistrationOf(int i) => Stored.Read(MetadataKey.Broker(Id(i))).Node;
 
-    private static MessageInFlight Message(RequestUnderWay r) =>
-        new(r.From + 1, r.To + 1, $"{(r.IsAwaited ? "" : "late: ")}{ClusterWords.Label(r.Request)}");
+    private static MessageInFlight Message(RequestInFlight r) =>
+        new(r.From + 1, r.To + 1, $"{(r.IsAwaited ? "" : "late: ")}{ClusterText.Label(r.Request)}");
 }

@@ -17,7 +17,7 @@ public sealed partial record ClusterWorld
 
     /// <summary>Each broker's view of the partition's state.</summary>
     private IEnumerable<PartitionState?> KnownStates =>
-        Enumerable.Range(0, _brokers.Length).Select(i => _data.Broker(i).State.Partition);
+        Enumerable.Range(0, _brokers.Length).Select(i => _replicas.Broker(i).State.Partition);
 
     /// <summary>Returns this simulation with an added check that the cluster recovers after faults. The check restarts
     /// all stopped brokers, and delays one broker's requests to ZooKeeper. In the end, all brokers must agree on the
@@ -34,7 +34,7 @@ public sealed partial record ClusterWorld
     }
 
     private static void RecoveryRound(RecoveryRun<ClusterWorld> run, int? delayed = null) =>
-        run.DoAll(move => move.Kind is Hear or Retry or End or Arrive or Return
+        run.DoAll(move => move.Kind is NoticeExpiry or Retry or ExpireOrphan or Arrive or Restart
             || (move.Kind is Serve or Store && move.Owner != delayed));
 
     private static string DescribeLeaders(ClusterWorld w) => $"ZooKeeper has {LeaderIn(StateOf(w.Stored))}; "

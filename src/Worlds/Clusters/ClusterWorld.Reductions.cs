@@ -11,11 +11,11 @@ namespace Reference.Worlds.Clusters;
 /// <remarks>See spec/exploration.md.</remarks>
 public sealed partial record ClusterWorld
 {
-    private ClusterWorld Hastened()
+    private ClusterWorld RunImmediateEvents()
     {
         if (!_setup.Reduced) return this;
         var world = this;
-        for (var steps = 0; world.Haste() is { } next; steps++)
+        for (var steps = 0; world.RunImmediateEvent() is { } next; steps++)
         {
             ThrowIfEndless(steps);
             world = next;
@@ -30,13 +30,14 @@ public sealed partial record ClusterWorld
         if (steps > 200) throw new InvalidOperationException("a broker never stops sending requests.");
     }
 
-    private ClusterWorld? Haste()
+    private ClusterWorld? RunImmediateEvent()
     {
         for (var i = 0; i < _setup.Controllers; i++)
-            if (HasSession(i) && Broker(i).Requests is [var first, ..] && IsOfWhatStays(first, Broker(i).Requests))
-                return Serves(i);
+            if (HasSession(i) && Broker(i).Requests is [var first, ..] && ReadsConstants(first, Broker(i).Requests))
+                return ServeController(i);
         for (var r = 0; r < _requests.Length; r++)
-            if (_requests[r].IsAwaited && (!IsUp(_requests[r].To) || NeedNotWait(_requests[r]))) return Arrives(r);
+            if (_requests[r].IsAwaited && (!IsUp(_requests[r].To) || CanArriveAtOnce(_requests[r])))
+                return DeliverRequest(r);
         foreach (var session in Stored.Sessions)
             if (IsOrphan(session) && Stored.Entries.All(e => e.Value.Owner != session))
                 return this with { _stored = Stored with { Sessions = Stored.Sessions.Remove(session) } };
@@ -45,19 +46,19 @@ public sealed partial record ClusterWorld
 
     /// <summary>Returns whether a request reads only data that never changes. Such a read has the same result whenever
     /// it happens.</summary>
-    private bool IsOfWhatStays(Effect request, Sequence<Effect> all) => request switch
+    private bool ReadsConstants(Effect request, Sequence<Effect> all) => request switch
     {
-        Watch watch =>
-            watch.Keys.All(Stays) && (all.Count < 2 || all[1] is not (Read or List) || IsOfWhatStays(all[1], all)),
-        Read read => read.Keys.All(Stays),
-        List list => Stays(list.Folder),
+        Watch watch => watch.Keys.All(IsConstant)
+            && (all.Count < 2 || all[1] is not (Read or List) || ReadsConstants(all[1], all)),
+        Read read => read.Keys.All(IsConstant),
+        List list => IsConstant(list.Folder),
         _ => false,
     };
 
-    private bool Stays(MetadataKey key) => key.Kind switch
+    private bool IsConstant(MetadataKey key) => key.Kind switch
     {
         MetadataKind.PreferredElection or MetadataKind.Cluster => true,
-        MetadataKind.IsrChanges or MetadataKind.IsrChange => !_setup.LeavesNotes,
+        MetadataKind.IsrChanges or MetadataKind.IsrChange => !_setup.NotifiesIsrChanges,
         MetadataKind.Topics or MetadataKind.Topic or MetadataKind.TopicSettings or MetadataKind.Deletions
             or MetadataKind.Deletion => _setup.Deletions == 0,
         _ => false,
@@ -66,39 +67,46 @@ public sealed partial record ClusterWorld
     /// <summary>Removes the cluster metadata from a controller's requests. Simulated brokers don't need the metadata,
     /// because they have no metadata cache.</summary>
     /// <remarks>The requests themselves stay, because they delay later requests.</remarks>
-    private Step Bared(Step step)
+    private Step WithoutMetadata(Step step)
     {
         if (!_setup.Reduced || _setup.Deletions > 0 || step.State.Outboxes.IsEmpty) return step;
         var outboxes = step.State.Outboxes;
         foreach (var (id, outbox) in outboxes)
         {
-            var bare = outbox with { Metadata = outbox.Metadata.Clear(), BrokersChanged = outbox.BrokersChanged
-                || !outbox.Metadata.IsEmpty, UnderWay = outbox.UnderWay is null ? null : Bared(outbox.UnderWay) };
+            var bare = outbox with
+            {
+                Metadata = outbox.Metadata.Clear(),
+                BrokersChanged = outbox.BrokersChanged || !outbox.Metadata.IsEmpty,
+                InFlight = outbox.InFlight is null ? null : WithoutMetadata(outbox.InFlight),
+            };
             if (bare != outbox) outboxes = outboxes.SetItem(id, bare);
         }
-        return step
-            with { State = step.State with { Outboxes = outboxes },
-                Effects =
-                [.. step.Effects.Select(e => e is Send send ? send with { Request = Bared(send.Request) } : e)] };
+        return step with
+        {
+            State = step.State with { Outboxes = outboxes },
+            Effects = [.. step.Effects.Select(
+                e => e is Send send ? send with { Request = WithoutMetadata(send.Request) } : e)],
+        };
     }
 
-    private static ControllerRequest Bared(ControllerRequest request) => request switch
+    private static ControllerRequest WithoutMetadata(ControllerRequest request) => request switch
     {
-        UpdateMetadata told => told with { Partitions = [], Brokers = [] },
+        UpdateMetadata update => update with { Partitions = [], Brokers = [] },
         LeaderAndIsr order => order with { Brokers = [] },
         _ => request,
     };
 
     /// <summary>Returns whether the simulation can deliver a controller's request to a broker immediately, instead of
     /// making the delivery a separate event.</summary>
-    /// <remarks>This is true for news from a known controller, and for the first command to a broker that has just
-    /// started.</remarks>
-    private bool NeedNotWait(RequestUnderWay r)
+    /// <remarks>Two requests qualify: UpdateMetadata from the controller that the broker already obeys, and
+    /// LeaderAndIsr for an offline replica. Neither request may have a stale controller epoch or broker
+    /// epoch.</remarks>
+    private bool CanArriveAtOnce(RequestInFlight r)
     {
         var broker = Broker(r.To);
         if (broker.Registration.Epoch != r.Request.BrokerEpoch) return false;
-        return r.Request is UpdateMetadata ? broker.Seen.ControllerEpoch == r.Request.ControllerEpoch
-            : r.Request is LeaderAndIsr && _data.Broker(r.To).State.Phase == ReplicaPhase.Offline
+        if (r.Request is UpdateMetadata) return broker.Seen.ControllerEpoch == r.Request.ControllerEpoch;
+        return r.Request is LeaderAndIsr && _replicas.Broker(r.To).State.Phase == ReplicaPhase.Offline
             && broker.Seen.ControllerEpoch <= r.Request.ControllerEpoch;
     }
 }

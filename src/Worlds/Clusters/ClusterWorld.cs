@@ -9,25 +9,25 @@ namespace Reference.Worlds.Clusters;
 
 /// <summary>A small simulation of a Kafka cluster with one partition. The brokers run the real code of replicas and
 /// controllers, and share a simulated ensemble.</summary>
-/// <remarks>The ensemble carries out the requests of a session in their order, each at any time. Its responses and
-/// watch events arrive at once, because a late response looks the same as a late next request. A broker registers in
-/// one step. A controller's request may arrive at any time. If its connection breaks, the request arrives late or
-/// never. The simulation has no clocks. The session of a stopped broker may end at any time, and the session of a
-/// running broker a limited number of times. The broker continues as before until it learns that its session has
-/// ended.</remarks>
+/// <remarks>The ensemble executes each session's requests in order, with arbitrary delays. Responses and watch events
+/// arrive at once, because delaying a response has the same effect as delaying the next request. A broker registers in
+/// one step. A controller's request to a broker may arrive at any time, even after its connection has broken. The
+/// simulation has no clocks. The session of a stopped broker may expire at any time. Sessions of running brokers expire
+/// only a limited number of times. Such a broker continues as before until it notices the expiry.</remarks>
 public sealed partial record ClusterWorld : IWorld<ClusterWorld>
 {
-    // these numbers continue those of IsrWorld
-    private const int Serve = 17, Hear = 18, Expire = 19, End = 20, Return = 21, Arrive = 22, Break = 23, Retry = 24,
-        Refuse = 25, Store = 26, Delete = 27, Create = 28, Oust = 29, Forge = 30, Forget = 31;
+    // The kinds of moves. The numbers below 17 belong to IsrWorld.
+    private const int Serve = 17, NoticeExpiry = 18, Expire = 19, ExpireOrphan = 20, Restart = 21, Arrive = 22,
+        Break = 23, Retry = 24, Refuse = 25, Store = 26, Delete = 27, Create = 28, RemoveController = 29, Forge = 30,
+        DiskLoss = 31;
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
     [
         .. IsrWorld.Kinds,
         "store serves", "hears of its session's end", "!session expires", "session of the dead ends", "start again",
-            "order arrives", "!connection breaks", "retry", "connection refused", "store takes ISR", "delete topic",
-            "create topic", "!operator clears the seat", "!forged order", "!disk forgets",
+        "order arrives", "!connection breaks", "retry", "connection refused", "store takes ISR", "delete topic",
+        "create topic", "!operator clears the seat", "!forged order", "!disk forgets",
     ];
 
     /// <inheritdoc/>
@@ -36,34 +36,34 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
             "an order of an earlier term refused", "an order for an earlier life refused", "registered again",
             "leaderless", "deleted", "a forged order refused", "a disk forgot records"];
 
-    private static readonly int First = IsrWorld.Goals.Count;
+    private static readonly int FirstGoal = IsrWorld.Goals.Count;
 
     private static readonly PartitionId Partition = new("t", 0);
 
     [NotInFingerprint("the same in every state of a run")]
     private ClusterSetup _setup;
     [NotInFingerprint("it is only a cache")]
-    private readonly ClusterMemory _memory;
-    private IsrWorld _data;
-    private ImmutableArray<Part<ClusterBroker>> _brokers; // the state before the present move, until the move ends
+    private readonly ClusterCaches _caches;
+    private IsrWorld _replicas;
+    private ImmutableArray<Part<ClusterBroker>> _brokers; // updated from _now at the end of each move
     [NotInFingerprint("after a move, _brokers contains the same states")]
     private ImmutableArray<ClusterBroker> _now;
     private Part<StoreView> _store;
     [NotInFingerprint("after a move, _store contains the same data")]
     private MetadataStore _stored;
-    private ImmutableArray<RequestUnderWay> _requests = [];
-    private int _expiries, _breaks, _deletions, _ousts, _forgeries, _diskLosses;
+    private ImmutableArray<RequestInFlight> _requests = [];
+    private int _expiries, _breaks, _deletions, _removals, _forgeries, _diskLosses;
     private Breach? _broken;
     private ulong _reached;
     private ImmutableArray<string> _trail = [];
 
-    private ClusterWorld(ClusterSetup setup, ClusterMemory memory, IsrWorld data)
+    private ClusterWorld(ClusterSetup setup, ClusterCaches caches, IsrWorld replicas)
     {
-        (_setup, _memory, _data) = (setup, memory, data);
-        _store = memory.Stores.Of(new(MetadataStore.Empty));
+        (_setup, _caches, _replicas) = (setup, caches, replicas);
+        _store = caches.Stores.Of(new(MetadataStore.Empty));
         _stored = MetadataStore.Empty;
         _brokers = [.. Enumerable.Range(0, setup.Partition.Brokers)
-            .Select(_ => memory.Brokers.Of(ClusterBroker.Start(null, tailKept: true)))];
+            .Select(_ => caches.Brokers.Of(ClusterBroker.Start(null, tailKept: true)))];
         _now = [.. _brokers.Select(b => b.Value)];
     }
 
@@ -71,38 +71,44 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     /// partition, and also the controller.</summary>
     public static ClusterWorld Start(ClusterSetup setup)
     {
-        var partition = setup.Partition with { IsControlled = true };
-        var world =
-            new ClusterWorld(setup with { Partition = partition }, new(partition.Seed), IsrWorld.Unborn(partition));
-        world =
-            world.Transact(0,
-                [new CreateEntry(MetadataKey.Topic(Partition.Topic), new TopicAssignment([[.. partition.All]]))]).World;
-        for (var i = 0; i < partition.Brokers; i++) world = world.Connects(i);
-        world = world.Settled(world);
+        var partition = setup.Partition with { HasControllers = true };
+        var world = new ClusterWorld(
+            setup with { Partition = partition }, new(partition.Seed), IsrWorld.StartWithoutPartition(partition));
+        var assignment = new TopicAssignment([[.. partition.AllBrokers]]);
+        world = world.Transact(0, [new CreateEntry(MetadataKey.Topic(Partition.Topic), assignment)]).World;
+        for (var i = 0; i < partition.Brokers; i++) world = world.OpenSession(i);
+        world = world.FinishMove(world);
         var moves = new List<Move>();
         for (var steps = 0; ; steps++)
         {
             ThrowIfEndless(steps);
             moves.Clear();
-            world.PlainMoves(moves);
+            world.AddRoutineMoves(moves);
             if (moves.Count == 0) break;
-            world = world.After(moves[0])
-                ?? throw new InvalidOperationException(
-                    $"the world offered {moves[0].Name(Kinds)}, and then refused it");
+            world = world.After(moves[0]) ?? throw new InvalidOperationException(
+                $"the world offered {moves[0].Name(Kinds)}, and then refused it");
             if (world.Broken is { } broken)
                 throw new InvalidOperationException($"the world begins with a broken invariant: {broken}");
         }
-        return world
-            with { _expiries = setup.Expiries, _breaks = setup.Breaks, _deletions = setup.Deletions,
-                _ousts = setup.Ousts, _forgeries = setup.Forgeries, _diskLosses = setup.DiskLosses, _reached = 0,
-                _trail = [], _data = world._data.Anew() };
+        return world with
+        {
+            _expiries = setup.Expiries,
+            _breaks = setup.Breaks,
+            _deletions = setup.Deletions,
+            _removals = setup.ControllerRemovals,
+            _forgeries = setup.Forgeries,
+            _diskLosses = setup.DiskLosses,
+            _reached = 0,
+            _trail = [],
+            _replicas = world._replicas.AsInitialState(),
+        };
     }
 
     /// <inheritdoc/>
-    public Broken? Broken => (_broken ?? _data.Breach)?.Broken;
+    public Broken? Broken => (_broken ?? _replicas.Breach)?.Broken;
 
     /// <inheritdoc/>
-    public ulong Reached => _reached | _data.Reached;
+    public ulong Reached => _reached | _replicas.Reached;
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail => _trail;
@@ -111,64 +117,67 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     public MetadataStore Stored => _stored;
 
     /// <summary>The partition's replicas.</summary>
-    public IsrWorld Data => _data;
+    public IsrWorld Replicas => _replicas;
 
-    /// <summary>Returns the session, the registration and the controller of a broker.</summary>
+    /// <summary>Returns the session, the registration and the controller state of the broker with index
+    /// <c>i</c>.</summary>
     public ClusterBroker Broker(int i) => _now[i];
 
-    private bool IsUp(int i) => _data.Broker(i).IsUp;
+    private bool IsUp(int i) => _replicas.Broker(i).IsUp;
 
     private bool HasSession(int i) => IsUp(i) && Stored.Sessions.Contains(Broker(i).Session);
 
-    private bool Tells => _setup.Partition.Tells;
+    private bool Narrates => _setup.Partition.Narrates;
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
-        _data.Moves(moves);
-        PlainMoves(moves);
+        _replicas.Moves(moves);
+        AddRoutineMoves(moves);
         for (var i = 0; i < _brokers.Length; i++)
         {
             if (HasSession(i) && _expiries > 0) moves.Add(new(Expire, i));
-            if (!IsUp(i)) moves.Add(new(Return, i));
-            for (var kept = 0; _diskLosses > 0 && !IsUp(i) && kept < _data.Broker(i).Records.Count; kept++)
-                moves.Add(new(Forget, i, 0, kept));
+            if (!IsUp(i)) moves.Add(new(Restart, i));
+            for (var kept = 0; _diskLosses > 0 && !IsUp(i) && kept < _replicas.Broker(i).Records.Count; kept++)
+                moves.Add(new(DiskLoss, i, 0, kept));
             for (var b = 0; b < _brokers.Length; b++) if (CanBeRefused(i, b)) moves.Add(new(Refuse, i, b));
         }
         for (var r = 0; r < _requests.Length && _breaks > 0; r++)
             if (_requests[r].IsAwaited && IsUp(_requests[r].To)) moves.Add(new(Break, _requests[r].From, 0, r));
         if (_deletions > 0 && Stored.Entries.ContainsKey(MetadataKey.Partition(Partition))
-            && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic))) moves.Add(new(Delete, 0));
+            && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic)))
+            moves.Add(new(Delete, 0));
         if (!Stored.Entries.ContainsKey(MetadataKey.Topic(Partition.Topic))) moves.Add(new(Create, 0));
-        if (_ousts > 0 && Stored.Entries.ContainsKey(MetadataKey.Controller)) moves.Add(new(Oust, 0));
-        if (_forgeries > 0) Forgeries(moves);
+        if (_removals > 0 && Stored.Entries.ContainsKey(MetadataKey.Controller)) moves.Add(new(RemoveController, 0));
+        if (_forgeries > 0) AddForgeries(moves);
     }
 
-    private void Forgeries(List<Move> moves)
+    private void AddForgeries(List<Move> moves)
     {
         for (var i = 0; i < _brokers.Length; i++)
         {
             if (!IsUp(i)) continue;
-            moves.Add(new(Forge, i, i, InventedTerm));
-            moves.Add(new(Forge, i, i, InventedLife));
-            for (var follower = 0; follower < _brokers.Length && _data.Broker(i).State.Lead is not null; follower++)
+            moves.Add(new(Forge, i, i, ForgedControllerEpoch));
+            moves.Add(new(Forge, i, i, ForgedBrokerEpoch));
+            for (var follower = 0; follower < _brokers.Length && _replicas.Broker(i).State.Lead is not null; follower++)
                 if (follower != i) moves.Add(new(Forge, i, follower, ForgedFetch));
         }
     }
 
-    /// <summary>Adds to the given list all events that can happen now and aren't faults.</summary>
-    private void PlainMoves(List<Move> moves)
+    /// <summary>Adds the cluster's pending work to <c>moves</c>: requests to the ensemble, the controllers' requests
+    /// and retries, and sessions that must be replaced or removed.</summary>
+    private void AddRoutineMoves(List<Move> moves)
     {
         for (var i = 0; i < _brokers.Length; i++)
         {
             if (HasSession(i) && !Broker(i).Requests.IsEmpty) moves.Add(new(Serve, i));
-            if (IsUp(i) && !HasSession(i)) moves.Add(new(Hear, i));
-            if (!_data.Broker(i).ToStore.IsEmpty) moves.Add(new(Store, i));
-            foreach (var (to, outbox) in Broker(i).Control.Outboxes)
-                if (outbox.Resting && IsUp(to.Value - 1)) moves.Add(new(Retry, i, to.Value - 1));
+            if (IsUp(i) && !HasSession(i)) moves.Add(new(NoticeExpiry, i));
+            if (!_replicas.Broker(i).ToStore.IsEmpty) moves.Add(new(Store, i));
+            foreach (var (to, outbox) in Broker(i).Controller.Outboxes)
+                if (outbox.IsBackingOff && IsUp(to.Value - 1)) moves.Add(new(Retry, i, to.Value - 1));
         }
         for (var o = 0; o < Stored.Sessions.Count; o++)
-            if (IsOrphan(Stored.Sessions[o])) moves.Add(new(End, 0, 0, o));
+            if (IsOrphan(Stored.Sessions[o])) moves.Add(new(ExpireOrphan, 0, 0, o));
         for (var r = 0; r < _requests.Length; r++) moves.Add(new(Arrive, _requests[r].To, 0, r));
     }
 
@@ -183,13 +192,13 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     /// connections.</summary>
     /// <remarks>Only a controller, or a broker that may become controller, can notice this.</remarks>
     private bool CanBeRefused(int i, int b) =>
-        _setup.Refuses && i != b && !IsUp(b) && HasSession(i) && Broker(i).Control switch
-    {
-        { Phase: ControllerPhase.Active } s => s.Brokers.ContainsKey(Id(b)) && !s.Doubted.Contains(Id(b)),
-        { Phase: ControllerPhase.Standby } s => !s.Doubted.Contains(Id(b))
-            && Stored.Read(MetadataKey.Controller).Node?.Value is ControllerSeat seat && seat.Broker == Id(b),
-        _ => false,
-    };
+        _setup.HasRefusedConnections && i != b && !IsUp(b) && HasSession(i) && Broker(i).Controller switch
+        {
+            { Phase: ControllerPhase.Active } s => s.Brokers.ContainsKey(Id(b)) && !s.Doubted.Contains(Id(b)),
+            { Phase: ControllerPhase.Standby } s => !s.Doubted.Contains(Id(b))
+                && Stored.Read(MetadataKey.Controller).Node?.Value is ControllerZnode znode && znode.Broker == Id(b),
+            _ => false,
+        };
 
     /// <inheritdoc/>
     public ClusterWorld? After(Move move)
@@ -198,72 +207,68 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         var world = this with { _trail = [] };
         world = move.Kind switch
         {
-            < Serve => world.DataAfter(move)!,
-            Serve => HasSession(i) && !Broker(i).Requests.IsEmpty ? world.Serves(i) : null,
-            Hear => IsUp(i) && !HasSession(i) ? world.Hears(i) : null,
-            Expire => _expiries > 0 && HasSession(i) ? (world with { _expiries = _expiries - 1 })
-                .Ends(Broker(i).Session, $"store: the session of {i + 1} expires") : null,
-            End => move.Detail < Stored.Sessions.Count && IsOrphan(Stored.Sessions[move.Detail])
-                ? world.Ends(Stored.Sessions[move.Detail],
-                    $"store: session {Stored.Sessions[move.Detail]} of a stopped broker ends") : null,
-            Return => !IsUp(i) ? world.Returns(i) : null,
-            Arrive => move.Detail < _requests.Length && _requests[move.Detail].To == i ? world.Arrives(move.Detail)
-                : null,
-            Break => _breaks > 0 && move.Detail < _requests.Length && _requests[move.Detail] is { IsAwaited: true } r
-                && r.From == i && IsUp(r.To) ? world.Breaks(move.Detail) : null,
-            Retry =>
-                Broker(i).Control.Outboxes.TryGetValue(Id(move.Other), out var outbox) && outbox.Resting
-                    && IsUp(move.Other)
-                    ? world.Commands(i,
-                        new Reference.Replication.Controllers.AlarmRang(new RetryBroker(Id(move.Other)))) : null,
-            Refuse =>
-                CanBeRefused(i, move.Other)
-                    ? world.Commands(i,
-                        new ConnectionRefused(Id(move.Other),
-                            Broker(i).Control.Brokers.TryGetValue(Id(move.Other), out var b) ? b.Epoch
-                            : BrokerEpoch.Unknown)) : null,
-            Store => !_data.Broker(i).ToStore.IsEmpty ? world.StoreTakes(i) : null,
-            Delete => _deletions > 0 && Stored.Entries.ContainsKey(MetadataKey.Partition(Partition))
-                && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic))
-                ? (world with { _deletions = _deletions - 1 })
-                    .Transact(0, [new CreateEntry(MetadataKey.Deletion(Partition.Topic), EmptyEntry.Instance)]).World
-                    : null,
-            Create => Stored.Entries.ContainsKey(MetadataKey.Topic(Partition.Topic)) ? null
-                : world.Transact(0,
-                    [new CreateEntry(MetadataKey.Topic(Partition.Topic),
-                        new TopicAssignment([[.. _setup.Partition.All]]))]).World,
-            Oust => _ousts > 0 && Stored.Entries.ContainsKey(MetadataKey.Controller)
-                ? (world with { _ousts = _ousts - 1 }).Transact(0, [new RemoveEntry(MetadataKey.Controller)]).World
-                : null,
-            Forge => _forgeries > 0 && IsUp(i) && (move.Detail != ForgedFetch || _data.Broker(i).State.Lead is not null)
-                ? (world with { _forgeries = _forgeries - 1 }).Forges(i, move.Other, move.Detail) : null,
-            Forget => _diskLosses > 0 && !IsUp(i) && move.Detail < _data.Broker(i).Records.Count
-                ? (world with { _diskLosses = _diskLosses - 1 }).DiskForgets(i, move.Detail) : null,
+            < Serve => world.AfterReplicaMove(move)!,
+            Serve when HasSession(i) && !Broker(i).Requests.IsEmpty => world.ServeController(i),
+            NoticeExpiry when IsUp(i) && !HasSession(i) => world.RenewSession(i),
+            Expire when _expiries > 0 && HasSession(i) =>
+                (world with { _expiries = _expiries - 1 })
+                    .EndSession(Broker(i).Session, $"store: the session of {i + 1} expires"),
+            ExpireOrphan when move.Detail < Stored.Sessions.Count && IsOrphan(Stored.Sessions[move.Detail]) =>
+                world.EndSession(Stored.Sessions[move.Detail],
+                    $"store: session {Stored.Sessions[move.Detail]} of a stopped broker ends"),
+            Restart when !IsUp(i) => world.RestartBroker(i),
+            Arrive when move.Detail < _requests.Length && _requests[move.Detail].To == i =>
+                world.DeliverRequest(move.Detail),
+            Break when _breaks > 0 && move.Detail < _requests.Length
+                && _requests[move.Detail] is { IsAwaited: true } r && r.From == i && IsUp(r.To) =>
+                world.BreakConnection(move.Detail),
+            Retry when Broker(i).Controller.Outboxes.TryGetValue(Id(move.Other), out var outbox)
+                && outbox.IsBackingOff && IsUp(move.Other) =>
+                world.StepController(i,
+                    new Reference.Replication.Controllers.AlarmFired(new RetryBroker(Id(move.Other)))),
+            Refuse when CanBeRefused(i, move.Other) => world.StepController(i, new ConnectionRefused(
+                Id(move.Other),
+                Broker(i).Controller.Brokers.TryGetValue(Id(move.Other), out var b) ? b.Epoch : BrokerEpoch.Unknown)),
+            Store when !_replicas.Broker(i).ToStore.IsEmpty => world.ServeReplica(i),
+            Delete when _deletions > 0 && Stored.Entries.ContainsKey(MetadataKey.Partition(Partition))
+                && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic)) =>
+                (world with { _deletions = _deletions - 1 })
+                    .Transact(0, [new CreateEntry(MetadataKey.Deletion(Partition.Topic), EmptyEntry.Instance)]).World,
+            Create when !Stored.Entries.ContainsKey(MetadataKey.Topic(Partition.Topic)) =>
+                world.Transact(0, [new CreateEntry(
+                    MetadataKey.Topic(Partition.Topic),
+                    new TopicAssignment([[.. _setup.Partition.AllBrokers]]))]).World,
+            RemoveController when _removals > 0 && Stored.Entries.ContainsKey(MetadataKey.Controller) =>
+                (world with { _removals = _removals - 1 }).Transact(0, [new RemoveEntry(MetadataKey.Controller)]).World,
+            Forge when _forgeries > 0 && IsUp(i)
+                && (move.Detail != ForgedFetch || _replicas.Broker(i).State.Lead is not null) =>
+                (world with { _forgeries = _forgeries - 1 }).SendForgery(i, move.Other, move.Detail),
+            DiskLoss when _diskLosses > 0 && !IsUp(i) && move.Detail < _replicas.Broker(i).Records.Count =>
+                (world with { _diskLosses = _diskLosses - 1 }).LoseRecords(i, move.Detail),
             _ => null,
         };
-        return world?.Hastened().WithoutVainRequests().Settled(this);
+        return world?.RunImmediateEvents().DropUselessRequests().FinishMove(this);
     }
 
     /// <inheritdoc/>
     public ulong Fingerprint(ulong seed)
     {
         var f = new Fingerprint(seed);
-        f.Add(_data.Fingerprint(seed));
+        f.Add(_replicas.Fingerprint(seed));
         f.Add(_store.Hash);
         foreach (var part in _brokers) f.Add(part.Hash);
         f.AddAll(_requests);
-        f.Add(_expiries | _breaks << 4 | _deletions << 8 | _ousts << 12 | _forgeries << 16 | _diskLosses << 20);
+        f.Add(_expiries | _breaks << 4 | _deletions << 8 | _removals << 12 | _forgeries << 16 | _diskLosses << 20);
         return f.Value;
     }
 
-    private static BrokerId Id(int place) => new(place + 1);
+    private static BrokerId Id(int index) => new(index + 1);
 
-    private ImmutableArray<string> Line(string line) => Tells ? [.. _trail, line] : [];
+    private ImmutableArray<string> TrailWith(string line) => Narrates ? [.. _trail, line] : [];
 }
 
 /// <summary>The znodes of the simulated ensemble. When the znodes are hashed, zxids that can't influence the simulation
 /// are left out.</summary>
-/// <remarks>A zxid counts only where an epoch is made from it.</remarks>
 public sealed record StoreView(
     [NotInFingerprint("only the czxid of a broker's registration becomes an epoch", Part = "Entries.Value.Czxid")]
     [NotInFingerprint("only the mzxid of a partition's state becomes an epoch", Part = "Entries.Value.Mzxid")]
@@ -290,7 +295,7 @@ public sealed record StoreView(
 
 /// <summary>The caches that the explorer uses while it visits the states of a simulated cluster. They store equal
 /// states only once, and remember the results of invariant checks.</summary>
-public sealed class ClusterMemory(ulong seed)
+public sealed class ClusterCaches(ulong seed)
 {
     /// <summary>The seed of the fingerprints.</summary>
     public ulong Seed => seed;
@@ -303,5 +308,5 @@ public sealed class ClusterMemory(ulong seed)
     public Interned<StoreView> Stores { get; } = new(seed);
 
     /// <summary>Caches the results of the checks that compare a broker's state with the data in ZooKeeper.</summary>
-    public Remembered<Breach?> Judged { get; } = new();
+    public SharedMemo<Breach?> BrokerChecks { get; } = new();
 }

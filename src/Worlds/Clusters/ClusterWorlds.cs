@@ -9,11 +9,13 @@ public static class ClusterWorlds
 {
     /// <summary>Returns the settings of a simulated Kafka cluster with one partition. Each broker has a replica, and
     /// some brokers can become controller.</summary>
-    public static ClusterSetup Cluster(Rules? rules = null, ImmutableArray<string> judged = default, int brokers = 3,
-        int controllers = 2, int minInSync = 2, int records = 1, int shrinks = 0, int expands = 1, int crashes = 1,
-        int expiries = 1, int breaks = 0, bool onlyKills = false) =>
-        new(rules
-            ?? Rules.True, PartitionWorlds.Isr((rules ?? Rules.True) is var r
-                ? me => r.New<Replica>(me, ReplicaSetup.LagMs) : null, brokers, minInSync, 0, records, shrinks, expands,
-                crashes, judged) with { OnlyKills = onlyKills }, controllers, expiries, breaks);
+    public static ClusterSetup Cluster(Rules? rules = null, ImmutableArray<string> checkedIds = default,
+        int brokers = 3, int controllers = 2, int minInSync = 2, int records = 1, int shrinks = 0, int expands = 1,
+        int crashes = 1, int expiries = 1, int breaks = 0, bool onlyKills = false)
+    {
+        var chosen = rules ?? Rules.Correct;
+        var partition = PartitionWorlds.Isr(me => chosen.New<Replica>(me, ReplicaSetup.LagMs),
+            brokers, minInSync, epochs: 0, records, shrinks, expands, crashes, checkedIds);
+        return new(chosen, partition with { OnlyKills = onlyKills }, controllers, expiries, breaks);
+    }
 }

@@ -8,7 +8,7 @@ namespace Reference.Worlds.Ensembles;
 /// <param name="Verb">The verb that says what the server does, in its base form, such as "commit".</param>
 /// <param name="Rest">The words that follow the verb, such as "1.1" in "commit 1.1".</param>
 /// <param name="Text">The long description that the command-line output shows.</param>
-/// <param name="Importance">Decides whether a picture shows this result.</param>
+/// <param name="Importance">How important it is to show this action in a diagram.</param>
 internal sealed record Consequence(string Verb, string Rest, string Text = "", Importance Importance = Importance.None)
 {
     /// <summary>A short phrase to display after the server's name, such as "commits 1.1".</summary>
@@ -24,16 +24,18 @@ internal sealed record Consequence(string Verb, string Rest, string Text = "", I
         if (before.Following is null && after.Following is not null)
             yield return new("join", $"server {leader}", $"FOLLOWS {leader}", Importance.Medium);
         if (before.Leading?.Epoch == 0 && after.Leading is { Epoch: > 0 } term)
-            yield return new("choose", $"epoch {term.Epoch}", $"chooses epoch {term.Epoch} for its term",
-                Importance.Low);
+            yield return new(
+                "choose", $"epoch {term.Epoch}", $"chooses epoch {term.Epoch} for its term", Importance.Low);
         if (before.Leading is not null && after.Leading is null)
-            yield return new("step", "down", $"STEPS DOWN: {Why(step)}", Importance.High);
+            yield return new("step", "down", $"STEPS DOWN: {ReasonOf(step)}", Importance.High);
         if (before.Following is not null && after.Following is null)
-            yield return new("leave", $"server {before.Vote.Candidate}", $"LEAVES its leader: {Why(step)}",
-                Importance.Medium);
+            yield return new(
+                "leave", $"server {before.Vote.Candidate}", $"LEAVES its leader: {ReasonOf(step)}", Importance.Medium);
         if (!before.IsEstablished && after.IsEstablished)
-            yield return new("lead", $"epoch {after.Epoch}", $"is ESTABLISHED as leader of epoch {after.Epoch}, "
-                + $"with history {ZabWords.InFull(after.Durable.History)}", Importance.High);
+            yield return new("lead", $"epoch {after.Epoch}",
+                $"is ESTABLISHED as leader of epoch {after.Epoch}, "
+                    + $"with history {ZabText.Describe(after.Durable.History)}",
+                Importance.High);
         if (before.Following?.Stage != FollowerStage.Serving && after.Following?.Stage == FollowerStage.Serving)
             yield return new("serve", "clients", $"SERVES under {leader} in epoch {after.Epoch}", Importance.Medium);
     }
@@ -44,8 +46,9 @@ internal sealed record Consequence(string Verb, string Rest, string Text = "", I
         if (step.Effects.OfType<Persist>().Select(p => p.Write).ToList() is [var first, ..] writes)
         {
             var text = $"begins to write: {string.Join(", ", writes)}";
-            yield return leads && first is Append ? new("propose", ZabWords.Of(writes), text, Importance.High)
-                : new("write", ZabWords.Of(writes), text);
+            yield return leads && first is Append
+                ? new("propose", ZabText.Of(writes), text, Importance.High)
+                : new("write", ZabText.Of(writes), text);
         }
         if (step.Effects.OfType<Deliver>().Select(d => d.Zxid).ToList() is [_, ..] applied)
             yield return new(leads ? "commit" : "apply", Words.List(applied),
@@ -55,7 +58,8 @@ internal sealed record Consequence(string Verb, string Rest, string Text = "", I
                 Importance.Medium);
     }
 
-    private static string Why(Step step) =>
-        step.Effects.OfType<Depose>().FirstOrDefault()?.Why ?? step.Effects.OfType<Disconnect>().FirstOrDefault()?.Why
-            ?? "the link is closed";
+    private static string ReasonOf(Step step) =>
+        step.Effects.OfType<Depose>().FirstOrDefault()?.Why
+        ?? step.Effects.OfType<Disconnect>().FirstOrDefault()?.Why
+        ?? "the link is closed";
 }

@@ -7,37 +7,37 @@ namespace Reference.Worlds.Ensembles;
 public sealed partial record ElectionWorld : INarrator<ElectionWorld>
 {
     /// <inheritdoc/>
-    public ImmutableArray<string> Facts => [.. Servers.Select((s, i) => $"Server {i + 1} {Position(s.State)}.")];
+    public ImmutableArray<string> Facts => [.. Servers.Select((s, i) => $"Server {i + 1} {StatusOf(s.State)}.")];
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(ElectionWorld before, Move move, int number)
     {
         foreach (var (part, after) in before.WithUrgentDeliveries(move))
         {
-            foreach (var told in after.TellOne(before, part, number)) yield return told;
+            foreach (var runEvent in after.EventsOf(before, part, number)) yield return runEvent;
             before = after;
         }
     }
 
-    private IEnumerable<RunEvent> TellOne(ElectionWorld before, Move move, int number)
+    private IEnumerable<RunEvent> EventsOf(ElectionWorld before, Move move, int number)
     {
         var node = move.Owner + 1;
-        var (was, now) = (Position(before.Servers[move.Owner].State), Position(Servers[move.Owner].State));
+        var (was, now) = (StatusOf(before.Servers[move.Owner].State), StatusOf(Servers[move.Owner].State));
         var correct = before with { Setup = new(Size, Setup.Crashes, 0, 0, 0, settings => new(settings)) };
-        var expected = Position(correct.Moved(move).Servers[move.Owner].State);
+        var expected = StatusOf(correct.Apply(move).Servers[move.Owner].State);
 
         var cause = RunEvent.OfTrail([before.Describe(move)], node, number).Single();
         yield return move.Kind >= Stop ? cause with { Kind = RunEventKind.Fault } : cause;
         if (now != was) yield return new(number, RunEventKind.Note, node, 0, now, []);
         if (now != expected)
-            yield return new(number, RunEventKind.Difference, node, 0, $"RULE BROKEN HERE: a correct server {expected}",
-                []);
+            yield return new(
+                number, RunEventKind.Difference, node, 0, $"RULE BROKEN HERE: a correct server {expected}", []);
     }
 
     private static string Describe(Packet packet, int from, int to) => (packet as Packet.Carries)?.Message switch
     {
-        Notification { Standing: Standing.Looking } vote => $"{from}→{to} {ZabWords.Of(vote)} in round {vote.Round}",
-        Message message => $"{from}→{to} {ZabWords.Of(message)}",
+        Notification { Standing: Standing.Looking } vote => $"{from}→{to} {ZabText.Of(vote)} in round {vote.Round}",
+        Message message => $"{from}→{to} {ZabText.Of(message)}",
         _ => $"notices that its old connection to {from} is closed",
     };
 
@@ -53,7 +53,7 @@ public sealed partial record ElectionWorld : INarrator<ElectionWorld>
         _ => "CRASHES, and restarts with an empty disk",
     };
 
-    private static string Position(NodeState? server) => server switch
+    private static string StatusOf(NodeState? server) => server switch
     {
         null => "is down",
         { Leading: not null } => "wins the election",

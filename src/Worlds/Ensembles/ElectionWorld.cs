@@ -15,16 +15,17 @@ namespace Reference.Worlds.Ensembles;
 /// <param name="Servers">The state of each server.</param>
 /// <param name="Links">The connections, with their messages in flight.</param>
 /// <param name="Crashes">The number of crashes so far.</param>
-public sealed partial record ElectionWorld([NotInFingerprint("the same in every state of a run")] ZabSetup Setup,
+public sealed partial record ElectionWorld(
+    [NotInFingerprint("the same in every state of a run")] ZabSetup Setup,
     ImmutableArray<ZabServer> Servers, Links Links, int Crashes) : IWorld<ElectionWorld>
 {
     private const int Deliver = 0, Connect = 1, Settle = 2, Repeat = 3, Stop = 4, Restart = 5, LoseDisk = 6,
         Vanish = 7;
-    private const int Size = 3, Favourite = 2;
+    private const int Size = 3, BestCandidate = 2;
 
     /// <summary>The maximum number of events in one simulation step. Without this limit, buggy servers that keep
     /// replying to each other would make a step endless.</summary>
-    private const int MostEventsInStep = 50;
+    private const int MaxEventsInStep = 50;
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
@@ -54,10 +55,10 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
     public static ElectionWorld Start(Func<PeerSettings, Peer> rules, int crashes)
     {
         var server = ZabServer.With(EnsembleWorlds.Disk(epoch: 1, transactions: 0));
-        var world = new ElectionWorld(new(Size, crashes, 0, 0, 0, rules), [server, server, server],
-            Links.None(Size), 0);
+        var world =
+            new ElectionWorld(new(Size, crashes, 0, 0, 0, rules), [server, server, server], Links.None(Size), 0);
         for (var i = 0; i < Size; i++) world = world.Do(i, LocalMove.Start);
-        return world.Connected(0, 1).Connected(1, 2);
+        return world.AfterConnect(0, 1).AfterConnect(1, 2);
     }
 
     /// <inheritdoc/>
@@ -84,35 +85,35 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         return f.Value;
     }
 
-    /// <summary>Simulates an event, and then delivers the messages that must not be delayed (see <see cref="Urgent"/>).
-    /// Returns the event and every delivery, each paired with the resulting state.</summary>
+    /// <summary>Simulates an event, and then delivers the messages that must not be delayed (see
+    /// <see cref="NextUrgent"/>). Returns the event and every delivery, each paired with the resulting state.</summary>
     /// <remarks>The event and the deliveries form one simulation step. As separate steps, the deliveries would briefly
     /// disable all other events, so a run that postpones those events forever would count as fair.</remarks>
     private IEnumerable<(Move Move, ElectionWorld After)> WithUrgentDeliveries(Move first)
     {
         var (world, events) = (this, 0);
-        for (Move? next = first; next is { } move && events++ < MostEventsInStep; next = world.Urgent())
+        for (Move? next = first; next is { } move && events++ < MaxEventsInStep; next = world.NextUrgent())
         {
-            yield return (move, world = world.Moved(move));
+            yield return (move, world = world.Apply(move));
             if (Ends.Holds(world)) yield break;
         }
     }
 
-    private ElectionWorld Moved(Move move) => move.Kind switch
+    private ElectionWorld Apply(Move move) => move.Kind switch
     {
-        Deliver => Delivered(move.Owner, move.Other),
-        Connect => Connected(move.Owner, move.Other),
-        Settle => Rung(move.Owner, Alarm.ElectionSettles),
-        Repeat => Enumerable.Range(0, Size).Aggregate(this, (world, i) => world.Rung(i, Alarm.ElectionResend)),
-        Stop => Crashed(move.Owner, LocalMove.Crash),
-        Restart => Crashed(move.Owner, LocalMove.Crash).Do(move.Owner, LocalMove.Start),
-        Vanish => Vanished(witness: move.Other),
-        _ => Crashed(move.Owner, LocalMove.Lose).Do(move.Owner, LocalMove.Start),
+        Deliver => AfterDelivery(move.Owner, move.Other),
+        Connect => AfterConnect(move.Owner, move.Other),
+        Settle => AfterAlarm(move.Owner, Alarm.ElectionSettles),
+        Repeat => Enumerable.Range(0, Size).Aggregate(this, (world, i) => world.AfterAlarm(i, Alarm.ElectionResend)),
+        Stop => AfterCrash(move.Owner, LocalMove.Crash),
+        Restart => AfterCrash(move.Owner, LocalMove.Crash).Do(move.Owner, LocalMove.Start),
+        Vanish => AfterSilentCrash(witness: move.Other),
+        _ => AfterCrash(move.Owner, LocalMove.LoseDisk).Do(move.Owner, LocalMove.Start),
     };
 
     /// <summary>Returns an event that delivers an urgent message, or null if there is none. A message is urgent if
     /// other messages are queued behind it. Messages to non-voting servers are also urgent.</summary>
-    private Move? Urgent()
+    private Move? NextUrgent()
     {
         for (var to = 0; to < Size; to++)
             for (var from = 0; from < Size; from++)
@@ -127,32 +128,32 @@ public sealed partial record ElectionWorld([NotInFingerprint("the same in every 
         Connect => i < other && Servers[other].State is not null && Links.CanConnect(i, other),
         Settle => IsSet(i, Alarm.ElectionSettles),
         Repeat => i == 0 && Links.All.All(link => link.To0.IsEmpty && link.To1.IsEmpty),
-        Vanish => FailsSilently && i == Favourite && other != i && VotesForFavourite(other),
-        _ => !FailsSilently && Crashes < Setup.Crashes && (Crashes == 0 ? i == Favourite : kind == Restart),
+        Vanish => FailsSilently && i == BestCandidate && other != i && VotesForBest(other),
+        _ => !FailsSilently && Crashes < Setup.Crashes && (Crashes == 0 ? i == BestCandidate : kind == Restart),
     };
 
-    private bool VotesForFavourite(int i) => Servers[i].State?.Vote.Candidate == new NodeId(Favourite + 1);
+    private bool VotesForBest(int i) => Servers[i].State?.Vote.Candidate == new NodeId(BestCandidate + 1);
 
     private bool IsSet(int i, Alarm alarm) => (Servers[i].Alarms >> (int)alarm & 1) != 0;
 
-    private ElectionWorld Rung(int i, Alarm alarm) => IsSet(i, alarm) ? Do(i, LocalMove.Alarm, (int)alarm) : this;
+    private ElectionWorld AfterAlarm(int i, Alarm alarm) => IsSet(i, alarm) ? Do(i, LocalMove.Alarm, (int)alarm) : this;
 
-    private ElectionWorld Connected(int a, int b) =>
-        (this with { Links = Links.Connect(a, b) }).Delivered(a, b).Delivered(b, a);
+    private ElectionWorld AfterConnect(int a, int b) =>
+        (this with { Links = Links.Connect(a, b) }).AfterDelivery(a, b).AfterDelivery(b, a);
 
-    private ElectionWorld Crashed(int i, LocalMove how) =>
+    private ElectionWorld AfterCrash(int i, LocalMove how) =>
         (this with { Links = Links.Crash(i, keep: false), Crashes = Crashes + 1 }).Do(i, how);
 
     /// <summary>Crashes server 3. Of the two remaining servers, only the one with the index <c>witness</c> notices the
     /// broken connection.</summary>
-    private ElectionWorld Vanished(int witness)
+    private ElectionWorld AfterSilentCrash(int witness)
     {
-        var crashed = Crashed(Favourite, LocalMove.Crash);
+        var crashed = AfterCrash(BestCandidate, LocalMove.Crash);
         var unaware = 1 - witness;
-        return crashed with { Links = crashed.Links.With(Favourite, unaware, Link.None) };
+        return crashed with { Links = crashed.Links.With(BestCandidate, unaware, Link.None) };
     }
 
-    private ElectionWorld Delivered(int to, int from)
+    private ElectionWorld AfterDelivery(int to, int from)
     {
         var (links, packet) = Links.Take(from, to);
         return With(to, Servers[to].Take(Setup, to, ZabWorld.InputOf(packet, from)), links);

@@ -9,43 +9,61 @@ public static class EnsembleWorlds
 {
     /// <summary>Creates a simulated ensemble for random runs. Servers may crash, and connections may break.</summary>
     public static ZabWorld Zab(Func<PeerSettings, Peer>? rules = null, int servers = 3, int crashes = 3, int breaks = 3,
-        int proposals = 5, int snapshots = 2, ImmutableArray<string> judged = default) =>
-        ZabWorld.Start(new(servers, crashes, breaks, proposals, snapshots, rules
-            ?? (settings => new Peer(settings))) { Judged = judged.IsDefault ? [] : judged });
+        int proposals = 5, int snapshots = 2, ImmutableArray<string> invariants = default) =>
+        ZabWorld.Start(new(servers, crashes, breaks, proposals, snapshots, rules ?? (settings => new Peer(settings)))
+        {
+            Invariants = invariants.IsDefault ? [] : invariants,
+        });
 
     /// <summary>Returns the settings of a new ensemble in which one server later loses the data on its disk.</summary>
-    public static ZabSetup LostDisk(Func<PeerSettings, Peer>? rules = null, ImmutableArray<string> judged = default) =>
-        new(3, 1, 1, 3, 0, rules
-            ?? (settings => new Peer(settings))) { Disks = [Durable.Empty, Durable.Empty, Durable.Empty], LostDisks = 1,
-            Judged = judged.IsDefault ? [] : judged };
+    public static ZabSetup LostDisk(
+        Func<PeerSettings, Peer>? rules = null, ImmutableArray<string> invariants = default) =>
+        new(3, 1, 1, 3, 0, rules ?? (settings => new Peer(settings)))
+        {
+            Disks = [Durable.Empty, Durable.Empty, Durable.Empty],
+            LostDisks = 1,
+            Invariants = invariants.IsDefault ? [] : invariants,
+        };
 
-    /// <summary>Returns the settings of an ensemble without elections. The simulation itself names the
+    /// <summary>Returns the settings of an ensemble without elections. The simulation itself appoints the
     /// leaders.</summary>
     public static ZabSetup Oracle(Func<PeerSettings, Peer>? rules = null, int servers = 3, int rounds = 3,
         int crashes = 1, int breaks = 1, int proposals = 2, int snapshots = 0,
-        ImmutableArray<string> judged = default) =>
-        new(servers, crashes, breaks, proposals, snapshots, rules
-            ?? (settings => new Peer(settings))) { Grain = Grain.Oracle, Rounds = rounds, Judged = judged.IsDefault ? []
-            : judged };
+        ImmutableArray<string> invariants = default) =>
+        new(servers, crashes, breaks, proposals, snapshots, rules ?? (settings => new Peer(settings)))
+        {
+            Scope = ZabScope.Oracle,
+            Rounds = rounds,
+            Invariants = invariants.IsDefault ? [] : invariants,
+        };
 
     /// <summary>Returns the settings for simulating an ensemble that elects its leaders. By default, the servers never
     /// time out.</summary>
     public static ZabSetup Full(Func<PeerSettings, Peer>? rules = null, int servers = 3, int rounds = 2, int epochs = 2,
         int crashes = 1, int breaks = 0, int proposals = 1, int timeOuts = 0,
-        ImmutableArray<string> judged = default) =>
-        new(servers, crashes, breaks, proposals, 0, rules ?? (settings => new Peer(settings))) { Grain = Grain.Full,
-            Rounds = rounds, Epochs = epochs, TimeOuts = timeOuts, Judged = judged.IsDefault ? [] : judged };
+        ImmutableArray<string> invariants = default) =>
+        new(servers, crashes, breaks, proposals, 0, rules ?? (settings => new Peer(settings)))
+        {
+            Scope = ZabScope.Full,
+            Rounds = rounds,
+            Epochs = epochs,
+            TimeOuts = timeOuts,
+            Invariants = invariants.IsDefault ? [] : invariants,
+        };
 
     /// <summary>Returns the settings for a simulation that covers only a leader election. By default, the servers' logs
     /// aren't all the same.</summary>
     public static ZabSetup Election(Func<PeerSettings, Peer>? rules = null, int rounds = 1, int crashes = 1,
         int timeOuts = 0, ImmutableArray<Durable> disks = default, ImmutableSortedSet<int>? late = null,
-        ImmutableArray<string> judged = default) =>
+        ImmutableArray<string> invariants = default) =>
         new(disks.IsDefault ? 3 : disks.Length, crashes, 0, 0, 0, rules ?? (settings => new Peer(settings)))
         {
-            Grain = Grain.Election, Rounds = rounds, TimeOuts = timeOuts, Disks = disks.IsDefault
-                ? [Disk(2, 1), Disk(1, 3), Disk(2, 1)] : disks, Late = late ?? [2], Judged = judged.IsDefault ? []
-                : judged,
+            Scope = ZabScope.Election,
+            Rounds = rounds,
+            TimeOuts = timeOuts,
+            Disks = disks.IsDefault ? [Disk(2, 1), Disk(1, 3), Disk(2, 1)] : disks,
+            LateServers = late ?? [2],
+            Invariants = invariants.IsDefault ? [] : invariants,
         };
 
     /// <summary>Creates the contents of a simulated server's disk. The disk stores the given epoch, and the given

@@ -6,80 +6,85 @@ namespace Reference.Worlds.Ensembles;
 /// <summary>Lets a user cause faults in an ensemble, and then test whether the servers recover.</summary>
 public sealed partial record HealWorld : IPlayable<HealWorld>
 {
-    private IEnumerable<Move> Tests =>
+    private IEnumerable<Move> RecoveryMoves =>
         Enumerable.Range(0, Schedules).Select(schedule => new Move(FaultsStop, 0, 0, schedule));
 
-    private bool IsLate => Failure is not null && Present.Broken is null;
+    private bool IsLate => Failure is not null && Current.Broken is null;
 
     /// <inheritdoc/>
     public Picture Draw() => IsLate
-        ? Present.Draw() with { Caption = $"{Healing.Timeouts} election timeouts have passed without a fault." }
-        : Present.Draw();
+        ? Current.Draw() with { Caption = $"{Healing.MaxTimeouts} election timeouts have passed without a fault." }
+        : Current.Draw();
 
     /// <inheritdoc/>
-    public IEnumerable<Move> Offer() => [.. Tests.Take(1), .. Present.Offer(), .. Tests.Skip(1)];
+    public IEnumerable<Move> Offer() => [.. RecoveryMoves.Take(1), .. Current.Offer(), .. RecoveryMoves.Skip(1)];
 
     /// <inheritdoc/>
-    public Choice Describe(Move move) => move.Kind != FaultsStop ? Present.Describe(move)
-        : new(ChoiceKind.Act, 1, "A test checks whether the servers recover without further faults"
-            + (move.Detail == 0 ? "" : $" (random timing {move.Detail})"));
+    public Choice Describe(Move move) => move.Kind != FaultsStop
+        ? Current.Describe(move)
+        : new(ChoiceKind.Act, 1,
+            "A test checks whether the servers recover without further faults"
+                + (move.Detail == 0 ? "" : $" (random timing {move.Detail})"));
 
     /// <inheritdoc/>
-    public HealWorld? Play(Move move) => !Tests.Contains(move) ? With(Present.Play(move))
-        : Checked(Broken is null ? Present : Present.JudgedAgain(), move.Detail);
+    public HealWorld? Play(Move move) => !RecoveryMoves.Contains(move)
+        ? With(Current.Play(move))
+        : CheckRecovery(Broken is null ? Current : Current.Recheck(), move.Detail);
 
     /// <inheritdoc/>
-    public string Dump() => Present.Dump();
+    public string Dump() => Current.Dump();
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(HealWorld before, Move move, int number) => move.Kind == FaultsStop
-        ? RankedEvent.Numbered(RankedEvent.WithOneDifference([.. OfRecovery()]), number)
-        : Ensemble.Tell(before.Present, move, number);
+        ? RankedEvent.Numbered(RankedEvent.WithOneDifference([.. RecoveryEvents()]), number)
+        : Ensemble.Tell(before.Current, move, number);
 
     /// <inheritdoc/>
     public Verdict? Explain()
     {
-        if (!IsLate) return Present.Explain();
-        var (late, outsiders) = (Healing.HealLate(Ensemble, Failure!.Value.Seed), Outsiders());
-        var time = $"{(late.Broken is null ? "about" : "at least")} {late.Rounds / Healing.RoundsATimeout}";
-        var verb = outsiders.Count == 1 ? "stays" : "stay";
+        if (!IsLate) return Current.Explain();
+        var (late, stuck) = (Healing.MeasureRecovery(Ensemble, Failure!.Value.Seed), Unrecovered());
+        var time = $"{(late.Broken is null ? "about" : "at least")} {late.Rounds / Healing.RoundsPerTimeout}";
+        var verb = stuck.Count == 1 ? "stays" : "stay";
         return new("The servers don't recover in time.",
             new("All servers run, and every message arrives.",
-                $"So all servers must work under one leader within {Healing.Timeouts} election timeouts."),
-            new($"Yet {ZabWords.Servers(outsiders)} {verb} out for {time} election timeouts.",
-                string.Join(' ', outsiders.Select(id => $"Server {id} {Obstacle(StateOf(id))}.")), outsiders[0].Value));
+                $"So all servers must work under one leader within {Healing.MaxTimeouts} election timeouts."),
+            new($"Yet {ZabText.Servers(stuck)} {verb} out for {time} election timeouts.",
+                string.Join(' ', stuck.Select(id => $"Server {id} {WhyStuck(StateOf(id))}.")), stuck[0].Value));
     }
 
-    private IEnumerable<RankedEvent> OfRecovery()
+    private IEnumerable<RankedEvent> RecoveryEvents()
     {
         yield return RankedEvent.Of(RunEventKind.Note, 1, "faults stop",
             Failure is null ? "and the others would recover" : null, Importance.Essential);
         foreach (var round in (Failure?.Recovery.Steps ?? []).GroupBy(step => step.Round))
         {
             yield return RankedEvent.Of(RunEventKind.Note, 1, $"round {round.Key}");
-            foreach (var told in round.SelectMany(step => step.After.EventsOf(step.Before, step.Move)))
-                yield return told.Event.Kind == RunEventKind.Difference ? told : new(told.Event, Importance.None);
+            foreach (var ranked in round.SelectMany(step => step.After.EventsOf(step.Before, step.Move)))
+                yield return ranked.Event.Kind == RunEventKind.Difference ? ranked : new(ranked.Event, Importance.None);
         }
-        foreach (var id in IsLate ? Outsiders() : [])
-            yield return RankedEvent.Of(RunEventKind.Note, id.Value, Obstacle(StateOf(id)), "doesn't recover in time",
+        foreach (var id in IsLate ? Unrecovered() : [])
+            yield return RankedEvent.Of(RunEventKind.Note, id.Value, WhyStuck(StateOf(id)), "doesn't recover in time",
                 Importance.High);
     }
 
-    private NodeState? StateOf(NodeId id) => Present.Servers[id.Value - 1].State;
+    private NodeState? StateOf(NodeId id) => Current.Servers[id.Value - 1].State;
 
     /// <summary>Returns the servers that haven't recovered.</summary>
     /// <remarks>If every server is already serving clients, the method returns the servers that have applied the fewest
     /// transactions.</remarks>
-    private List<NodeId> Outsiders()
+    private List<NodeId> Unrecovered()
     {
-        var members = Present.Setup.Members;
+        var members = Current.Setup.Members;
         var leader = members.Select(StateOf).Where(s => s is { IsEstablished: true }).MaxBy(s => s!.Epoch);
-        var outsiders = members.Where(id => leader is null || StateOf(id) is not { } state
-            || !(ReferenceEquals(state, leader) || Liveness.ServesUnder(state, leader))).ToList();
-        return outsiders.Count > 0 ? outsiders : [.. members.GroupBy(id => StateOf(id)!.Delivered).MinBy(g => g.Key)!];
+        var stuck = members
+            .Where(id => leader is null || StateOf(id) is not { } state
+                || !(ReferenceEquals(state, leader) || Liveness.ServesUnder(state, leader)))
+            .ToList();
+        return stuck.Count > 0 ? stuck : [.. members.GroupBy(id => StateOf(id)!.Delivered).MinBy(g => g.Key)!];
     }
 
-    private string Obstacle(NodeState? state) => state switch
+    private string WhyStuck(NodeState? state) => state switch
     {
         null => "is down",
         { Following: not null } when StateOf(state.Vote.Candidate)?.Leading is null =>

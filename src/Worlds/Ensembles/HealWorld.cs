@@ -4,8 +4,8 @@ namespace Reference.Worlds.Ensembles;
 
 /// <summary>A simulated ensemble. At any time in a run, the simulation can check whether the servers would recover if
 /// all faults stopped now.</summary>
-/// <remarks>The check changes nothing in the ensemble. <paramref name="Schedules"/> says how many orders of events it
-/// tries. The first order is fixed, and the others are random.</remarks>
+/// <remarks>A successful recovery check leaves the ensemble unchanged. <paramref name="Schedules"/> is the number of
+/// event orders from which a check can choose. The first order is fixed, and the others are random.</remarks>
 public sealed partial record HealWorld(
     ZabWorld Ensemble, [NotInFingerprint("the same in every state of a run")] int Schedules) : IWorld<HealWorld>
 {
@@ -37,39 +37,47 @@ public sealed partial record HealWorld(
     /// <summary>The result and the random seed of a failed attempt to recover from faults. Null unless the simulated
     /// ensemble has just failed to recover.</summary>
     [NotInFingerprint("a search ends when a recovery fails")]
-    private (Healed Recovery, ulong? Seed)? Failure { get; init; }
+    private (HealResult Recovery, ulong? Seed)? Failure { get; init; }
 
     /// <summary>The current state of the simulated ensemble. If the servers have failed to recover, the property
     /// returns the state in which they are stuck.</summary>
-    private ZabWorld Present => Failure?.Recovery.World ?? Ensemble;
+    private ZabWorld Current => Failure?.Recovery.World ?? Ensemble;
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
-        Present.Moves(moves);
+        Current.Moves(moves);
         for (var schedule = 0; schedule < Schedules; schedule++) moves.Add(new(FaultsStop, 0, 0, schedule));
     }
 
     /// <inheritdoc/>
     public HealWorld? After(Move move) =>
-        move.Kind == FaultsStop ? Checked(Present, move.Detail) : With(Present.After(move));
+        move.Kind == FaultsStop ? CheckRecovery(Current, move.Detail) : With(Current.After(move));
 
     private HealWorld? With(ZabWorld? after) => after is null ? null : this with
     {
-        Ensemble = after, Broken = after.Broken, Reached = Reached | after.Reached, Trail = after.Trail, Failure = null,
+        Ensemble = after,
+        Broken = after.Broken,
+        Reached = Reached | after.Reached,
+        Trail = after.Trail,
+        Failure = null,
     };
 
-    private HealWorld Checked(ZabWorld ensemble, int schedule)
+    private HealWorld CheckRecovery(ZabWorld ensemble, int schedule)
     {
         ulong? seed = schedule == 0 ? null : (ulong)schedule;
         var healed = Healing.Heal(ensemble, seed);
-        if (healed.Broken is not null) healed = Healing.Heal(ensemble, seed, tell: true);
-        var goals = healed.Broken is not null ? 0
-            : 1ul | (IsNewEpoch(healed.World) ? 4ul : 2ul) | (healed.Rings > 0 ? 8ul : 0ul);
+        if (healed.Broken is not null) healed = Healing.Heal(ensemble, seed, narrates: true);
+        var goals = healed.Broken is not null
+            ? 0
+            : 1ul | (IsNewEpoch(healed.World) ? 4ul : 2ul) | (healed.LongAlarms > 0 ? 8ul : 0ul);
         return this with
         {
-            Ensemble = ensemble, Broken = healed.Broken, Reached = Reached | goals << ZabWorld.Goals.Count,
-            Trail = ["faults stop", .. healed.Story], Rounds = healed.Rounds,
+            Ensemble = ensemble,
+            Broken = healed.Broken,
+            Reached = Reached | goals << ZabWorld.Goals.Count,
+            Trail = ["faults stop", .. healed.Trail],
+            Rounds = healed.Rounds,
             Failure = healed.Broken is null ? null : (healed, seed),
         };
     }

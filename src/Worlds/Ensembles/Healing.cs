@@ -6,13 +6,12 @@ namespace Reference.Worlds.Ensembles;
 /// <summary>Says whether an ensemble has recovered after all faults stopped, and how long the recovery took.</summary>
 /// <param name="Rounds">The number of rounds until all servers served under one leader and had delivered a new
 /// transaction. In each round, all messages in flight arrive.</param>
-/// <param name="Rings">The number of long alarms that rang. These alarms are for servers that hang, and were set before
-/// the faults stopped.</param>
+/// <param name="LongAlarms">How many long timeouts, such as <c>initLimit</c>, expired during the recovery.</param>
 /// <param name="Broken">The broken invariant, or null. The ensemble may have recovered too late, or may have broken
 /// another invariant on the way.</param>
-/// <param name="Story">Describes what happened in each round.</param>
+/// <param name="Trail">Describes what happened in each round. Empty unless the caller asked for this text.</param>
 /// <param name="World">The ensemble after the last round.</param>
-public sealed record Healed(int Rounds, int Rings, Broken? Broken, IReadOnlyList<string> Story, ZabWorld World)
+public sealed record HealResult(int Rounds, int LongAlarms, Broken? Broken, IReadOnlyList<string> Trail, ZabWorld World)
 {
     /// <summary>The events that happened while the ensemble recovered. The list is empty unless the caller asked to
     /// record these events.</summary>
@@ -24,35 +23,34 @@ public sealed record HealingStep(int Round, ZabWorld Before, Move Move, ZabWorld
 
 /// <summary>Checks whether an ensemble recovers after all faults have stopped. All servers must serve clients under one
 /// leader within a few election timeouts.</summary>
-/// <remarks>The check can start from any state. Stopped servers restart, connections open, and messages and writes take
-/// at most one round. No server may have to wait for a long limit such as <c>initLimit</c>. Each server has a clock
-/// that is a little fast or slow, and keeps this speed. Otherwise a lucky order could end a stall sooner or later. The
-/// page spec/invariants.md lists all assumptions (ZAB-LIVE-1). A deadlocked ensemble doesn't recover either, so this
-/// check also finds deadlocks.</remarks>
+/// <remarks>The check can start from any state, and also finds deadlocks. Stopped servers restart, connections open,
+/// and messages and writes take at most one round. The recovery must not depend on a long timeout such as
+/// <c>initLimit</c>. Each server's clock keeps a constant speed, because random timing could end a livelock by luck.
+/// The page spec/invariants.md lists all assumptions (ZAB-LIVE-1).</remarks>
 public static class Healing
 {
     /// <summary>After all faults have stopped, the ensemble must recover within this number of election
     /// timeouts.</summary>
-    public const int Timeouts = 4;
+    public const int MaxTimeouts = 4;
 
     /// <summary>The length of an election timeout, in rounds of the simulation. This value is for a server whose clock
     /// runs neither fast nor slow.</summary>
-    public const int RoundsATimeout = 8;
+    public const int RoundsPerTimeout = 8;
 
     /// <summary>The ensemble must recover within this number of simulated rounds.</summary>
-    /// <remarks>This is the length of <c>Timeouts</c> election timeouts on the slowest clock.</remarks>
-    public const int Limit = Timeouts * (RoundsATimeout + 1);
+    /// <remarks>This is the length of <c>MaxTimeouts</c> election timeouts on the slowest clock.</remarks>
+    public const int MaxRounds = MaxTimeouts * (RoundsPerTimeout + 1);
 
     private static readonly int Deliver = Kind("deliver"), Persist = Kind("persist"), Connect = Kind("connect"),
-        Propose = Kind("propose"), Ring = Kind("ring"), Restart = Kind("restart"), SnapDone = Kind("snapshot done");
+        Propose = Kind("propose"), Fire = Kind("ring"), Restart = Kind("restart"), SnapDone = Kind("snapshot done");
 
-    private static readonly int Alarms = Enum.GetValues<Alarm>().Length;
+    private static readonly int AlarmCount = Enum.GetValues<Alarm>().Length;
 
     /// <summary>The duration of each kind of timer, as a multiple of the election timeout. The durations are calculated
     /// from the settings in ZooKeeper's sample configuration.</summary>
-    private static readonly int[] Lengths = [.. Enum.GetValues<Alarm>().Select(LengthOf)];
+    private static readonly int[] Durations = [.. Enum.GetValues<Alarm>().Select(DurationOf)];
 
-    private static int LengthOf(Alarm alarm)
+    private static int DurationOf(Alarm alarm)
     {
         var times = new AlarmTimes(TickTime: 2000, InitLimit: 10, SyncLimit: 5);
         return (int)(times.Of(alarm) / times.Of(Alarm.ElectionSettles));
@@ -60,98 +58,101 @@ public static class Healing
 
     /// <summary>Returns whether an alarm is a long timeout whose only purpose is to detect an unresponsive server. A
     /// healthy ensemble must recover without waiting for such alarms.</summary>
-    private static bool IsLong(Alarm alarm) => Lengths[(int)alarm] > 1 && alarm != Alarm.Heartbeat;
+    private static bool IsLong(Alarm alarm) => Durations[(int)alarm] > 1 && alarm != Alarm.Heartbeat;
 
     /// <summary>Lets a simulated ensemble recover, with no new faults. If <c>seed</c> is given, events happen in a
     /// random order. Otherwise, their order is fixed.</summary>
-    public static Healed Heal(ZabWorld world, ulong? seed = null, bool tell = false) =>
-        new Cure(world, seed, tell).Run(Limit, int.MaxValue);
+    public static HealResult Heal(ZabWorld world, ulong? seed = null, bool narrates = false) =>
+        new HealRun(world, seed, narrates).Run(MaxRounds, int.MaxValue);
 
     /// <summary>Measures how long a simulated ensemble takes to recover. To let even a slow recovery finish, the
     /// simulation may run for twice the servers' longest timeout.</summary>
-    internal static Healed HealLate(ZabWorld world, ulong? seed) =>
-        new Cure(world, seed, tell: false).Run(2 * Lengths.Max() * RoundsATimeout, mostEvents: 3000);
+    internal static HealResult MeasureRecovery(ZabWorld world, ulong? seed) =>
+        new HealRun(world, seed, narrates: false).Run(2 * Durations.Max() * RoundsPerTimeout, maxEvents: 3000);
 
     /// <summary>Checks whether an ensemble would recover if all faults stopped now. Returns the broken invariant, or
     /// null.</summary>
     /// <remarks>The explorer calls this method for every state.</remarks>
-    public static Broken? Judge(ZabWorld world) => Heal(world).Broken;
+    public static Broken? Check(ZabWorld world) => Heal(world).Broken;
 
     private static int Kind(string name) => ZabWorld.Kinds.ToList().IndexOf(name) is >= 0 and var kind
-        ? kind : throw new InvalidOperationException($"there is no kind of move {name}");
+        ? kind
+        : throw new InvalidOperationException($"there is no kind of move {name}");
 
-    private sealed class Cure
+    private sealed class HealRun
     {
         private readonly ulong? _seed;
-        private readonly List<string>? _story;
+        private readonly List<string>? _trail;
         private readonly List<HealingStep> _steps = [];
         private readonly int[] _pace, _due;
         private readonly List<Move> _round = [];
         private ZabWorld _world;
         private Draws _draws;
-        private int _now, _rings, _events;
-        private (int Epoch, Zxid Zxid)? _asked;
+        private int _now, _longAlarms, _events;
+        private (int Epoch, Zxid Zxid)? _testWrite;
 
-        public Cure(ZabWorld world, ulong? seed, bool tell)
+        public HealRun(ZabWorld world, ulong? seed, bool narrates)
         {
-            (_seed, _draws, _story) = (seed, new(seed ?? 0), tell ? [] : null);
+            (_seed, _draws, _trail) = (seed, new(seed ?? 0), narrates ? [] : null);
             _world = world with { Crashes = 0, Breaks = 0, Snapshots = 0, Proposals = 0 };
-            _due = new int[world.Servers.Length * Alarms];
+            _due = new int[world.Servers.Length * AlarmCount];
             _pace = new int[world.Servers.Length];
             for (var i = 0; i < _pace.Length; i++)
-                _pace[i] = RoundsATimeout - 1 + (seed is null ? (i + 1) % 3 : _draws.Below(3));
+                _pace[i] = RoundsPerTimeout - 1 + (seed is null ? (i + 1) % 3 : _draws.Below(3));
             for (var i = 0; i < world.Servers.Length; i++)
-                for (var a = 0; a < Alarms; a++) _due[i * Alarms + a] = seed is null ? RoundsOf(i, a) : LeftOver(i, a);
+                for (var a = 0; a < AlarmCount; a++)
+                    _due[i * AlarmCount + a] = seed is null ? RoundsOf(i, a) : RandomRoundsLeft(i, a);
         }
 
-        /// <summary>Returns how many rounds of the simulation pass until an alarm rings. The result depends on the
+        /// <summary>Returns how many rounds of the simulation pass until an alarm fires. The result depends on the
         /// speed of the given server's clock.</summary>
-        private int RoundsOf(int server, int alarm) => Lengths[alarm] * _pace[server];
+        private int RoundsOf(int server, int alarm) => Durations[alarm] * _pace[server];
 
         /// <summary>Randomly chooses how much time is left on a server's timer at the moment when the simulation stops
         /// injecting faults.</summary>
-        /// <remarks>Half of the long alarms ring during the recovery, where they do most harm.</remarks>
-        private int LeftOver(int server, int alarm)
+        /// <remarks>Half of the long timeouts are set to expire early in the recovery, where they do most
+        /// harm.</remarks>
+        private int RandomRoundsLeft(int server, int alarm)
         {
             var isSoon = IsLong((Alarm)alarm) && _draws.Below(2) == 0;
-            return _draws.Below(isSoon ? 2 * RoundsATimeout : RoundsOf(server, alarm) + 1);
+            return _draws.Below(isSoon ? 2 * RoundsPerTimeout : RoundsOf(server, alarm) + 1);
         }
 
-        public Healed Run(int limit, int mostEvents)
+        public HealResult Run(int limit, int maxEvents)
         {
-            while (_world.Broken is null && !IsHealed() && _now < limit && _events < mostEvents)
+            while (_world.Broken is null && !IsHealed() && _now < limit && _events < maxEvents)
             {
-                Ask();
-                var round = Round();
-                _now = round.Count > 0 ? _now + 1 : NextRing(limit);
-                _story?.Add($"round {_now}");
+                ProposeTestWrite();
+                var round = RoundMoves();
+                _now = round.Count > 0 ? _now + 1 : NextAlarmRound(limit);
+                _trail?.Add($"round {_now}");
                 foreach (var move in round) Do(move);
-                foreach (var move in RingsDue()) Do(move);
+                foreach (var move in DueAlarms()) Do(move);
             }
-            var broken = _world.Broken ?? (IsHealed() ? null : Late());
-            return new(Math.Min(_now, limit), _rings, broken, _story ?? [], _world) { Steps = _steps };
+            var broken = _world.Broken ?? (IsHealed() ? null : TimeoutViolation());
+            return new(Math.Min(_now, limit), _longAlarms, broken, _trail ?? [], _world) { Steps = _steps };
         }
 
-        private Broken Late()
+        private Broken TimeoutViolation()
         {
             var servers = string.Join("; ", _world.Servers.Select((s, i) => $"{i + 1} {(object?)s.State ?? "down"}"));
-            var promise = Liveness.AllServeAsOne;
-            return new(promise.Rule, promise.Claim, $"no recovery within {Timeouts} election timeouts: {servers}");
+            var property = Liveness.AllServeAsOne;
+            return new(property.Rule, property.Claim, $"no recovery within {MaxTimeouts} election timeouts: {servers}");
         }
 
         /// <summary>Returns the number of the next simulation round in which any timer fires.</summary>
-        private int NextRing(int limit)
+        private int NextAlarmRound(int limit)
         {
             var next = limit;
             for (var i = 0; i < _world.Servers.Length; i++)
-                for (var a = 0; a < Alarms; a++)
-                    if ((_world.Servers[i].Alarms >> a & 1) != 0) next = Math.Min(next, _due[i * Alarms + a]);
+                for (var a = 0; a < AlarmCount; a++)
+                    if ((_world.Servers[i].Alarms >> a & 1) != 0) next = Math.Min(next, _due[i * AlarmCount + a]);
             return Math.Max(next, _now + 1);
         }
 
         /// <summary>Returns the events of the simulation's next round. A round delivers the messages and completes the
         /// disk writes that were pending at its start.</summary>
-        private List<Move> Round()
+        private List<Move> RoundMoves()
         {
             _round.Clear();
             var n = _world.Servers.Length;
@@ -175,13 +176,13 @@ public static class Healing
         private bool CanConnect(int i, int j) =>
             _world.Servers[i].State is not null && _world.Servers[j].State is not null && _world.Links.CanConnect(i, j);
 
-        private List<Move> RingsDue()
+        private List<Move> DueAlarms()
         {
             _round.Clear();
             for (var i = 0; i < _world.Servers.Length; i++)
-                for (var a = 0; a < Alarms; a++)
-                    if ((_world.Servers[i].Alarms >> a & 1) != 0 && _due[i * Alarms + a] <= _now)
-                        _round.Add(new(Ring, i, 0, a));
+                for (var a = 0; a < AlarmCount; a++)
+                    if ((_world.Servers[i].Alarms >> a & 1) != 0 && _due[i * AlarmCount + a] <= _now)
+                        _round.Add(new(Fire, i, 0, a));
             return Shuffled(_round);
         }
 
@@ -197,20 +198,23 @@ public static class Healing
 
         /// <summary>Makes the leader propose a test transaction once all other servers follow it. The ensemble counts
         /// as recovered from its faults when every server has delivered this transaction.</summary>
-        /// <remarks>If another leader takes over before that, it gets another transaction.</remarks>
-        private void Ask()
+        /// <remarks>If a new epoch begins first, its leader must propose another test transaction.</remarks>
+        private void ProposeTestWrite()
         {
-            if (StatesIfUp() is not { } states || Liveness.LeaderOfAll(states) is not { } leader
-                || _asked?.Epoch == leader.Epoch) return;
-            _world = _world
-                with { Proposals = 1, Setup = _world.Setup with { Proposals = _world.Setup.Proposals + 1 } };
+            if (StatesIfUp() is not { } states || Liveness.LeaderOfAll(states) is not { } leader) return;
+            if (_testWrite?.Epoch == leader.Epoch) return;
+            _world = _world with
+            {
+                Proposals = 1,
+                Setup = _world.Setup with { Proposals = _world.Setup.Proposals + 1 },
+            };
             Do(new(Propose, leader.Vote.Candidate.Value - 1));
-            _asked = (leader.Epoch, _world.Servers[leader.Vote.Candidate.Value - 1].State!.LastZxid);
+            _testWrite = (leader.Epoch, _world.Servers[leader.Vote.Candidate.Value - 1].State!.LastZxid);
         }
 
         private bool IsHealed() =>
-            _asked is { } asked && StatesIfUp() is { } states && Liveness.AllServeAsOne.Holds(states)
-                && states[0].Epoch == asked.Epoch && states[0].Delivered >= asked.Zxid;
+            _testWrite is { } write && StatesIfUp() is { } states && Liveness.AllServeAsOne.Holds(states)
+                && states[0].Epoch == write.Epoch && states[0].Delivered >= write.Zxid;
 
         private NodeState[]? StatesIfUp()
         {
@@ -225,29 +229,29 @@ public static class Healing
 
         /// <summary>Carries out a simulated event, unless it has become impossible. Computes the deadline of each timer
         /// that the event sets.</summary>
-        /// <remarks>The server's other alarms are removed meanwhile, so that the result shows which alarms the event
+        /// <remarks>The server's other timers are cleared during the event, to reveal which timers the event
         /// sets.</remarks>
         private void Do(Move move)
         {
             if (_world.Broken is not null) return;
             var i = move.Owner;
             var before = _world.Servers[i];
-            var isRing = move.Kind == Ring;
-            if (isRing && ((before.Alarms >> move.Detail & 1) == 0 || _due[i * Alarms + move.Detail] > _now)) return;
-            var rings = isRing ? 1 << move.Detail : 0;
-            var aside = _world with { Servers = _world.Servers.SetItem(i, before with { Alarms = rings }) };
-            if (aside.After(move) is not { } after) return;
+            var isAlarm = move.Kind == Fire;
+            if (isAlarm && ((before.Alarms >> move.Detail & 1) == 0 || _due[i * AlarmCount + move.Detail] > _now))
+                return;
+            var fired = isAlarm ? 1 << move.Detail : 0;
+            var cleared = _world with { Servers = _world.Servers.SetItem(i, before with { Alarms = fired }) };
+            if (cleared.After(move) is not { } after) return;
             var set = after.Servers[i].Alarms;
-            for (var a = 0; a < Alarms; a++)
-                if ((set >> a & 1) != 0) _due[i * Alarms + a] = _now + RoundsOf(i, a);
-            if (isRing && IsLong((Alarm)move.Detail)) _rings++;
-            _world = after
-                with { Servers = after.Servers.SetItem(i, after.Servers[i]
-                    with { Alarms = before.Alarms & ~rings | set }) };
+            for (var a = 0; a < AlarmCount; a++)
+                if ((set >> a & 1) != 0) _due[i * AlarmCount + a] = _now + RoundsOf(i, a);
+            if (isAlarm && IsLong((Alarm)move.Detail)) _longAlarms++;
+            var server = after.Servers[i] with { Alarms = before.Alarms & ~fired | set };
+            _world = after with { Servers = after.Servers.SetItem(i, server) };
             _events++;
-            if (_story is null) return;
-            _steps.Add(new(_now, aside, move, after));
-            foreach (var line in after.Trail) _story.Add(line);
+            if (_trail is null) return;
+            _steps.Add(new(_now, cleared, move, after));
+            foreach (var line in after.Trail) _trail.Add(line);
         }
     }
 }

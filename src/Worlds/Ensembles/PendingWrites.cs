@@ -14,9 +14,9 @@ public static class PendingWrites
 
     /// <summary>Creates a simulated ensemble of three servers. The servers hold no election: the simulation appoints
     /// the run's only leader.</summary>
-    public static Recovering<ZabWorld> Start(Func<PeerSettings, Peer> rules, ImmutableArray<string> judged)
+    public static Recovering<ZabWorld> Start(Func<PeerSettings, Peer> rules, ImmutableArray<string> invariants)
     {
-        var setup = EnsembleWorlds.Oracle(rules, rounds: 1, proposals: 3, judged: judged);
+        var setup = EnsembleWorlds.Oracle(rules, rounds: 1, proposals: 3, invariants: invariants);
         return new(ZabWorld.Start(setup), Finish, variants: 1);
     }
 

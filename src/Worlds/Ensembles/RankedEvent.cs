@@ -20,7 +20,7 @@ internal enum Importance
 /// events of each step.</summary>
 internal sealed record RankedEvent(RunEvent Event, Importance Importance)
 {
-    private const int RowsOfAStep = 3;
+    private const int RowsPerStep = 3;
 
     public static RankedEvent Of(RunEventKind kind, int node, string text, string? brief = null,
         Importance importance = Importance.None, int from = 0) =>
@@ -30,9 +30,11 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
     /// only the most important ones keep their labels.</summary>
     public static IEnumerable<RunEvent> Numbered(IReadOnlyList<RankedEvent> events, int number)
     {
-        var shown = Enumerable.Range(0, events.Count).Where(at => events[at].Importance != Importance.None)
+        var shown = Enumerable.Range(0, events.Count)
+            .Where(at => events[at].Importance != Importance.None)
             .OrderByDescending(at => (int)events[at].Importance)
-            .Where((at, place) => place < RowsOfAStep || events[at].Importance == Importance.Essential).ToList();
+            .Where((at, place) => place < RowsPerStep || events[at].Importance == Importance.Essential)
+            .ToList();
         return events.Select((e, at) =>
             e.Event with { Move = number, Brief = shown.Contains(at) ? e.Event.Brief : null });
     }

@@ -6,22 +6,21 @@ namespace Reference.Worlds.Ensembles;
 /// which is half a <c>tickTime</c>.</summary>
 /// <param name="InitLimit">The setting <c>initLimit</c>, in units of <c>tickTime</c>.</param>
 /// <param name="SyncLimit">The setting <c>syncLimit</c>, in units of <c>tickTime</c>.</param>
-/// <param name="MessageTicks">The delay of messages. A message arrives before its receiver's clock has ticked this many
-/// times plus one.</param>
-/// <param name="DiskTicks">The delay of writes. A write is on disk before its server's clock has ticked this many times
-/// plus one.</param>
+/// <param name="MessageTicks">The maximum number of times that the receiver's clock ticks while a message is in
+/// flight.</param>
+/// <param name="DiskTicks">The maximum number of times that a server's clock ticks during a disk write.</param>
 /// <param name="Pauses">The total number of times that a server may be paused. A long pause also stands for a server
 /// that dies without closing its connections.</param>
 /// <param name="LongestPause">The longest pause, in ticks.</param>
-public sealed record TimedSetup(int InitLimit, int SyncLimit, int MessageTicks, int DiskTicks, int Pauses,
-    int LongestPause)
+public sealed record TimedSetup(
+    int InitLimit, int SyncLimit, int MessageTicks, int DiskTicks, int Pauses, int LongestPause)
 {
     private const int TickTime = 200;
 
     private readonly int[] _ticks =
         [.. Enum.GetValues<Alarm>().Select(alarm => TicksOf(alarm, new(TickTime, InitLimit, SyncLimit)))];
 
-    /// <summary>Returns the number of ticks from the moment when an alarm is set until it rings.</summary>
+    /// <summary>Returns the number of ticks from the moment when an alarm is set until it fires.</summary>
     public int TicksOf(Alarm alarm) => _ticks[(int)alarm];
 
     /// <summary>The longest time between a message and the response to this message, in ticks.</summary>
@@ -30,23 +29,24 @@ public sealed record TimedSetup(int InitLimit, int SyncLimit, int MessageTicks, 
 
     /// <summary>The maximum number of clock ticks that can pass before a leader receives a message from a new
     /// follower.</summary>
-    public int HeardAfter => TicksOf(Alarm.Heartbeat) + RoundTrip;
+    public int ContactTicks => TicksOf(Alarm.Heartbeat) + RoundTrip;
 
     /// <summary>The longest time for which a leader may continue without a quorum, in ticks (ZAB-TIME-2).</summary>
-    /// <remarks>The first check may still count servers that were heard just before it, and the second check finds no
-    /// quorum.</remarks>
-    public int LeaderPeriod => 2 * TicksOf(Alarm.QuorumCheck) + MessageTicks + 1;
+    /// <remarks>The limit covers two quorum checks, because the first check may still count followers that responded
+    /// just before they failed.</remarks>
+    public int LeaderLimit => 2 * TicksOf(Alarm.QuorumCheck) + MessageTicks + 1;
 
     /// <summary>The number of ticks within which a follower must give up on a dead leader (ZAB-TIME-3). Applies to
     /// followers that already serve clients.</summary>
-    /// <remarks>The dead leader's last message arrives, and then the leader is silent.</remarks>
-    public int ServingPeriod => MessageTicks + 1 + TicksOf(Alarm.LeaderSilent);
+    /// <remarks>The limit covers the delay of the leader's last message, and then the follower's timeout.</remarks>
+    public int ServingLimit => MessageTicks + 1 + TicksOf(Alarm.LeaderSilent);
 
     /// <summary>The time limit, in ticks, for a follower to stop following a dead leader (ZAB-TIME-3). This limit
     /// applies before the follower begins to serve clients.</summary>
-    /// <remarks>Votes settle on the dead server, and its last message is a new epoch.</remarks>
-    public int JoiningPeriod => MessageTicks + 1 + TicksOf(Alarm.ElectionSettles) + TicksOf(Alarm.Discovery) + DiskTicks
-        + 1 + TicksOf(Alarm.Synchronization);
+    /// <remarks>In the worst case, a server wins the election, sends NEWEPOCH, and dies.</remarks>
+    public int JoiningLimit =>
+        MessageTicks + 1 + TicksOf(Alarm.ElectionSettles) + TicksOf(Alarm.Discovery)
+        + DiskTicks + 1 + TicksOf(Alarm.Synchronization);
 
     private static int TicksOf(Alarm alarm, AlarmTimes times)
     {

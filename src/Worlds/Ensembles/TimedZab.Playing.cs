@@ -20,8 +20,10 @@ public sealed partial record TimedZab : IPlayable<TimedZab>
     }
 
     /// <inheritdoc/>
-    public IEnumerable<Move> Offer() => Ensemble.Offer().Where(move => IsTimed(move) && Allows(move))
-        .Concat(ClockMoves()).OrderBy(move => move.Kind is ZabMoves.Propose or ZabMoves.Snap);
+    public IEnumerable<Move> Offer() => Ensemble.Offer()
+        .Where(move => IsSupported(move) && Allows(move))
+        .Concat(ClockMoves())
+        .OrderBy(move => move.Kind is ZabMoves.Propose or ZabMoves.Snap);
 
     /// <inheritdoc/>
     public Choice Describe(Move move)
@@ -37,10 +39,10 @@ public sealed partial record TimedZab : IPlayable<TimedZab>
     public TimedZab? Play(Move move)
     {
         if (Ensemble.IsWellFormed(move))
-            return IsTimed(move) ? InEnsemble(move, static (ensemble, move) => ensemble.Play(move)) : null;
+            return IsSupported(move) ? Apply(move, static (ensemble, move) => ensemble.Play(move)) : null;
         if (!ClockMoves().Contains(move)) return null;
         var world = move.Kind == Pause ? WithAPauseLeft : this;
-        return (Ensemble.Broken is null ? world : world with { Ensemble = Ensemble.JudgedAgain() }).After(move);
+        return (Ensemble.Broken is null ? world : world with { Ensemble = Ensemble.Recheck() }).After(move);
     }
 
     /// <inheritdoc/>
@@ -51,7 +53,7 @@ public sealed partial record TimedZab : IPlayable<TimedZab>
     /// <inheritdoc/>
     public Verdict? Explain() => Broken?.Invariant switch
     {
-        "ZAB-TIME-1" => GaveUp(),
+        "ZAB-TIME-1" => NeedlessDeparture(),
         "ZAB-TIME-2" => LeadsAlone(),
         "ZAB-TIME-3" => FollowsADeadLeader(),
         _ => Ensemble.Explain(),
@@ -59,14 +61,14 @@ public sealed partial record TimedZab : IPlayable<TimedZab>
 
     /// <inheritdoc/>
     public string Dump() => string.Join('\n', Clocks
-        .Select((clock, i) => $"timers of server {i + 1}: " + Words.List(Enumerable.Range(0, Alarms)
+        .Select((clock, i) => $"timers of server {i + 1}: " + Words.List(Enumerable.Range(0, AlarmCount)
             .Where(a => (Ensemble.Servers[i].Alarms >> a & 1) != 0)
-            .Select(a => $"{(Alarm)a} in {Ticks(clock.Left[a])}")))
+            .Select(a => $"{(Alarm)a} in {Ticks(clock.AlarmTicks[a])}")))
         .Prepend(Ensemble.Dump()));
 
     /// <summary>Returns whether this timed simulation supports the given event. Two events are unsupported: losing a
     /// disk, and delivering several messages in one step.</summary>
-    private static bool IsTimed(Move move) =>
+    private static bool IsSupported(Move move) =>
         !ZabWorld.IsShortcut(move) && move is not { Kind: ZabMoves.Crash, Other: ZabWorld.Wiped };
 
     private List<Move> ClockMoves()
@@ -83,10 +85,10 @@ public sealed partial record TimedZab : IPlayable<TimedZab>
         return move.Detail == 0 ? "is paused" : $"is paused for {Ticks(move.Detail)}";
     }
 
-    private Verdict GaveUp()
+    private Verdict NeedlessDeparture()
     {
-        var (node, before, _, _) = Ensemble.Seen[^1].Latest!.Value;
-        var (leader, steady) = (before.Vote.Candidate, $"This has been true for at least {Ticks(Setup.HeardAfter)}.");
+        var (node, before, _, _) = Ensemble.Steps[^1].Latest!.Value;
+        var (leader, steady) = (before.Vote.Candidate, $"This has been true for at least {Ticks(Setup.ContactTicks)}.");
         return before.IsEstablished
             ? new("A healthy leader steps down.", new($"A majority runs, and is connected to server {node}.", steady),
                 new($"Yet server {node} steps down.", "Clients must wait for a needless election.", node.Value))
@@ -97,21 +99,21 @@ public sealed partial record TimedZab : IPlayable<TimedZab>
 
     private Verdict LeadsAlone()
     {
-        var (i, clock) = Clocks.Index().MaxBy(c => c.Item.Alone);
+        var (i, clock) = Clocks.Index().MaxBy(c => c.Item.NoQuorumFor);
         return new("A leader continues without a majority.",
-            new($"A leader without a majority must step down within {Ticks(Setup.LeaderPeriod)}."),
-            new($"Yet server {i + 1} still leads after {Ticks(clock.Alone)}.",
+            new($"A leader without a majority must step down within {Ticks(Setup.LeaderLimit)}."),
+            new($"Yet server {i + 1} still leads after {Ticks(clock.NoQuorumFor)}.",
                 "It can't commit any request, so its clients wait.", i + 1));
     }
 
     private Verdict FollowsADeadLeader()
     {
         var i = Enumerable.Range(0, Clocks.Length)
-            .First(j => WaitOf(j) is { } wait && !Timeliness.FollowersLeaveADeadLeader.Holds(wait.Spell));
-        var (leader, spell) = WaitOf(i)!.Value;
+            .First(j => WaitOf(j) is { } wait && !Timeliness.FollowersLeaveADeadLeader.Holds(wait.Wait));
+        var (leader, waited) = WaitOf(i)!.Value;
         return new("A follower waits too long for a dead leader.",
-            new($"Server {leader + 1} has been silent for {Ticks(spell.Ticks)}.",
-                $"Its followers must leave it within {Ticks(spell.Period)}.", leader + 1),
+            new($"Server {leader + 1} has been silent for {Ticks(waited.Ticks)}.",
+                $"Its followers must leave it within {Ticks(waited.MaxTicks)}.", leader + 1),
             new($"Yet server {i + 1} still follows it.", $"So server {i + 1} can't help to elect a leader.", i + 1));
     }
 

@@ -36,17 +36,15 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
 
     /// <summary>A simulated server together with its index in the ensemble. The index lets the explorer tell two
     /// servers apart even if their states are equal.</summary>
-    private sealed partial record Placed(ZabServer Server, int Place) : IFingerprinted;
+    private sealed partial record IndexedServer(ZabServer Server, int Place) : IFingerprinted;
 
-    private sealed record Local(int Next, (int Peer, int Letter)[] Links, LocalStep Step, Broken? Broken, ulong Reached,
-        int Sight);
+    private sealed record CachedStep(
+        int Next, (int Peer, int PacketId)[] Links, LocalStep Step, Broken? Broken, ulong Reached, int StepView);
 
     /// <summary>A record of one step of a server, reduced to the fields that the invariant checks read.</summary>
     /// <remarks>If a new invariant looks at another field, add that field here.</remarks>
-    private sealed class Sight(
-        int node,
-        [NotInFingerprint("only the fields that the checker reads count")] LocalStep step)
-            : IFingerprinted
+    private sealed class StepView(
+        int node, [NotInFingerprint("only the fields that the checker reads count")] LocalStep step) : IFingerprinted
     {
         /// <summary>Adds a server's step to the fingerprint, but leaves out the fields that the invariant checks don't
         /// read.</summary>
@@ -57,13 +55,13 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             f.Add(input);
             if (input is Persisted persisted)
                 for (var w = 0; w < persisted.Count; w++) f.Add(before.Outstanding.Writes[w]);
-            AddSeen(ref f, before);
-            AddSeen(ref f, taken.State);
+            AddState(ref f, before);
+            AddState(ref f, taken.State);
             f.AddAll(taken.Effects);
             f.Add(taken.Ignored is null);
         }
 
-        private static void AddSeen(ref Fingerprint f, NodeState s)
+        private static void AddState(ref Fingerprint f, NodeState s)
         {
             f.Add(s.Durable);
             f.Add((int)s.Phase);
@@ -87,42 +85,42 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         }
     }
 
-    private sealed record Noted(int Next, Broken? Broken, ulong Reached);
+    private sealed record HistoryStep(int Next, Broken? Broken, ulong Reached);
 
     /// <summary>The cached results of earlier steps. Each thread of the explorer has its own cache.</summary>
     private sealed class Scratch
     {
-        public readonly Memo<Local> Locals = new();
+        public readonly Memo<CachedStep> Locals = new();
         public readonly Memo<int> LinkSteps = new();
-        public readonly Memo<Noted> Notes = new();
+        public readonly Memo<HistoryStep> HistorySteps = new();
         public readonly Memo<int> Joins = new();
         public readonly List<Move> Moves = [];
     }
 
     private const int Close = 0;
     private readonly ZabSetup _setup;
-    private readonly Func<ZabWorld, Broken?>? _judge;
-    private readonly Table<Placed> _servers;
+    private readonly Func<ZabWorld, Broken?>? _check;
+    private readonly Table<IndexedServer> _servers;
     private readonly Table<Link> _links;
-    private readonly Table<Packet> _letters;
+    private readonly Table<Packet> _packets;
     private readonly Table<EnsembleHistory> _histories;
-    private readonly Table<Sight> _sights;
-    private readonly int _firstLink, _observed, _budgets;
+    private readonly Table<StepView> _stepViews;
+    private readonly int _firstLink, _historySlot, _budgetSlot;
     private readonly State _initial;
 
-    /// <summary>Creates a model of an ensemble. In every state, the explorer also calls <c>judge</c>, which returns a
-    /// broken invariant or null.</summary>
-    public ZabModel(ZabSetup setup, ulong seed = 0, Func<ZabWorld, Broken?>? judge = null)
+    /// <summary>Creates a model of an ensemble. The optional <c>check</c> runs in every state, and returns an invariant
+    /// violation or null.</summary>
+    public ZabModel(ZabSetup setup, ulong seed = 0, Func<ZabWorld, Broken?>? check = null)
     {
-        if (setup.Grain == Grain.Whole)
-            throw new ArgumentException("a world of Grain.Whole has too many states to explore", nameof(setup));
+        if (setup.Scope == ZabScope.Detailed)
+            throw new ArgumentException("a detailed world has too many states to explore", nameof(setup));
         if (setup.Servers > 5) throw new ArgumentException("the explorer supports at most 5 servers", nameof(setup));
-        (_setup, _judge) = (setup, judge);
-        (_servers, _links, _letters, _histories, _sights) = (new(seed), new(seed), new(seed), new(seed), new(seed));
-        _letters.Of(Packet.IsDown); // number 0 stands for a closed link
+        (_setup, _check) = (setup, check);
+        (_servers, _links, _packets, _histories, _stepViews) = (new(seed), new(seed), new(seed), new(seed), new(seed));
+        _packets.Of(Packet.Closed); // number 0 stands for a closed link
         _firstLink = setup.Servers;
-        _observed = _firstLink + setup.Servers * (setup.Servers - 1) / 2;
-        _budgets = _observed + 1;
+        _historySlot = _firstLink + setup.Servers * (setup.Servers - 1) / 2;
+        _budgetSlot = _historySlot + 1;
         _initial = Of(ZabWorld.Start(setup));
     }
 
@@ -144,8 +142,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// <summary>A line of statistics that counts the distinct server states, connection states, messages and histories
     /// found during the exploration.</summary>
     public string Sizes =>
-        $"{_servers.Count:N0} servers, {_links.Count:N0} links, {_letters.Count:N0} messages, {_histories.Count:N0} "
-            + $"histories, {_sights.Count:N0} sights";
+        $"{_servers.Count:N0} servers, {_links.Count:N0} links, {_packets.Count:N0} messages, "
+        + $"{_histories.Count:N0} histories, {_stepViews.Count:N0} sights";
 
     /// <inheritdoc/>
     public void Expand(in State state, Successors<State> to)
@@ -169,15 +167,15 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             {
                 isTaken = ZabMoves.Take(ref next, move);
             }
-            catch (Exception e) when (Thrown.IsByCore(e))
+            catch (Exception e) when (Thrown.IsCoreFailure(e))
             {
-                if (_setup.Judges(Thrown.Claim)) to.Add(move, state, Thrown.Of(e));
+                if (_setup.Checks(Thrown.InvariantId)) to.Add(move, state, Thrown.Of(e));
                 continue;
             }
             if (!isTaken)
                 throw new InvalidOperationException($"the world offered {move.Name(Kinds)}, and then refused it");
-            if (next.Parts.Turn > 0 && next.Broken is null) to.Pass(move, next.Parts, next.Reached);
-            else to.Add(move, next.Parts, next.Broken, next.Reached);
+            if (next.Current.Turn > 0 && next.Broken is null) to.Pass(move, next.Current, next.Reached);
+            else to.Add(move, next.Current, next.Broken, next.Reached);
         }
     }
 
@@ -198,13 +196,13 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         {
             return ZabMoves.Take(ref frame, move);
         }
-        catch (Exception e) when (Thrown.IsByCore(e))
+        catch (Exception e) when (Thrown.IsCoreFailure(e))
         {
             return false;
         }
         finally
         {
-            next = frame.Parts;
+            next = frame.Current;
         }
     }
 
@@ -212,21 +210,21 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     public bool IsPassing(in State state) => state.Turn > 0;
 
     /// <inheritdoc/>
-    public Broken? Judge(in State state) => _judge?.Invoke(World(state));
+    public Broken? Judge(in State state) => _check?.Invoke(World(state));
 
     /// <summary>Rebuilds a simulated ensemble from the compact numeric form in which the explorer stores its
     /// state.</summary>
     public ZabWorld World(in State state)
     {
         var parts = state.Parts;
-        var budgets = ZabBudgets.Of(parts[_budgets]);
+        var budgets = ZabBudgets.Of(parts[_budgetSlot]);
         var servers = ImmutableArray.CreateBuilder<ZabServer>();
         for (var i = 0; i < _setup.Servers; i++) servers.Add(_servers[parts[i]].Server);
         var links = ImmutableArray.CreateBuilder<Link>();
-        for (var l = _firstLink; l < _observed; l++) links.Add(_links[parts[l]]);
-        return new(_setup, servers.ToImmutable(), new(_setup.Servers, links.ToImmutable()), budgets.Crashes,
-            budgets.Breaks, budgets.Proposals, budgets.Snapshots, _histories[parts[_observed]], budgets.Round,
-            budgets.Leader, budgets.TimeOuts, budgets.LostDisks);
+        for (var l = _firstLink; l < _historySlot; l++) links.Add(_links[parts[l]]);
+        return new(_setup, servers.ToImmutable(), new(_setup.Servers, links.ToImmutable()),
+            budgets.Crashes, budgets.Breaks, budgets.Proposals, budgets.Snapshots, _histories[parts[_historySlot]],
+            budgets.Round, budgets.Leader, budgets.TimeOuts, budgets.LostDisks);
     }
 
     /// <summary>Converts a simulated ensemble into a compact form for the exhaustive search. Each part of the state,
@@ -236,10 +234,10 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         var state = new State();
         for (var i = 0; i < _setup.Servers; i++) state.Parts[i] = _servers.Of(new(world.Servers[i], i));
         for (var l = 0; l < world.Links.All.Length; l++) state.Parts[_firstLink + l] = _links.Of(world.Links.All[l]);
-        state.Parts[_observed] = _histories.Of(ZabWorld.Kept(_setup.Grain, world.Observed));
-        state.Parts[_budgets] = new ZabBudgets(world.Crashes, world.Breaks, world.Proposals, world.Snapshots,
+        state.Parts[_historySlot] = _histories.Of(ZabWorld.Prune(_setup.Scope, world.Observed));
+        state.Parts[_budgetSlot] = new ZabBudgets(world.Crashes, world.Breaks, world.Proposals, world.Snapshots,
             world.Round, world.Leader, world.TimeOuts, world.LostDisks).Packed;
-        for (var part = 0; part <= _budgets; part++) state.Hash += HashOf(part, state.Parts[part]);
+        for (var part = 0; part <= _budgetSlot; part++) state.Hash += HashOf(part, state.Parts[part]);
         return state;
     }
 
@@ -247,8 +245,10 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// combines the hashes of its parts.</summary>
     private ulong HashOf(int part, int number)
     {
-        var hash = part < _firstLink ? _servers.HashOf(number) : part < _observed ? _links.HashOf(number)
-            : part == _observed ? _histories.HashOf(number) : (ulong)number;
+        var hash = part < _firstLink ? _servers.HashOf(number)
+            : part < _historySlot ? _links.HashOf(number)
+            : part == _historySlot ? _histories.HashOf(number)
+            : (ulong)number;
         hash = (hash ^ ((ulong)part + 1) * 0xD1342543DE82EF95) * 0xBF58476D1CE4E5B9;
         hash = (hash ^ (hash >> 29)) * 0x94D049BB133111EB;
         return hash ^ (hash >> 32);
@@ -257,7 +257,7 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// <summary>A mutable copy of the simulated ensemble's state, used while one event is carried out.</summary>
     private struct Frame(ZabModel model, Scratch scratch, State from) : IZabFrame
     {
-        public State Parts = from;
+        public State Current = from;
         public Broken? Broken;
         public ulong Reached;
 
@@ -265,159 +265,166 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
 
         public ZabBudgets Budgets
         {
-            readonly get => ZabBudgets.Of(Parts.Parts[model._budgets]);
-            set => Set(model._budgets, value.Packed);
+            readonly get => ZabBudgets.Of(Current.Parts[model._budgetSlot]);
+            set => Set(model._budgetSlot, value.Packed);
         }
 
         public int Turn
         {
-            readonly get => Parts.Turn - 1;
-            set => Parts.Turn = value + 1;
+            readonly get => Current.Turn - 1;
+            set => Current.Turn = value + 1;
         }
 
-        public bool IsNoticed { get; set; }
+        public bool AffectsOthers { get; set; }
 
-        public readonly ZabServer Server(int i) => model._servers[Parts.Parts[i]].Server;
+        public readonly ZabServer Server(int i) => model._servers[Current.Parts[i]].Server;
 
-        public readonly Link Link(int a, int b) => model._links[Parts.Parts[Place(a, b)]];
+        public readonly Link Link(int a, int b) => model._links[Current.Parts[LinkSlot(a, b)]];
 
         public void Deliver(int to, int from)
         {
-            var place = Place(to, from);
-            var before = Parts.Parts[place];
+            var place = LinkSlot(to, from);
+            var before = Current.Parts[place];
             var end = Links.End(to, from);
-            if (model._links[before].Queue(end)[0] is not Packet.Carries) IsNoticed = true;
-            var local = Arriving(to, from);
-            if (!scratch.LinkSteps.TryGet(Key(before, 1, end), out var after))
-                scratch.LinkSteps.Keep(Key(before, 1, end), after = model._links.Of(model._links[before].Taken(end)));
+            if (model._links[before].Queue(end)[0] is not Packet.Carries) AffectsOthers = true;
+            var local = StepOnArrival(to, from);
+            var key = Key(before, 1, end);
+            if (!scratch.LinkSteps.TryGet(key, out var after))
+                scratch.LinkSteps.Add(key, after = model._links.Of(model._links[before].AfterReceive(end)));
             Set(place, after);
             Apply(to, local);
         }
 
-        public readonly bool OnlyWrites(int to, int from) => ZabMoves.OnlyWrites(Server(to), Arriving(to, from).Step);
+        public readonly bool OnlyWrites(int to, int from) =>
+            ZabMoves.OnlyWrites(Server(to), StepOnArrival(to, from).Step);
 
         /// <summary>Returns how server <c>to</c> reacts to the next packet from server <c>from</c>.</summary>
-        private readonly Local Arriving(int to, int from)
+        private readonly CachedStep StepOnArrival(int to, int from)
         {
-            var link = Parts.Parts[Place(to, from)];
+            var link = Current.Parts[LinkSlot(to, from)];
             var end = Links.End(to, from);
             var packet = model._links[link].Queue(end)[0];
             // The connection's number and its end determine the first packet, so they identify it.
-            var key = Key(Parts.Parts[to], 64 + from, LetterOf(link, end, packet));
+            var key = Key(Current.Parts[to], 64 + from, PacketIdOf(link, end, packet));
             if (scratch.Locals.TryGet(key, out var local)) return local;
-            return Kept(key, to, Server(to).Take(Setup, to, ZabWorld.InputOf(packet, from)));
+            return Cache(key, to, Server(to).Take(Setup, to, ZabWorld.InputOf(packet, from)));
         }
 
         public void Do(int i, LocalMove move, int number)
         {
-            var key = Key(Parts.Parts[i], 32 + (int)move, number);
+            var key = Key(Current.Parts[i], 32 + (int)move, number);
             if (!scratch.Locals.TryGet(key, out var local))
-                local = Kept(key, i, Server(i).After(Setup, i, move, number));
+                local = Cache(key, i, Server(i).After(Setup, i, move, number));
             Apply(i, local);
         }
 
-        public void Joins(int i, bool joined)
+        public void SetJoined(int i, bool joined)
         {
             if (Server(i).Joined == joined) return;
-            var key = Key(Parts.Parts[i], 4, joined ? 1 : 0);
+            var key = Key(Current.Parts[i], 4, joined ? 1 : 0);
             if (!scratch.Joins.TryGet(key, out var next))
-                scratch.Joins.Keep(key, next = model._servers.Of(new(Server(i) with { Joined = joined }, i)));
+                scratch.Joins.Add(key, next = model._servers.Of(new(Server(i) with { Joined = joined }, i)));
             Set(i, next);
         }
 
         public void OnLink(int a, int b, LinkMove move, int detail)
         {
-            var place = Place(a, b);
-            var key = Key(Parts.Parts[place], 8 + (int)move, detail);
+            var place = LinkSlot(a, b);
+            var key = Key(Current.Parts[place], 8 + (int)move, detail);
             if (!scratch.LinkSteps.TryGet(key, out var next))
-                scratch.LinkSteps.Keep(key, next = model._links.Of(ZabWorld.After(Link(a, b), move, detail)));
+                scratch.LinkSteps.Add(key, next = model._links.Of(ZabWorld.After(Link(a, b), move, detail)));
             Set(place, next);
         }
 
-        private readonly int Place(int a, int b) => model._firstLink + Links.Place(a, b);
+        private readonly int LinkSlot(int a, int b) => model._firstLink + Links.IndexOf(a, b);
 
         private static ulong Key(int number, int what, int detail) =>
             (ulong)(uint)number << 32 | (ulong)(uint)what << 24 | (uint)detail;
 
         private void Set(int part, int number)
         {
-            ref var there = ref Parts.Parts[part];
+            ref var there = ref Current.Parts[part];
             if (there == number) return;
-            Parts.Hash += model.HashOf(part, number) - model.HashOf(part, there);
+            Current.Hash += model.HashOf(part, number) - model.HashOf(part, there);
             there = number;
         }
 
-        private readonly int LetterOf(int link, int end, Packet packet)
+        private readonly int PacketIdOf(int link, int end, Packet packet)
         {
             var key = Key(link, 2, end);
-            if (!scratch.LinkSteps.TryGet(key, out var letter))
-                scratch.LinkSteps.Keep(key, letter = model._letters.Of(packet));
-            return letter;
+            if (!scratch.LinkSteps.TryGet(key, out var packetId))
+                scratch.LinkSteps.Add(key, packetId = model._packets.Of(packet));
+            return packetId;
         }
 
-        private readonly Local Kept(ulong key, int i, LocalStep step)
+        private readonly CachedStep Cache(ulong key, int i, LocalStep step)
         {
             var links = new (int, int)[step.Links.Length];
             for (var l = 0; l < links.Length; l++)
-                links[l] = (step.Links[l].Peer, step.Links[l].Message is { } message
-                    ? model._letters.Of(new Packet.Carries(message)) : Close);
-            var broken = step.Core is var (before, input, taken) ? ZabWorld.Judge(Setup, i, before, input, taken)
+            {
+                var (peer, message) = step.Links[l];
+                links[l] = (peer, message is null ? Close : model._packets.Of(new Packet.Carries(message)));
+            }
+            var broken = step.Core is var (before, input, taken)
+                ? ZabWorld.Check(Setup, i, before, input, taken)
                 : null;
-            var local = new Local(model._servers.Of(new(step.Next, i)), links, step, broken, step.Lost > 0
-                ? ZabWorld.LostWrites : 0, IsNoted(step) ? model._sights.Of(new(i, step)) : -1);
-            scratch.Locals.Keep(key, local);
+            var local = new CachedStep(model._servers.Of(new(step.Next, i)), links, step, broken,
+                step.LostWrites > 0 ? ZabWorld.LostWritesGoal : 0,
+                IsObserved(step) ? model._stepViews.Of(new(i, step)) : -1);
+            scratch.Locals.Add(key, local);
             return local;
         }
 
         /// <summary>Returns whether a server's step can change the recorded history of the run
         /// (<c>EnsembleHistory</c>). Other steps can't violate the invariants that compare servers with each
         /// other.</summary>
-        private static bool IsNoted(LocalStep step) => step.Core is var (before, input, taken)
+        private static bool IsObserved(LocalStep step) => step.Core is var (before, input, taken)
             && (input is not Received || taken.Ignored is null)
-            && (input is Started or Persisted or SnapshotTaken or AlarmRang
+            && (input is Started or Persisted or SnapshotTaken or AlarmFired
                 || input is Received { Message: not (Ping or Pong) } || taken.Effects.Length > 0
                 || before.Phase != taken.State.Phase || before.Round != taken.State.Round);
 
-        private void Apply(int i, Local local)
+        private void Apply(int i, CachedStep local)
         {
             Set(i, local.Next);
-            foreach (var (peer, letter) in local.Links)
+            foreach (var (peer, packetId) in local.Links)
             {
-                var place = Place(i, peer);
+                var place = LinkSlot(i, peer);
                 var end = Links.End(i, peer);
-                var key = Key(Parts.Parts[place], 16 + end, letter);
+                var key = Key(Current.Parts[place], 16 + end, packetId);
                 if (!scratch.LinkSteps.TryGet(key, out var next))
                 {
                     var link = Link(i, peer);
-                    next = model._links.Of(letter == Close ? link.Close(end)
-                        : link.Send(end, ((Packet.Carries)model._letters[letter]).Message));
-                    scratch.LinkSteps.Keep(key, next);
+                    next = model._links.Of(packetId == Close
+                        ? link.Close(end)
+                        : link.Send(end, ((Packet.Carries)model._packets[packetId]).Message));
+                    scratch.LinkSteps.Add(key, next);
                 }
                 Set(place, next);
             }
             Broken ??= local.Broken;
             Reached |= local.Reached;
-            var observed = Parts.Parts[model._observed];
-            if (local.Sight < 0)
+            var observed = Current.Parts[model._historySlot];
+            if (local.StepView < 0)
             {
-                IsNoticed |= ZabMoves.IsNoticed(local.Step, isNoted: false);
+                AffectsOthers |= ZabMoves.AffectsOthers(local.Step, changedHistory: false);
                 return;
             }
-            var noteKey = (ulong)(uint)observed << 32 | ((uint)local.Sight + 1);
-            if (!scratch.Notes.TryGet(noteKey, out var noted))
-                scratch.Notes.Keep(noteKey, noted = Note(i, observed, local));
-            IsNoticed |= ZabMoves.IsNoticed(local.Step, isNoted: noted.Next != observed);
-            Set(model._observed, noted.Next);
+            var noteKey = (ulong)(uint)observed << 32 | ((uint)local.StepView + 1);
+            if (!scratch.HistorySteps.TryGet(noteKey, out var noted))
+                scratch.HistorySteps.Add(noteKey, noted = Observe(i, observed, local));
+            AffectsOthers |= ZabMoves.AffectsOthers(local.Step, changedHistory: noted.Next != observed);
+            Set(model._historySlot, noted.Next);
             Broken ??= noted.Broken;
             Reached |= noted.Reached;
         }
 
-        private readonly Noted Note(int i, int observed, Local local)
+        private readonly HistoryStep Observe(int i, int observed, CachedStep local)
         {
             var (before, input, step) = local.Step.Core!.Value;
             var after = model._histories[observed].After(new(i + 1), before, input, step);
-            return new(model._histories.Of(ZabWorld.Kept(Setup.Grain, after)),
-                ZabWorld.Judge(Setup, i, after, step.State), ZabWorld.GoalsOf(after));
+            return new(model._histories.Of(ZabWorld.Prune(Setup.Scope, after)),
+                ZabWorld.Check(Setup, i, after, step.State), ZabWorld.GoalsOf(after));
         }
     }
 }

@@ -6,16 +6,15 @@ using Reference.Zab;
 namespace Reference.Worlds.Ensembles;
 
 /// <summary>The numbers of faults and proposals that may still happen in a run.</summary>
-/// <remarks>Simulations without elections have rounds, in which the simulation names a leader. <paramref name="Round"/>
-/// is the present round. <paramref name="Leader"/> is the index of the server that was named in this round, or −1
-/// before the first round.</remarks>
+/// <remarks>In a simulation without elections, <paramref name="Round"/> counts the leaders that have been appointed.
+/// <paramref name="Leader"/> is the index of the latest one, or −1 if there is none.</remarks>
 public readonly record struct ZabBudgets(int Crashes, int Breaks, int Proposals, int Snapshots, int Round = 0,
     int Leader = -1, int TimeOuts = ZabSetup.Unbounded, int LostDisks = 0)
 {
     /// <summary>All values of this struct, packed into a single integer.</summary>
     public int Packed =>
-        Crashes | Breaks << 4 | Proposals << 8 | Snapshots << 14 | Round << 18 | TimeOuts << 22 | (Leader
-            + 1) << 26 | LostDisks << 29;
+        Crashes | Breaks << 4 | Proposals << 8 | Snapshots << 14 | Round << 18 | TimeOuts << 22
+        | (Leader + 1) << 26 | LostDisks << 29;
 
     /// <summary>Creates the struct from the integer that <c>Packed</c> returned.</summary>
     public static ZabBudgets Of(int packed) =>
@@ -39,7 +38,7 @@ public interface IZabFrame
     int Turn { get; set; }
 
     /// <summary>Whether the current event, which happens at one server, has affected any other server.</summary>
-    bool IsNoticed { get; set; }
+    bool AffectsOthers { get; set; }
 
     ZabServer Server(int i);
 
@@ -58,7 +57,7 @@ public interface IZabFrame
 
     /// <summary>Records whether server <c>i</c> has joined the leader that the simulation appointed most
     /// recently.</summary>
-    void Joins(int i, bool joined);
+    void SetJoined(int i, bool joined);
 
     /// <summary>Carries out an event on the connection between two servers.</summary>
     void OnLink(int a, int b, LinkMove move, int detail);
@@ -71,14 +70,14 @@ public enum LinkMove
     Connect,
 
     /// <summary>The connection breaks. Packets in flight may be lost, or may still arrive.</summary>
-    /// <remarks>In the number that comes with this event, bit 0 says whether packets to end 0 still arrive. Bit 1 says
-    /// the same for end 1.</remarks>
+    /// <remarks>Bit 0 of the event's <c>detail</c> says whether packets to the server with the lower id still arrive.
+    /// Bit 1 says the same for the other server.</remarks>
     Break,
 
     /// <summary>The server at one end of the connection crashes. Messages that this server has sent may still
     /// arrive.</summary>
-    /// <remarks>In the number that comes with this event, bit 0 is the end. Bit 1 says whether the messages still
-    /// arrive.</remarks>
+    /// <remarks>Bit 0 of the event's <c>detail</c> says which end of the connection crashes. Bit 1 says whether the
+    /// messages still arrive.</remarks>
     Crash,
 }
 
@@ -87,18 +86,20 @@ public static class ZabMoves
 {
     /// <summary>The kinds of event that can happen in a simulated ensemble. Each constant is an index into
     /// <c>Kinds</c>.</summary>
-    public const int Deliver = 0, Persist = 1, Connect = 2, Propose = 3, Ring = 4, TimeOut = 5, Crash = 6, Restart = 7,
-        Break = 8, Snap = 9, SnapDone = 10, Name = 11, Follow = 12;
+    public const int Deliver = 0, Persist = 1, Connect = 2, Propose = 3, Fire = 4, TimeOut = 5, Crash = 6, Restart = 7,
+        Break = 8, Snap = 9, SnapDone = 10, Appoint = 11, Follow = 12;
 
     /// <summary>The value of <c>Move.Other</c> for a simulated crash that also erases the server's disk.</summary>
     internal const int EmptyDisk = 2;
 
     /// <summary>The names of the kinds of event. The names of faults begin with '!'.</summary>
     public static readonly IReadOnlyList<string> Kinds =
-        ["deliver", "persist", "connect", "propose", "ring", "!time out", "!crash", "restart", "!break", "!snapshot",
-            "snapshot done", "name", "follow"];
+    [
+        "deliver", "persist", "connect", "propose", "ring", "!time out", "!crash", "restart", "!break", "!snapshot",
+        "snapshot done", "name", "follow",
+    ];
 
-    /// <summary>The names of the limits.</summary>
+    /// <summary>The names of the limits that can cut a simulated run short, as reports show them.</summary>
     public static readonly IReadOnlyList<string> Limits =
         ["rounds", "epochs", "proposals", "crashes", "breaks", "time-outs", "lost disks"];
 
@@ -110,7 +111,7 @@ public static class ZabMoves
     public static int? LimitOf<TFrame>(ref TFrame f) where TFrame : struct, IZabFrame
     {
         var setup = f.Setup;
-        if (setup.Grain == Grain.Whole) return null;
+        if (setup.Scope == ZabScope.Detailed) return null;
         for (var i = 0; i < setup.Servers; i++)
         {
             if (f.Server(i).State is not { } state) continue;
@@ -122,18 +123,19 @@ public static class ZabMoves
 
     /// <summary>Returns whether a step of one server affected other servers.</summary>
     /// <remarks>A finished write without effects affects no other server, because a crash could also have kept the
-    /// write. The parameter <paramref name="isNoted"/> says whether the step changed the checker's history.</remarks>
-    public static bool IsNoticed(LocalStep local, bool isNoted)
+    /// write. The parameter <paramref name="changedHistory"/> says whether the step changed the checker's
+    /// history.</remarks>
+    public static bool AffectsOthers(LocalStep local, bool changedHistory)
     {
         if (local.Core is not var (before, input, step) || !local.Links.IsEmpty) return true;
         if (before.Leading is null != step.State.Leading is null) return true; // another server may join a leader
-        return isNoted && !(input is Persisted && step.Effects.IsEmpty);
+        return changedHistory && !(input is Persisted && step.Effects.IsEmpty);
     }
 
     /// <summary>Returns whether a server's step started a disk write and did nothing that other servers could
     /// notice.</summary>
     public static bool OnlyWrites(ZabServer before, LocalStep local) =>
-        local.Next.Pending.Count > before.Pending.Count && !IsNoticed(local, isNoted: false);
+        local.Next.Pending.Count > before.Pending.Count && !AffectsOthers(local, changedHistory: false);
 
     /// <summary>Finds all events that can happen now, and adds these events to the given list.</summary>
     public static void Moves<TFrame>(ref TFrame f, List<Move> moves) where TFrame : struct, IZabFrame
@@ -157,7 +159,8 @@ public static class ZabMoves
                 if (!link.Queue(Links.End(i, j)).IsEmpty) moves.Add(new(Deliver, i, j));
                 if (j < i || f.Server(j).State is null) continue;
                 if (link.CanConnect) moves.Add(new(Connect, i, j));
-                else if (budgets.Breaks > 0 && !IsOracle(setup) && link.CanBreak) AddBreaks(setup, link, i, j, moves);
+                else if (budgets.Breaks > 0 && !IsReducedOracle(setup) && link.CanBreak)
+                    AddBreaks(setup, link, i, j, moves);
             }
             AddWrites(server, i, moves);
             AddAlarms(ref f, server, i, moves);
@@ -166,14 +169,14 @@ public static class ZabMoves
             else if (budgets.Snapshots > 0 && state.Delivered > state.Durable.History.Base) moves.Add(new(Snap, i));
             if (budgets.Crashes > 0) AddCrashes(setup, server, i, moves);
             if (budgets.LostDisks > 0) moves.Add(new(Crash, i, EmptyDisk));
-            if (setup.Grain == Grain.Oracle && (state.Phase == Phase.Election || setup.Reduced))
-                AddNaming(ref f, server, i, moves);
+            if (setup.Scope == ZabScope.Oracle && (state.Phase == Phase.Election || setup.Reduced))
+                AddAppointments(ref f, server, i, moves);
         }
     }
 
     /// <summary>Returns whether the simulation appoints leaders without elections and also uses state-space reductions.
     /// Such a simulation never breaks connections, for example, because timeouts have the same effect.</summary>
-    internal static bool IsOracle(ZabSetup setup) => setup is { Grain: Grain.Oracle, Reduced: true };
+    internal static bool IsReducedOracle(ZabSetup setup) => setup is { Scope: ZabScope.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)
     {
@@ -193,24 +196,24 @@ public static class ZabMoves
         where TFrame : struct, IZabFrame
     {
         var setup = f.Setup;
-        if (setup.Grain != Grain.Whole)
+        if (setup.Scope != ZabScope.Detailed)
         {
-            // A follower leaves its leader when it joins another leader. Until then it may as well be idle.
-            if (server.TimeOut is not { } timeOut || (IsOracle(setup) && server.State!.Leading is null)) return;
-            if (setup.Grain == Grain.Oracle || timeOut == Alarm.ElectionSettles
-                || (server.State!.Round < setup.Rounds && f.Budgets.TimeOuts > 0)) moves.Add(
-                new(TimeOut, i, 0, (int)timeOut));
+            // With appointed leaders and reductions, a follower times out only when it is given a new role.
+            if (server.TimeOut is not { } timeOut || (IsReducedOracle(setup) && server.State!.Leading is null)) return;
+            if (setup.Scope == ZabScope.Oracle || timeOut == Alarm.ElectionSettles
+                || (server.State!.Round < setup.Rounds && f.Budgets.TimeOuts > 0))
+                moves.Add(new(TimeOut, i, 0, (int)timeOut));
             return;
         }
         for (var alarms = server.Alarms; alarms != 0; alarms &= alarms - 1)
         {
             var alarm = (Alarm)BitOperations.TrailingZeroCount(alarms);
             var harmless = alarm is Alarm.ElectionResend or Alarm.ElectionSettles or Alarm.Heartbeat;
-            if (!harmless || RoomToSend(ref f, i)) moves.Add(new(harmless ? Ring : TimeOut, i, 0, (int)alarm));
+            if (!harmless || HasRoomToSend(ref f, i)) moves.Add(new(harmless ? Fire : TimeOut, i, 0, (int)alarm));
         }
     }
 
-    private static bool RoomToSend<TFrame>(ref TFrame f, int i) where TFrame : struct, IZabFrame
+    private static bool HasRoomToSend<TFrame>(ref TFrame f, int i) where TFrame : struct, IZabFrame
     {
         for (var j = 0; j < f.Setup.Servers; j++)
             if (j != i && f.Link(i, j).Queue(Links.End(j, i)).Count >= LongestQueue) return false;
@@ -219,32 +222,32 @@ public static class ZabMoves
 
     private static void AddCrashes(ZabSetup setup, ZabServer server, int i, List<Move> moves)
     {
-        for (var kept = 0; kept <= server.Pending.Count; kept = kept == server.Pending.Count || kept < 3 ? kept + 1
-            : server.Pending.Count)
+        var pending = server.Pending.Count;
+        for (var kept = 0; kept <= pending; kept = kept == pending || kept < 3 ? kept + 1 : pending)
         {
             // Without elections, a timeout has the same result as a crash that loses the server's messages.
-            if (!IsOracle(setup)) moves.Add(new(Crash, i, 0, kept));
+            if (!IsReducedOracle(setup)) moves.Add(new(Crash, i, 0, kept));
             moves.Add(new(Crash, i, 1, kept));
         }
-        if (server.Synced is not null) moves.Add(new(Crash, i, 1, server.Pending.Count + 1));
+        if (server.Synced is not null) moves.Add(new(Crash, i, 1, pending + 1));
     }
 
     /// <summary>Lists the possible events for a server in a simulation that skips elections. The server can be
     /// appointed leader, or it can join the current leader.</summary>
-    /// <remarks>A server takes part in each round only once.</remarks>
-    private static void AddNaming<TFrame>(ref TFrame f, ZabServer server, int i, List<Move> moves)
+    /// <remarks>After each appointment of a leader, a server can join a leader only once.</remarks>
+    private static void AddAppointments<TFrame>(ref TFrame f, ZabServer server, int i, List<Move> moves)
         where TFrame : struct, IZabFrame
     {
         var budgets = f.Budgets;
         var isLeftOut = f.Setup.FirstLeaderIsFixed && budgets.Round == 0 && i > 0;
-        if (budgets.Round < f.Setup.Rounds && !isLeftOut) moves.Add(new(Name, i));
+        if (budgets.Round < f.Setup.Rounds && !isLeftOut) moves.Add(new(Appoint, i));
         for (var leader = 0; leader < f.Setup.Servers; leader++)
             if (MayFollow(ref f, server, i, leader)) moves.Add(new(Follow, i, leader));
     }
 
     /// <summary>Returns whether a server may join the given leader now.</summary>
-    /// <remarks>This must be the leader of the present round, or any server that still leads if
-    /// <see cref="ZabSetup.AnyLeader"/> is set.</remarks>
+    /// <remarks>A server may join only the most recently appointed leader. With <see cref="ZabSetup.AnyLeader"/>, it
+    /// may join any server that still leads.</remarks>
     private static bool MayFollow<TFrame>(ref TFrame f, ZabServer server, int i, int leader)
         where TFrame : struct, IZabFrame
     {
@@ -254,18 +257,18 @@ public static class ZabMoves
     }
 
     /// <summary>Carries out an event. Returns false if the event can't happen now.</summary>
-    /// <remarks>Without elections, a follower may take a message or finish a write without any effect on other servers.
-    /// The same server then takes the next step (<see cref="IZabFrame.Turn"/>). No run is lost, because the steps of
-    /// the other servers may as well come before such a step. This is also true for wrong rules, because the effects of
-    /// the step itself decide. Leaders are excluded, because acknowledgements reach them during the steps of other
-    /// servers.</remarks>
+    /// <remarks>A reduction applies to simulations without elections. If a follower handles a message or finishes a
+    /// write without affecting other servers, the same follower takes the next step (<see cref="IZabFrame.Turn"/>).
+    /// This hides no bug, because the other servers' steps could equally have come first. The decision depends on the
+    /// step's actual effects, so it is also valid with injected bugs. Leaders are excluded, because they receive
+    /// acknowledgements during the steps of other servers.</remarks>
     public static bool Take<TFrame>(ref TFrame f, Move move) where TFrame : struct, IZabFrame
     {
         var (i, other) = (move.Owner, move.Other);
         var server = f.Server(i);
         if (move.Kind != Restart && server.State is null) return false;
         var budgets = f.Budgets;
-        (f.Turn, f.IsNoticed) = (-1, false);
+        (f.Turn, f.AffectsOthers) = (-1, false);
         switch (move.Kind)
         {
             case Deliver when !f.Link(i, other).Queue(Links.End(i, other)).IsEmpty:
@@ -281,9 +284,10 @@ public static class ZabMoves
                 f.Budgets = budgets with { Proposals = budgets.Proposals - 1 };
                 f.Do(i, LocalMove.Propose, f.Setup.Proposals - budgets.Proposals + 1);
                 break;
-            case Ring or TimeOut when f.Setup.Grain == Grain.Whole
-                ? (server.Alarms >> move.Detail & 1) != 0 : server.TimeOut == (Alarm)move.Detail
-                && (budgets.TimeOuts > 0 || move.Detail == (int)Alarm.ElectionSettles):
+            case Fire or TimeOut when f.Setup.Scope == ZabScope.Detailed
+                ? (server.Alarms >> move.Detail & 1) != 0
+                : server.TimeOut == (Alarm)move.Detail
+                    && (budgets.TimeOuts > 0 || move.Detail == (int)Alarm.ElectionSettles):
                 if (budgets.TimeOuts != ZabSetup.Unbounded && move.Detail != (int)Alarm.ElectionSettles)
                     f.Budgets = budgets with { TimeOuts = budgets.TimeOuts - 1 };
                 f.Do(i, LocalMove.Alarm, move.Detail);
@@ -300,7 +304,7 @@ public static class ZabMoves
                 f.Budgets = budgets with { LostDisks = budgets.LostDisks - 1 };
                 for (var peer = 0; peer < f.Setup.Servers; peer++)
                     if (peer != i) f.OnLink(i, peer, LinkMove.Crash, Links.End(i, peer) | 2);
-                f.Do(i, LocalMove.Lose, 0);
+                f.Do(i, LocalMove.LoseDisk, 0);
                 if (f.Setup.RestartsAtOnce) f.Do(i, LocalMove.Start, 0);
                 break;
             case Restart when server.State is null:
@@ -317,35 +321,36 @@ public static class ZabMoves
             case SnapDone when server.Snapshot is not null:
                 f.Do(i, LocalMove.SnapshotDone, 0);
                 break;
-            case Name when f.Setup.Grain == Grain.Oracle && budgets.Round < f.Setup.Rounds
+            case Appoint when f.Setup.Scope == ZabScope.Oracle && budgets.Round < f.Setup.Rounds
                 && (server.State!.Phase == Phase.Election || f.Setup.Reduced):
-                Leaves(ref f, i);
-                if (f.Server(i).State!.Phase != Phase.Election) break; // a broken core may stay where it is
+                ReturnToElection(ref f, i);
+                if (f.Server(i).State!.Phase != Phase.Election) break; // an injected bug may ignore the timeout
                 f.Budgets = budgets with { Round = budgets.Round + 1, Leader = i };
                 for (var each = 0; each < f.Setup.Servers; each++)
-                    f.Joins(each, each == i || Follows(f.Server(each), i));
-                f.Do(i, LocalMove.Named, i);
+                    f.SetJoined(each, each == i || Follows(f.Server(each), i));
+                f.Do(i, LocalMove.Appoint, i);
                 break;
-            case Follow when f.Setup.Grain == Grain.Oracle && (server.State!.Phase == Phase.Election || f.Setup.Reduced)
-                && MayFollow(ref f, server, i, other):
-                Leaves(ref f, i);
+            case Follow when f.Setup.Scope == ZabScope.Oracle
+                && (server.State!.Phase == Phase.Election || f.Setup.Reduced) && MayFollow(ref f, server, i, other):
+                ReturnToElection(ref f, i);
                 if (f.Server(i).State!.Phase != Phase.Election) break;
-                f.Joins(i, true);
-                f.Do(i, LocalMove.Named, other);
+                f.SetJoined(i, true);
+                f.Do(i, LocalMove.Appoint, other);
                 break;
             default:
                 return false;
         }
-        if (IsOracle(f.Setup) && move.Kind is Deliver or Persist && !f.IsNoticed && !IsLeader(f.Server(i))) f.Turn = i;
-        else if (f.Setup is { Reduced: true, Grain: not Grain.Whole }) Settle(ref f);
+        if (IsReducedOracle(f.Setup) && move.Kind is Deliver or Persist && !f.AffectsOthers && !IsLeader(f.Server(i)))
+            f.Turn = i;
+        else if (f.Setup is { Reduced: true, Scope: not ZabScope.Detailed }) Settle(ref f);
         return true;
     }
 
     /// <summary>Immediately executes all events whose timing can't affect the outcome of a run. This leaves the
     /// explorer fewer states to visit.</summary>
-    /// <remarks>No run that ends with other disks is lost (spec/exploration.md). Without elections, connections open,
-    /// both ends notice a closed connection, and messages to a leader arrive, and so does a DIFF. With elections, a
-    /// server notices the end of a connection that it has closed itself.</remarks>
+    /// <remarks>All disk contents remain reachable (spec/exploration.md). Connections always open immediately. Without
+    /// elections, servers also immediately notice closed connections, and receive CEPOCH, acknowledgements and DIFF.
+    /// With elections, a server immediately notices only the end of a connection that it has closed itself.</remarks>
     public static void Settle<TFrame>(ref TFrame f) where TFrame : struct, IZabFrame
     {
         var servers = f.Setup.Servers;
@@ -370,20 +375,20 @@ public static class ZabMoves
     private static bool Settle<TFrame>(ref TFrame f, int to, int from) where TFrame : struct, IZabFrame
     {
         var any = false;
-        for (; IsSettled(ref f, to, from); any = true) f.Deliver(to, from);
+        for (; ArrivesAtOnce(ref f, to, from); any = true) f.Deliver(to, from);
         return any;
     }
 
     private static bool IsLeader(ZabServer server) => server.State is { Leading: not null };
 
     /// <summary>Returns whether a server already follows the given leader.</summary>
-    /// <remarks>Then the server also takes part in this leader's new round.</remarks>
+    /// <remarks>If that leader is appointed again, such a follower counts as having joined it.</remarks>
     internal static bool Follows(ZabServer server, int leader) =>
         server.State is { Following: not null } state && state.Vote.Candidate.Value == leader + 1;
 
     /// <summary>If server <c>i</c> is a leader or a follower, fires its timeout so that the server returns to the
     /// election phase.</summary>
-    private static void Leaves<TFrame>(ref TFrame f, int i) where TFrame : struct, IZabFrame
+    private static void ReturnToElection<TFrame>(ref TFrame f, int i) where TFrame : struct, IZabFrame
     {
         if (f.Server(i) is not { State.Phase: not Phase.Election, TimeOut: { } timeOut }) return;
         f.Do(i, LocalMove.Alarm, (int)timeOut);
@@ -392,12 +397,12 @@ public static class ZabMoves
 
     /// <summary>Returns whether the next packet between two servers can be delivered as part of the current simulation
     /// step, instead of in a step of its own.</summary>
-    private static bool IsSettled<TFrame>(ref TFrame f, int node, int peer) where TFrame : struct, IZabFrame
+    private static bool ArrivesAtOnce<TFrame>(ref TFrame f, int node, int peer) where TFrame : struct, IZabFrame
     {
         if (f.Server(node).State is not { } state) return false;
         var queue = f.Link(node, peer).Queue(Links.End(node, peer));
         if (queue.IsEmpty) return false;
-        if (f.Setup.Grain == Grain.Oracle)
+        if (f.Setup.Scope == ZabScope.Oracle)
         {
             if (queue[0] is Packet.Down) return true;
             return queue[0] is Packet.Carries { Message: CEpoch or AckEpoch or AckNewLeader or Ack or Diff }

@@ -6,15 +6,16 @@ namespace Reference.Worlds.Ensembles;
 
 /// <summary>Says which parts of the ZAB protocol a simulation runs.</summary>
 /// <remarks>The page spec/exploration.md says why each simplification is safe.</remarks>
-public enum Grain
+public enum ZabScope
 {
     /// <summary>The simulation runs all phases of ZAB. Every heartbeat and every timeout is a separate event.</summary>
-    /// <remarks>This is for random runs.</remarks>
-    Whole,
+    /// <remarks>Such a simulation has too many states for <see cref="ZabModel"/>, and is meant for random
+    /// runs.</remarks>
+    Detailed,
 
     /// <summary>The simulation runs all phases of ZAB, including elections. To keep the state space small, servers
     /// never resend their votes, and <see cref="ZabSetup.TimeOuts"/> limits the number of timeouts.</summary>
-    /// <remarks>A crashed server restarts at once.</remarks>
+    /// <remarks>If state-space reductions are on, a crashed server restarts immediately.</remarks>
     Full,
 
     /// <summary>The simulation runs only the election. A server that has decided on a leader does nothing
@@ -26,21 +27,21 @@ public enum Grain
 }
 
 /// <summary>The limits of a simulated ensemble. They say how many faults and proposals may happen in one run.</summary>
-/// <remarks><paramref name="Rules"/> creates the state machine of a server. This may be a version with one wrong
-/// rule.</remarks>
-public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposals, int Snapshots,
-    Func<PeerSettings, Peer> Rules)
+/// <remarks><paramref name="Rules"/> creates the state machine of a server. The state machine may contain an injected
+/// bug.</remarks>
+public sealed record ZabSetup(
+    int Servers, int Crashes, int Breaks, int Proposals, int Snapshots, Func<PeerSettings, Peer> Rules)
 {
-    /// <summary>The numbers of the invariants to evaluate, such as ZAB-INV-7. If the list is empty, all invariants are
-    /// evaluated.</summary>
-    public ImmutableArray<string> Judged { get; init; } = [];
+    /// <summary>The ids of the invariants to check, such as ZAB-INV-7. If the list is empty, all invariants are
+    /// checked.</summary>
+    public ImmutableArray<string> Invariants { get; init; } = [];
 
     /// <summary>The ids of the invariants that an earlier step has already violated. The simulation doesn't check these
     /// invariants again.</summary>
     internal ImmutableArray<string> AlreadyBroken { get; init; } = [];
 
     /// <summary>The parts of the ZAB protocol that the simulation runs.</summary>
-    public Grain Grain { get; init; } = Grain.Whole;
+    public ZabScope Scope { get; init; } = ZabScope.Detailed;
 
     /// <summary>How many times per run, at most, a server crashes and loses all data on its disk.</summary>
     public int LostDisks { get; init; }
@@ -49,8 +50,8 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// power failure may destroy some of that data.</summary>
     public bool SyncsWhatItReads { get; init; } = true;
 
-    /// <summary>The maximum number of election rounds in one simulated run. The run ends after the last
-    /// round.</summary>
+    /// <summary>The maximum number of election rounds in one simulated run. In a simulation without elections, this
+    /// limits how often a leader is appointed.</summary>
     public int Rounds { get; init; } = int.MaxValue;
 
     /// <summary>The value of <c>TimeOuts</c> that means "no limit".</summary>
@@ -63,13 +64,14 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// <summary>The highest epoch to simulate. A run ends as soon as a server accepts a higher epoch.</summary>
     public int Epochs { get; init; } = int.MaxValue;
 
-    /// <summary>The contents of the servers' disks at the start of a run. If the list is empty, all disks are
-    /// empty.</summary>
+    /// <summary>The contents of the servers' disks at the start of a run. If the list is empty, every server starts
+    /// without transactions, but with the right to vote.</summary>
     public ImmutableArray<Durable> Disks { get; init; } = [];
 
-    /// <summary>The servers that aren't running yet when a run begins. They can start at any later time.</summary>
-    /// <remarks>With <see cref="Grain.Whole"/>, every server may start late.</remarks>
-    public ImmutableSortedSet<int> Late { get; init; } = [];
+    /// <summary>The zero-based indexes of the servers that are down when a run begins. They can start at any later
+    /// time.</summary>
+    /// <remarks>With <see cref="ZabScope.Detailed"/>, every server may start late.</remarks>
+    public ImmutableSortedSet<int> LateServers { get; init; } = [];
 
     /// <summary>Whether the explorer saves time by skipping runs that can't reveal any further bugs.</summary>
     /// <remarks>See spec/exploration.md.</remarks>
@@ -87,21 +89,20 @@ public sealed record ZabSetup(int Servers, int Crashes, int Breaks, int Proposal
     /// leaders would only repeat the same runs with different server ids.</summary>
     public bool FirstLeaderIsFixed { get; init; }
 
-    /// <summary>Returns whether the invariant with the given number is checked.</summary>
-    public bool Judges(string invariant) => (Judged.IsDefaultOrEmpty || Judged.Contains(invariant))
+    /// <summary>Returns whether the invariant with the given id is checked.</summary>
+    public bool Checks(string invariant) => (Invariants.IsDefaultOrEmpty || Invariants.Contains(invariant))
         && (AlreadyBroken.IsEmpty || !AlreadyBroken.Contains(invariant));
 
     /// <summary>Whether a crashed server restarts in the same step in which it crashes.</summary>
-    internal bool RestartsAtOnce => Grain is Grain.Oracle or Grain.Full && Reduced;
+    internal bool RestartsAtOnce => Scope is ZabScope.Oracle or ZabScope.Full && Reduced;
 
     /// <summary>The ids of all servers.</summary>
     public ImmutableSortedSet<NodeId> Members =>
         _members ??= [.. Enumerable.Range(1, Servers).Select(i => new NodeId(i))];
 
     /// <summary>The state machine of each server.</summary>
-    public ImmutableArray<Peer> Peers =>
-        _peers ??= [.. Enumerable.Range(1, Servers)
-            .Select(id => Rules(new(new(id), Members) { LastCounter = LastCounter }))];
+    public ImmutableArray<Peer> Peers => _peers ??=
+        [.. Enumerable.Range(1, Servers).Select(id => Rules(new(new(id), Members) { LastCounter = LastCounter }))];
 
     private ImmutableArray<Peer>? _peers;
     private ImmutableSortedSet<NodeId>? _members;

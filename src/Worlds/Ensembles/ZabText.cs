@@ -4,7 +4,7 @@ using Reference.Zab;
 namespace Reference.Worlds.Ensembles;
 
 /// <summary>Provides short display names for ZAB's messages, disk writes and server states.</summary>
-internal static class ZabWords
+internal static class ZabText
 {
     public static string Of(Message message) => message switch
     {
@@ -98,10 +98,11 @@ internal static class ZabWords
     };
 
     /// <summary>Describes everything that is on a server's disk.</summary>
-    public static string InFull(Durable disk) => disk == Durable.New || disk == Durable.Empty ? "nothing"
-        : $"promised epoch {disk.AcceptedEpoch}, entered epoch {disk.CurrentEpoch}, history {InFull(disk.History)}";
+    public static string Describe(Durable disk) => disk == Durable.New || disk == Durable.Empty
+        ? "nothing"
+        : $"promised epoch {disk.AcceptedEpoch}, entered epoch {disk.CurrentEpoch}, history {Describe(disk.History)}";
 
-    public static string InFull(History history) => string.Join(", ", Entries(history).DefaultIfEmpty("empty"));
+    public static string Describe(History history) => string.Join(", ", Entries(history).DefaultIfEmpty("empty"));
 
     private static string Snapshot(Zxid zxid) => $"snapshot {zxid}";
 }

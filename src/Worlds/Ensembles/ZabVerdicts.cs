@@ -1,6 +1,6 @@
 using Reference.Checking;
 using Reference.Zab;
-using static Reference.Worlds.Ensembles.ZabWords;
+using static Reference.Worlds.Ensembles.ZabText;
 
 namespace Reference.Worlds.Ensembles;
 
@@ -28,10 +28,10 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         "ZAB-INV-4" => ServesWithoutEpoch(),
         "ZAB-INV-5" => UnclearRole(),
         "ZAB-INV-6" => GoesBack(),
-        "ZAB-INV-7" => AppliedOtherwise(),
+        "ZAB-INV-7" => AppliedDifferently(),
         "ZAB-INV-8" => AppliedTooEarly(),
-        "ZAB-INV-9" => IsLost(),
-        "ZAB-INV-10" => CanBeLost(),
+        "ZAB-INV-9" => CommitLost(),
+        "ZAB-INV-10" => CommitAtRisk(),
         "ZAB-INV-11" => TwoLeaders(),
         "ZAB-INV-12" => PromisedTwice(),
         "ZAB-INV-13" => LeadsTooEarly(),
@@ -41,7 +41,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         "ZAB-INV-17" => MissedProposal(),
         "ZAB-INV-18" => LeadsAlone(),
         "ZAB-INV-19" => TimeoutRestarted(),
-        "ZAB-INV-20" => ForeignNumber(),
+        "ZAB-INV-20" => ProposesInWrongEpoch(),
         _ => throw new ArgumentOutOfRangeException(nameof(invariant), invariant, "this invariant has no explanation"),
     };
 
@@ -51,19 +51,19 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         entry.Zxid.Epoch <= leader.Epoch && entry.Zxid > leader.Durable.History.Base
         && !leader.Durable.History.Entries.Contains(entry));
 
-    private Verdict AppliedOtherwise()
+    private Verdict AppliedDifferently()
     {
         const string Headline = "Servers apply different transactions.";
         var wrong = seen.Deliveries.First(d => (uint)d.Position >= seen.Log.Count || seen.Log[d.Position] != d.Entry);
         var zxid = wrong.Entry.Zxid;
         if ((uint)wrong.Position >= seen.Log.Count)
             return new(Headline, new($"The servers have committed {Words.List(seen.Log)}."),
-                Here($"Yet the data of server {Node} includes {zxid}.",
+                AtNode($"Yet the data of server {Node} includes {zxid}.",
                     "Its data comes from a snapshot that doesn't match the committed transactions."));
         var right = seen.Log[wrong.Position].Zxid;
         var place = wrong.Position == 0 ? "first" : $"directly after {seen.Log[wrong.Position - 1]}";
         return new(Headline, Committed(seen.Log[wrong.Position]) with { Text = $"Transaction {right} comes {place}." },
-            Here($"Yet server {Node} applies {(zxid == right ? "another " : "")}{zxid} in its place.",
+            AtNode($"Yet server {Node} applies {(zxid == right ? "another " : "")}{zxid} in its place.",
                 "Clients now get different answers from different servers.", Applied(zxid)));
     }
 
@@ -71,24 +71,24 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
     {
         var zxid = seen.Deliveries.Last(d => d.IsFirst).Entry.Zxid;
         return new("A transaction is applied before it is safe.",
-            Here($"Server {Node} has applied transaction {zxid}.", "Clients can now see its result.", $"{zxid}"),
+            AtNode($"Server {Node} has applied transaction {zxid}.", "Clients can now see its result.", $"{zxid}"),
             TooFewDisks(zxid));
     }
 
-    private Verdict IsLost()
+    private Verdict CommitLost()
     {
         var lost = LostBy(After, seen).First();
         return new("A committed transaction is lost.", Committed(lost),
-            Here($"Yet server {Node} leads epoch {After.Epoch} without it.",
+            AtNode($"Yet server {Node} leads epoch {After.Epoch} without it.",
                 $"Its clients now see the data as if {lost} had never happened.", $"{lost}"));
     }
 
-    private Verdict CanBeLost()
+    private Verdict CommitAtRisk()
     {
         var last = seen.Log[^1];
         var voters = seen.Disks.Where(d => d.Value.HasVote).ToList();
-        var (winner, disk) = voters.Where(d => !Has(d.Value, last.Zxid)).OrderBy(d => Worth(d.Value)).Last();
-        var helpers = voters.Where(d => d.Key != winner && Worth(d.Value).CompareTo(Worth(disk)) <= 0)
+        var (winner, disk) = voters.Where(d => !Has(d.Value, last.Zxid)).OrderBy(d => RankOf(d.Value)).Last();
+        var helpers = voters.Where(d => d.Key != winner && RankOf(d.Value).CompareTo(RankOf(disk)) <= 0)
             .Select(d => d.Key).OrderBy(id => Has(seen.Disks[id], last.Zxid)).Take(seen.Members.Count / 2).ToList();
         string[] reasons =
         [
@@ -105,7 +105,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
     {
         var disk = seen.Disks[voter];
         if (!Has(disk, zxid))
-            return HasInMemory(voter, zxid) ? $"Server {voter} has {zxid} only in memory, which a power loss erases."
+            return HasInMemory(voter, zxid)
+                ? $"Server {voter} has {zxid} only in memory, which a power loss erases."
                 : $"Server {voter} doesn't have {zxid} either.";
         return disk.CurrentEpoch < candidate.CurrentEpoch
             ? $"Elections prefer a later epoch, and the disk of server {voter} still has epoch {disk.CurrentEpoch}."
@@ -117,15 +118,16 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         var (epoch, first) = (After.Epoch, seen.Established[After.Epoch].First(leader => leader != Node));
         return new("One epoch has two leaders.",
             new($"Server {first} became the leader of epoch {epoch}.", SupportOf(first), first.Value, Epoch(epoch)),
-            Here($"Yet server {Node} also leads epoch {epoch}.", SupportOf(Node), Epoch(epoch)));
+            AtNode($"Yet server {Node} also leads epoch {epoch}.", SupportOf(Node), Epoch(epoch)));
 
         string SupportOf(NodeId leader) => seen.Promises.TryGetValue((epoch, leader), out var supporters)
-            ? $"Only {Servers(supporters)} agreed to this." : "";
+            ? $"Only {Servers(supporters)} agreed to this."
+            : "";
     }
 
     private Verdict PromisedTwice()
     {
-        var leaders = seen.Holders[After.Epoch].OrderBy(leader => leader == After.Leader).ToList();
+        var leaders = seen.PromisedLeaders[After.Epoch].OrderBy(leader => leader == After.Leader).ToList();
         return new("One epoch is promised to two leaders.",
             new($"A majority has promised epoch {After.Epoch} to server {leaders[0]}.",
                 "A server may promise each epoch only once.", leaders[0].Value),
@@ -134,41 +136,45 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
     }
 
     private Verdict LeadsTooEarly() => new("A leader starts without a majority.",
-        Here($"Server {Node} leads epoch {After.Epoch}.", "It believes that a majority has saved its history."),
+        AtNode($"Server {Node} leads epoch {After.Epoch}.", "It believes that a majority has saved its history."),
         TooFewDisks(After.Leading!.Initial));
 
     private Verdict FalseAcknowledgement()
     {
         var (leader, disk) = (After.Vote.Candidate, seen.Disks[Node]);
         var initial = seen.InitialHistories[(After.Epoch, leader)];
-        var block = disk.CurrentEpoch != After.Epoch ? Epoch(After.Epoch) : Entries(initial)
-            .Except(Entries(disk.History)).Concat(Entries(disk.History).Except(Entries(initial))).FirstOrDefault();
+        var block = disk.CurrentEpoch != After.Epoch
+            ? Epoch(After.Epoch)
+            : Entries(initial).Except(Entries(disk.History))
+                .Concat(Entries(disk.History).Except(Entries(initial)))
+                .FirstOrDefault();
         return new("A follower acknowledges a history that it hasn't saved.",
             new($"Server {Node} says that its disk matches the history of server {leader}.",
-                $"This history is in epoch {After.Epoch}, and has {ZabWords.Of(initial)}.", leader.Value),
-            Here("Yet its disk is different.",
-                $"The disk is in epoch {disk.CurrentEpoch}, and has {ZabWords.Of(disk.History)}.", block));
+                $"This history is in epoch {After.Epoch}, and has {ZabText.Of(initial)}.", leader.Value),
+            AtNode("Yet its disk is different.",
+                $"The disk is in epoch {disk.CurrentEpoch}, and has {ZabText.Of(disk.History)}.", block));
     }
 
     private Verdict WrongWinner()
     {
-        var ballots = Input is Received { Message: Notification m } r ? Before.Ballots.SetItem(r.From, m)
+        var ballots = Input is Received { Message: Notification m } r
+            ? Before.Ballots.SetItem(r.From, m)
             : Before.Ballots;
         var voters = ballots.Where(b => b.Value.Round == After.Round && b.Value.Vote.Candidate == Node)
             .Select(b => b.Key).ToList();
         foreach (var voter in voters)
         {
-            if (!seen.Stood.TryGetValue((voter, After.Round), out var own)
-                || (own.CurrentEpoch, own.LastZxid).CompareTo(Worth(After.Durable)) <= 0) continue;
+            if (!seen.OwnVotes.TryGetValue((voter, After.Round), out var own)) continue;
+            if ((own.CurrentEpoch, own.LastZxid).CompareTo(RankOf(After.Durable)) <= 0) continue;
             var epoch = After.Durable.CurrentEpoch;
             return new("A server with an outdated history is elected.",
-                Here($"Server {Node} wins the election.", $"It is in epoch {epoch}, and has {UpTo(After.LastZxid)}."),
+                AtNode($"Server {Node} wins the election.", $"It is in epoch {epoch}, and has {UpTo(After.LastZxid)}."),
                 new($"Yet its voter, server {voter}, has a newer history.",
                     $"Server {voter} is in epoch {own.CurrentEpoch}, and has {UpTo(own.LastZxid)}.", voter.Value,
                     own.CurrentEpoch > epoch ? Epoch(own.CurrentEpoch) : $"{own.LastZxid}"));
         }
         return new("A server is elected without a majority.",
-            Here($"Server {Node} wins round {After.Round} of the election."),
+            AtNode($"Server {Node} wins round {After.Round} of the election."),
             new($"Yet only {Servers(voters.Union([Node]).Order())} voted for it in this round.", Majority));
     }
 
@@ -177,7 +183,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         var text = $"Transaction {entry} is committed.";
         var place = seen.Log.TakeWhile(earlier => earlier != entry).Count();
         for (var i = 0; i < servers.Length; i++)
-            if (servers[i].Service.Count > place && servers[i].Service[place] == entry)
+            if (servers[i].Applied.Count > place && servers[i].Applied[place] == entry)
                 return new(text, $"Server {i + 1} has applied it, so clients rely on it.", i + 1,
                     entry.Zxid > servers[i].Disk.History.Base ? $"{entry}" : null);
         return new(text, "A server applied it earlier in this run, so clients rely on it.");
@@ -198,7 +204,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
 
     /// <summary>Creates one statement for the report of an invariant violation. The statement is about the server on
     /// which the violation occurred.</summary>
-    private Evidence Here(string text, string detail = "", string? block = null) =>
+    private Evidence AtNode(string text, string detail = "", string? block = null) =>
         new(text, detail, Node.Value, block);
 
     private bool HasInMemory(NodeId server, Zxid zxid) =>
@@ -206,5 +212,5 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
 
     private static bool Has(Durable disk, Zxid zxid) => disk.History.Base >= zxid || disk.History.Contains(zxid);
 
-    private static (int, Zxid) Worth(Durable disk) => (disk.CurrentEpoch, disk.History.Last);
+    private static (int, Zxid) RankOf(Durable disk) => (disk.CurrentEpoch, disk.History.Last);
 }

@@ -17,7 +17,7 @@ public sealed partial record ZabWorld
         List<Move> listed = [], further = [];
         Moves(listed);
         WithoutLimits().Moves(further);
-        return listed.Union(further.Where(HasPurpose)).Union(Shortcuts()).Union(FaultsByHand())
+        return listed.Union(further.Where(IsUseful)).Union(Shortcuts()).Union(UserFaults())
             .OrderBy(move => (Rank(move), move.Owner));
     }
 
@@ -40,13 +40,15 @@ public sealed partial record ZabWorld
     {
         Setup = Setup with { Rounds = int.MaxValue, Epochs = int.MaxValue, AnyLeader = true },
         Servers = [.. Servers.Select(server => server with { Joined = false })],
-        Proposals = 1, TimeOuts = ZabSetup.Unbounded, Turn = -1,
+        Proposals = 1,
+        TimeOuts = ZabSetup.Unbounded,
+        Turn = -1,
     };
 
-    private bool HasPurpose(Move move) => move.Kind switch
+    private bool IsUseful(Move move) => move.Kind switch
     {
         ZabMoves.Follow => !ZabMoves.Follows(Servers[move.Owner], move.Other),
-        ZabMoves.Name => Servers[move.Owner].State!.Leading is null && CanBeElected(move.Owner),
+        ZabMoves.Appoint => Servers[move.Owner].State!.Leading is null && CanBeElected(move.Owner),
         _ => true,
     };
 
@@ -61,12 +63,12 @@ public sealed partial record ZabWorld
             Move promise = new(ZabMoves.Deliver, a, b, UntilPromised), all = promise with { Detail = UntilIdle };
             var areInTouch = !Links.Queue(a, b).IsEmpty || !Links.Queue(b, a).IsEmpty
                 || ZabMoves.Follows(Servers[a], b) || ZabMoves.Follows(Servers[b], a);
-            if (Setup.Grain == Grain.Oracle && NextOf(promise, frame) is not null) yield return promise;
+            if (Setup.Scope == ZabScope.Oracle && NextOf(promise, frame) is not null) yield return promise;
             if (a < b && areInTouch && NextOf(all, frame) is not null) yield return all;
         }
     }
 
-    private IEnumerable<Move> FaultsByHand()
+    private IEnumerable<Move> UserFaults()
     {
         for (var i = 0; i < Servers.Length; i++)
         {
@@ -90,7 +92,7 @@ public sealed partial record ZabWorld
         ZabMoves.Deliver when move.Detail == UntilIdle => 2,
         ZabMoves.Deliver or ZabMoves.Persist or ZabMoves.SnapDone or ZabMoves.Restart => 0,
         ZabMoves.Connect or ZabMoves.Follow or ZabMoves.Propose => 1,
-        ZabMoves.Ring or ZabMoves.TimeOut when IsStale(move) => 7,
+        ZabMoves.Fire or ZabMoves.TimeOut when IsStale(move) => 7,
         ZabMoves.Crash when move.Other == PowerCut => Servers[move.Owner].Pending.IsEmpty ? 5 : 4,
         ZabMoves.Crash or ZabMoves.Break or ZabMoves.TimeOut => 6,
         _ => 3,
@@ -116,18 +118,18 @@ public sealed partial record ZabWorld
         _ => ChoiceKind.Act,
     };
 
-    /// <summary>Describes in a few words what a server does in the given event. Returns null for events that happen
-    /// between two servers, such as a broken connection.</summary>
+    /// <summary>Describes in a few words what a server does in the given event. Returns null for an ordinary message
+    /// delivery or a broken connection.</summary>
     private string? ActionOf(Move move) => move.Kind switch
     {
         ZabMoves.Deliver when move.Detail == UntilPromised => "answers its new leader",
-        ZabMoves.Persist => $"writes {ZabWords.Of(Servers[move.Owner].Pending.Take(move.Detail))} to disk",
+        ZabMoves.Persist => $"writes {ZabText.Of(Servers[move.Owner].Pending.Take(move.Detail))} to disk",
         ZabMoves.Connect => $"connects to server {move.Other + 1}",
         ZabMoves.Propose => "gets a client's request",
-        ZabMoves.Ring or ZabMoves.TimeOut when IsStale(move) => "ignores an old timer",
-        ZabMoves.TimeOut when move.Detail == (int)Alarm.QuorumCheck && Setup.Grain != Grain.Whole =>
+        ZabMoves.Fire or ZabMoves.TimeOut when IsStale(move) => "ignores an old timer",
+        ZabMoves.TimeOut when move.Detail == (int)Alarm.QuorumCheck && Setup.Scope != ZabScope.Detailed =>
             "hears from no follower",
-        ZabMoves.Ring or ZabMoves.TimeOut => ZabWords.Of((Alarm)move.Detail),
+        ZabMoves.Fire or ZabMoves.TimeOut => ZabText.Of((Alarm)move.Detail),
         ZabMoves.Crash when move.Other == Killed => "is stopped",
         ZabMoves.Crash when move.Other == PowerCut => "loses power",
         ZabMoves.Crash when move.Other == Wiped => "loses its disk",
@@ -135,7 +137,7 @@ public sealed partial record ZabWorld
         ZabMoves.Restart => "starts",
         ZabMoves.Snap => "begins a snapshot",
         ZabMoves.SnapDone => "finishes its snapshot",
-        ZabMoves.Name => CanBeElected(move.Owner) ? "is elected" : "tries to become leader",
+        ZabMoves.Appoint => CanBeElected(move.Owner) ? "is elected" : "tries to become leader",
         ZabMoves.Follow => $"joins server {move.Other + 1}",
         _ => null,
     };
@@ -144,9 +146,9 @@ public sealed partial record ZabWorld
     /// help a user to tell similar events apart.</summary>
     private string DetailsOf(Move move)
     {
-        if (move.Kind is ZabMoves.Ring or ZabMoves.TimeOut && IsStale(move))
-            return $" for {ZabWords.Purpose((Alarm)move.Detail)}";
-        if (move.Kind != ZabMoves.Crash || IsCrashByHand(move)) return "";
+        if (move.Kind is ZabMoves.Fire or ZabMoves.TimeOut && IsStale(move))
+            return $" for {ZabText.Purpose((Alarm)move.Detail)}";
+        if (move.Kind != ZabMoves.Crash || IsUserCrash(move)) return "";
         var messages = move.Other == 0 ? ". Its messages in flight are lost" : "";
         return LossOf(move) is { } loss ? $", and {loss}{messages}" : messages;
     }
@@ -157,7 +159,7 @@ public sealed partial record ZabWorld
         var (pending, kept) = (Servers[crash.Owner].Pending, KeptWrites(crash));
         if (crash.Other is ZabMoves.EmptyDisk or Wiped) return "forgets everything";
         if (kept > pending.Count) return "forgets all unsynced data";
-        return kept == pending.Count ? null : $"forgets {ZabWords.Of(pending.Skip(kept))}";
+        return kept == pending.Count ? null : $"forgets {ZabText.Of(pending.Skip(kept))}";
     }
 
     private Choice DescribeArrival(Move move)
@@ -165,12 +167,12 @@ public sealed partial record ZabWorld
         var (node, peer) = (move.Owner + 1, move.Other + 1);
         var packet = Links.Queue(move.Other, move.Owner)[0];
         if (packet is not Packet.Carries { Message: Message message })
-            return new(ChoiceKind.Act, node, $"Server {node} {NewsOf(packet, peer)}");
+            return new(ChoiceKind.Act, node, $"Server {node} {LinkText(packet, peer)}");
         var sender = ZabMoves.Follows(Servers[move.Owner], move.Other) ? "" : $" from server {peer}";
-        return new(ChoiceKind.Deliver, node, $"{ZabWords.Of(message)}{sender} reaches server {node}", peer);
+        return new(ChoiceKind.Deliver, node, $"{ZabText.Of(message)}{sender} reaches server {node}", peer);
     }
 
-    private static string NewsOf(Packet packet, int peer) =>
+    private static string LinkText(Packet packet, int peer) =>
         packet is Packet.Up ? $"can now reach server {peer}" : $"loses touch with server {peer}";
 
     private Choice DescribeBreak(Move move)
@@ -180,7 +182,7 @@ public sealed partial record ZabWorld
         if (move.Detail == 0) return new(ChoiceKind.OtherFault, move.Owner + 1, $"{breaks}, and loses all messages");
         var (from, to) = move.Detail == KeepsLower ? (move.Owner, move.Other) : (move.Other, move.Owner);
         return InFlight(from, to).FirstOrDefault() is { } first
-            ? new(ChoiceKind.Drop, to + 1, $"{breaks} before {ZabWords.Of(first)} reaches server {to + 1}", from + 1)
+            ? new(ChoiceKind.Drop, to + 1, $"{breaks} before {ZabText.Of(first)} reaches server {to + 1}", from + 1)
             : new(ChoiceKind.OtherFault, to + 1, $"{breaks}, but server {from + 1} still gets its messages");
     }
 
@@ -189,11 +191,12 @@ public sealed partial record ZabWorld
         ZabMoves.Deliver when IsShortcut(move) => move.Detail == UntilPromised,
         ZabMoves.Deliver => Links.Queue(move.Other, move.Owner)[0]
             is not Packet.Carries { Message: Propose or Ack or Commit or NewLeader or AckNewLeader or Trunc or Snap },
-        ZabMoves.Persist => Servers[move.Owner].Pending.Take(move.Detail).All(write => write is AcceptEpoch or GainVote
+        ZabMoves.Persist => Servers[move.Owner].Pending.Take(move.Detail).All(write =>
+            write is AcceptEpoch or GainVote
             || (write is EnterEpoch && Servers[move.Owner].State!.Leading is not null)),
-        ZabMoves.Name => Round == 0,
+        ZabMoves.Appoint => Round == 0,
         ZabMoves.TimeOut => IsStale(move),
-        ZabMoves.Connect or ZabMoves.Follow or ZabMoves.Ring or ZabMoves.Restart => true,
+        ZabMoves.Connect or ZabMoves.Follow or ZabMoves.Fire or ZabMoves.Restart => true,
         _ => false,
     };
 }

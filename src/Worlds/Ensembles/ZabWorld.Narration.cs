@@ -16,8 +16,8 @@ public sealed partial record ZabWorld
     /// <summary>Lists everything that happened in the step that led to this state.</summary>
     internal List<RankedEvent> EventsOf(ZabWorld before, Move move)
     {
-        List<RankedEvent> events = [.. OutsideOfServers(before, move)];
-        for (var at = 0; at < Seen.Length; at++) events.AddRange(InServer(at, move));
+        List<RankedEvent> events = [.. ExternalEvents(before, move)];
+        for (var at = 0; at < Steps.Length; at++) events.AddRange(ServerEvents(at, move));
         if (IsShortcut(move)) events = RankedEvent.WithOneDifference(events);
         else if (events is [var cause, ..] && (move.Kind != ZabMoves.Propose || !events.Exists(IsShown)))
         {
@@ -44,22 +44,22 @@ public sealed partial record ZabWorld
 
     /// <summary>Describes the events of a simulation step that have an external cause, such as a crash or a broken
     /// connection.</summary>
-    private IEnumerable<RankedEvent> OutsideOfServers(ZabWorld before, Move move)
+    private IEnumerable<RankedEvent> ExternalEvents(ZabWorld before, Move move)
     {
         var (node, peer) = (move.Owner + 1, move.Other + 1);
         return move.Kind switch
         {
-            ZabMoves.Crash => [.. OfCrash(before, move), .. LostOnTheWay(before)],
-            ZabMoves.Break => LostOnTheWay(before)
+            ZabMoves.Crash => [.. CrashEvents(before, move), .. LostMessages(before)],
+            ZabMoves.Break => LostMessages(before)
                 .Prepend(RankedEvent.Of(Fault, node, "the link breaks", "connection breaks", from: peer)),
             ZabMoves.Connect => [RankedEvent.Of(Note, node, $"a link to {peer} comes up")],
-            ZabMoves.Name => [RankedEvent.Of(Note, node, "the oracle names it as leader")],
+            ZabMoves.Appoint => [RankedEvent.Of(Note, node, "the oracle names it as leader")],
             ZabMoves.Follow => [RankedEvent.Of(Note, node, $"the oracle names {peer} as its leader")],
             _ => [],
         };
     }
 
-    private IEnumerable<RankedEvent> OfCrash(ZabWorld before, Move move)
+    private IEnumerable<RankedEvent> CrashEvents(ZabWorld before, Move move)
     {
         var (node, pending) = (move.Owner + 1, before.Servers[move.Owner].Pending);
         var kept = before.KeptWrites(move) > pending.Count ? 0 : before.KeptWrites(move);
@@ -70,18 +70,18 @@ public sealed partial record ZabWorld
         if (kept < pending.Count)
             yield return RankedEvent.Of(Fault, node,
                 $"never reached its disk: {string.Join(", ", pending.Skip(kept))}");
-        yield return RankedEvent.Of(Fault, node, $"on its disk: {ZabWords.InFull(Servers[move.Owner].Disk)}",
+        yield return RankedEvent.Of(Fault, node, $"on its disk: {ZabText.Describe(Servers[move.Owner].Disk)}",
             before.LossOf(move), Importance.High);
         if (kept > 0 && Servers[move.Owner].Synced is not null)
             yield return RankedEvent.Of(Difference, node, "RULE BROKEN HERE: doesn't sync these writes at its start",
                 "trusts unsynced data", Importance.Essential);
     }
 
-    private IEnumerable<RankedEvent> LostOnTheWay(ZabWorld before)
+    private IEnumerable<RankedEvent> LostMessages(ZabWorld before)
     {
         foreach (var (from, to) in Pairs)
         {
-            var arrived = Seen.Select(seen => seen.Latest!.Value).Where(step => step.Node.Value == to + 1)
+            var arrived = Steps.Select(seen => seen.Latest!.Value).Where(step => step.Node.Value == to + 1)
                 .Select(step => (step.Input as Received)?.Message);
             var kept = InFlight(from, to).Concat(arrived).ToHashSet(ReferenceEqualityComparer.Instance);
             var lost = before.InFlight(from, to).Where(message => !kept.Contains(message)).ToList();
@@ -89,70 +89,69 @@ public sealed partial record ZabWorld
             var importance = Servers[to].State is null ? Importance.None : Importance.Medium;
             yield return RankedEvent.Of(Fault, to + 1,
                 $"lost on the way from {from + 1} to {to + 1}: {string.Join(", ", lost)}",
-                ZabWords.Of(lost[0]) + (lost.Count > 1 ? $" and {lost.Count - 1} more" : ""), importance, from + 1);
+                ZabText.Of(lost[0]) + (lost.Count > 1 ? $" and {lost.Count - 1} more" : ""), importance, from + 1);
         }
     }
 
-    /// <summary>Describes one recorded step of a server's state machine. The parameter <c>at</c> is the step's index in
-    /// the list <c>Seen</c>.</summary>
-    private IEnumerable<RankedEvent> InServer(int at, Move move)
+    /// <summary>Describes the state machine step that is recorded in <c>Steps[at]</c>.</summary>
+    private IEnumerable<RankedEvent> ServerEvents(int at, Move move)
     {
-        var (id, state, input, step) = Seen[at].Latest!.Value;
+        var (id, state, input, step) = Steps[at].Latest!.Value;
         var (node, core) = (id.Value, Setup.Peers[id.Value - 1]);
         var deviation = Deviation.Of(core, state, input);
-        if (OfInput(at, move) is { } cause)
-            yield return cause with { Event = cause.Event with { Rules = Acting(core, state, input) } };
+        if (InputEvent(at, move) is { } cause)
+            yield return cause with { Event = cause.Event with { Rules = RulesUsed(core, state, input) } };
         foreach (var consequence in Consequence.Of(state, step))
         {
-            var isRepeated = (move.Kind is ZabMoves.Name or ZabMoves.Follow && node == move.Owner + 1)
+            var isRepeated = (move.Kind is ZabMoves.Appoint or ZabMoves.Follow && node == move.Owner + 1)
                 || deviation?.Brief().EndsWith(consequence.Brief, StringComparison.Ordinal) == true;
             var isHidden = isRepeated && !(IsShortcut(move) && consequence.Importance == Importance.High);
-            var brief = consequence.Brief + (consequence.Verb == "lead" ? Lacking(Seen[at], step.State) : "");
+            var brief = consequence.Brief + (consequence.Verb == "lead" ? LostSuffix(Steps[at], step.State) : "");
             yield return RankedEvent.Of(Note, node, consequence.Text, isHidden ? null : brief, consequence.Importance);
         }
-        if (deviation is not null) yield return OfDeviation(deviation, at);
+        if (deviation is not null) yield return DeviationEvent(deviation, at);
         if (Broken is null) yield break;
         foreach (var send in step.Effects.OfType<Send>())
             yield return RankedEvent.Of(Note, node, $"sends {send.Message} to {send.To}");
     }
 
-    private static string Lacking(EnsembleHistory seen, NodeState leader) =>
+    private static string LostSuffix(EnsembleHistory seen, NodeState leader) =>
         ZabVerdicts.LostBy(leader, seen).Select(entry => $" without {entry.Zxid}").FirstOrDefault("");
 
-    /// <summary>Creates a diagram event for an input that a server has handled, such as a message. Returns null if the
-    /// diagram already shows the input as part of <c>move</c>.</summary>
-    private RankedEvent? OfInput(int at, Move move)
+    /// <summary>Creates a diagram event for an input that a server has handled, such as a message. Returns null for a
+    /// routine change of a connection, and for a timeout that is part of appointing a leader.</summary>
+    private RankedEvent? InputEvent(int at, Move move)
     {
-        var (id, state, input, step) = Seen[at].Latest!.Value;
+        var (id, state, input, step) = Steps[at].Latest!.Value;
         var ignored = step.Ignored is { } why ? $"  (ignored: {why})" : "";
         var isChosen = at == 0 && move is { Kind: ZabMoves.Deliver, Detail: 0 };
         return input switch
         {
-            Received r => RankedEvent.Of(RunEventKind.Message, id.Value, r.Message + ignored, ZabWords.Of(r.Message),
+            Received r => RankedEvent.Of(RunEventKind.Message, id.Value, r.Message + ignored, ZabText.Of(r.Message),
                 r.Message is Diff ? Importance.None : Importance.Low, r.From.Value),
             Connected or Disconnected
                 when !isChosen && step.Effects.All(e => e is Send) && step.State.Phase == state.Phase => null,
-            Connected c => Noted($"is connected to {c.Peer}", NewsOf(Packet.IsUp, c.Peer.Value)),
-            Disconnected d => Noted($"notices that {d.Peer} is gone", NewsOf(Packet.IsDown, d.Peer.Value)),
-            Persisted p => Noted($"now on its disk: {string.Join(", ", state.Outstanding.Writes.Take(p.Count))}"),
-            Started => Noted($"starts; on its disk: {ZabWords.InFull(state.Durable)}"),
-            AlarmRang when move.Kind is ZabMoves.Name or ZabMoves.Follow => null,
-            AlarmRang alarm => Noted($"alarm {alarm.Alarm}{ignored}"),
-            Proposed => Noted($"its service proposes a transaction{ignored}"),
-            _ => Noted(input + ignored),
+            Connected c => NoteOf($"is connected to {c.Peer}", LinkText(Packet.Opened, c.Peer.Value)),
+            Disconnected d => NoteOf($"notices that {d.Peer} is gone", LinkText(Packet.Closed, d.Peer.Value)),
+            Persisted p => NoteOf($"now on its disk: {string.Join(", ", state.Outstanding.Writes.Take(p.Count))}"),
+            Started => NoteOf($"starts; on its disk: {ZabText.Describe(state.Durable)}"),
+            AlarmFired when move.Kind is ZabMoves.Appoint or ZabMoves.Follow => null,
+            AlarmFired alarm => NoteOf($"alarm {alarm.Alarm}{ignored}"),
+            Proposed => NoteOf($"its service proposes a transaction{ignored}"),
+            _ => NoteOf(input + ignored),
         };
 
-        RankedEvent Noted(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
+        RankedEvent NoteOf(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
     }
 
     /// <summary>Creates the diagram entry that shows a server breaking a protocol rule. A premature acknowledgement is
     /// drawn as an arrow if it was sent and received in the same simulation step.</summary>
-    private RankedEvent OfDeviation(Deviation deviation, int at)
+    private RankedEvent DeviationEvent(Deviation deviation, int at)
     {
-        var (node, text) = (Seen[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.InFull()}");
+        var (node, text) = (Steps[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.Describe()}");
         return deviation.EarlyAck is { } ack
-            && Seen.Skip(at).Any(seen => seen.Latest!.Value.Input == new Received(node, ack.Message))
-            ? RankedEvent.Of(Difference, ack.To.Value, text, $"{ZabWords.Of(ack.Message)} from memory",
+            && Steps.Skip(at).Any(seen => seen.Latest!.Value.Input == new Received(node, ack.Message))
+            ? RankedEvent.Of(Difference, ack.To.Value, text, $"{ZabText.Of(ack.Message)} from memory",
                 Importance.Essential, node.Value)
             : RankedEvent.Of(Difference, node.Value, text, deviation.Brief(), Importance.Essential);
     }
@@ -161,14 +160,14 @@ public sealed partial record ZabWorld
     /// <remarks>The result omits the routine heartbeat and disk rules, unless the server executed no other rule. The
     /// result is empty under Native AOT, which can't trace the rules, and in a browser, where tracing is too
     /// slow.</remarks>
-    private static ImmutableArray<string> Acting(Peer core, NodeState state, Input input)
+    private static ImmutableArray<string> RulesUsed(Peer core, NodeState state, Input input)
     {
         if (OperatingSystem.IsBrowser()) return [];
         var log = new RuleLog();
-        if (RuntimeFeature.IsDynamicCodeSupported) RuleRecorder.Over(core, log).Take(state, input);
+        if (RuntimeFeature.IsDynamicCodeSupported) RuleRecorder.Wrap(core, log).Take(state, input);
         var rules = log.Steps.IsEmpty ? [.. log.Counts.Keys] : log.Steps;
-        var telling =
+        var notable =
             rules.RemoveAll(r => r is "ZAB-BEAT-1" or "ZAB-BEAT-2" or "ZAB-BEAT-3" or "ZAB-DISK-1" or "ZAB-DISK-2");
-        return telling.IsEmpty ? rules : telling;
+        return notable.IsEmpty ? rules : notable;
     }
 }

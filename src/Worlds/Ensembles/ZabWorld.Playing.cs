@@ -30,27 +30,27 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
             AnyLeader = true,
             AlreadyBroken = Broken is null ? [] : [.. StillBroken().Select(b => b.Broken.Invariant)],
         };
-        if ((allowed with { Setup = setup, Broken = null, SeenBroken = null }).Take(move) is not { } after) return null;
+        if ((allowed with { Setup = setup, Broken = null, BrokenAt = null }).Take(move) is not { } after) return null;
         // Turn = -1 lets any server act next. Otherwise, the same server would act first in every random run that
         // starts from this state.
         after = after with { Setup = allowed.Setup, Turn = -1 };
-        return after.Broken is null && (Broken is not null || IsCrashByHand(move)) ? after.JudgedAgain() : after;
+        return after.Broken is null && (Broken is not null || IsUserCrash(move)) ? after.Recheck() : after;
     }
 
     /// <inheritdoc/>
-    public Verdict? Explain() => Broken is null ? null : new ZabVerdicts(SeenBroken!, Servers).Of(Broken.Invariant);
+    public Verdict? Explain() => Broken is null ? null : new ZabVerdicts(BrokenAt!, Servers).Of(Broken.Invariant);
 
     /// <summary>Returns a copy of the simulation in which the invariants are checked afresh against the current state.
     /// The copy doesn't report violations from earlier states.</summary>
-    internal ZabWorld JudgedAgain()
+    internal ZabWorld Recheck()
     {
         var (broken, seen) = StillBroken().FirstOrDefault();
-        return this with { Broken = broken, SeenBroken = seen };
+        return this with { Broken = broken, BrokenAt = seen };
     }
 
     internal static bool IsShortcut(Move move) => move is { Kind: ZabMoves.Deliver, Detail: > 0 };
 
-    private static bool IsCrashByHand(Move move) => move is { Kind: ZabMoves.Crash, Other: >= Killed };
+    private static bool IsUserCrash(Move move) => move is { Kind: ZabMoves.Crash, Other: >= Killed };
 
     /// <summary>Returns whether all fields of <c>move</c> are in their valid ranges. The web page reads moves from its
     /// URL, which a user may have mistyped.</summary>
@@ -64,7 +64,7 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
             ZabMoves.Connect or ZabMoves.Follow => hasPeer && move.Detail == 0,
             ZabMoves.Break => hasPeer && move.Owner < move.Other && move.Detail <= KeepsBoth,
             ZabMoves.Persist => move is { Other: 0, Detail: > 0 },
-            ZabMoves.Ring or ZabMoves.TimeOut => move is { Other: 0, Detail: <= (int)Alarm.LeaderSilent },
+            ZabMoves.Fire or ZabMoves.TimeOut => move is { Other: 0, Detail: <= (int)Alarm.LeaderSilent },
             ZabMoves.Crash => move is { Other: < ZabMoves.EmptyDisk } or { Other: <= Wiped, Detail: 0 },
             _ => (uint)move.Kind < Kinds.Count && move is { Other: 0, Detail: 0 },
         };
@@ -78,14 +78,14 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
             this with { Proposals = 1, Setup = Setup with { Proposals = Setup.Proposals + 1 } },
         ZabMoves.Break when Breaks == 0 => this with { Breaks = 1 },
         ZabMoves.TimeOut when TimeOuts == 0 && move.Detail != (int)Alarm.ElectionSettles => this with { TimeOuts = 1 },
-        ZabMoves.Name when Round >= Setup.Rounds => this with { Setup = Setup with { Rounds = Round + 1 } },
+        ZabMoves.Appoint when Round >= Setup.Rounds => this with { Setup = Setup with { Rounds = Round + 1 } },
         ZabMoves.Follow when !ZabMoves.Follows(Servers[move.Owner], move.Other) =>
             this with { Servers = Servers.SetItem(move.Owner, Servers[move.Owner] with { Joined = false }) },
         _ => this,
     };
 
     private ZabWorld? Take(Move move) =>
-        IsShortcut(move) ? AfterShortcut(move) : IsCrashByHand(move) ? AfterCrashByHand(move) : After(move);
+        IsShortcut(move) ? AfterShortcut(move) : IsUserCrash(move) ? AfterUserCrash(move) : After(move);
 
     private ZabWorld? AfterShortcut(Move shortcut)
     {
@@ -102,7 +102,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         var (a, b) = (shortcut.Owner, shortcut.Other);
         if (frame.Server(a).State is not { } state || frame.Server(b).State is null) return null;
         if (shortcut.Detail == UntilPromised
-            && (state.Phase != Phase.Discovery || !ZabMoves.Follows(frame.Server(a), b))) return null;
+            && (state.Phase != Phase.Discovery || !ZabMoves.Follows(frame.Server(a), b)))
+            return null;
         foreach (var (server, peer) in (ReadOnlySpan<(int, int)>)[(a, b), (b, a)])
         {
             if (frame.Server(server).Pending.Count is > 0 and var all) return new(ZabMoves.Persist, server, 0, all);
@@ -111,13 +112,13 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         return null;
     }
 
-    private ZabWorld? AfterCrashByHand(Move move)
+    private ZabWorld? AfterUserCrash(Move move)
     {
         var i = move.Owner;
         if (Servers[i].State is null || (move.Other == Wiped && !SurvivesEmptyDisk)) return null;
         var frame = new Frame(this with { Links = Links.Crash(i, keep: move.Other == Killed), Turn = -1 });
-        frame.Do(i, move.Other == Wiped ? LocalMove.Lose : LocalMove.Crash, KeptWrites(move));
-        if (Setup is { Reduced: true, Grain: not Grain.Whole }) ZabMoves.Settle(ref frame);
+        frame.Do(i, move.Other == Wiped ? LocalMove.LoseDisk : LocalMove.Crash, KeptWrites(move));
+        if (Setup is { Reduced: true, Scope: not ZabScope.Detailed }) ZabMoves.Settle(ref frame);
         var after = frame.World();
         if (move.Other == Wiped) return after with { LostDisks = 0 };
         var disks = after.Observed.Disks.SetItem(new(i + 1), after.Servers[i].Disk);
@@ -144,10 +145,10 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
         {
             var state = Servers[i].State ?? Peer.Recover(Servers[i].Disk);
             var idle = Observed with { Latest = (new(i + 1), state, new Started(), new(state, [])), Deliveries = [] };
-            var claims = EnsembleHistory.Invariants.Where(c => !c.Holds(idle)).Select(c => (c.Rule, c.Claim))
+            var violated = EnsembleHistory.Invariants.Where(c => !c.Holds(idle)).Select(c => (c.Rule, c.Claim))
                 .Concat(NodeState.Invariants.Where(c => !c.Holds(state)).Select(c => (c.Rule, c.Claim)));
-            foreach (var (rule, claim) in claims)
-                if (Setup.Judges(rule)) yield return (new(rule, claim, "an earlier step broke it"), idle);
+            foreach (var (rule, claim) in violated)
+                if (Setup.Checks(rule)) yield return (new(rule, claim, "an earlier step broke it"), idle);
         }
     }
 }

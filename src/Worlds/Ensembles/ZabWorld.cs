@@ -6,9 +6,9 @@ namespace Reference.Worlds.Ensembles;
 
 /// <summary>A simulated ensemble that runs the real code of ZAB. Connections can break, servers can crash, and disks
 /// can lose writes.</summary>
-/// <remarks><paramref name="Observed"/> is the history that the checker keeps. A simulation without elections has
-/// rounds, in which the simulation names a leader. <paramref name="Round"/> is the present round, and
-/// <paramref name="Leader"/> is the server that was named.</remarks>
+/// <remarks><paramref name="Observed"/> records the past events that the invariants need. In a simulation without
+/// elections, <paramref name="Round"/> counts the appointed leaders, and <paramref name="Leader"/> is the index of the
+/// latest one. The other numbers say how many more events of each kind may happen.</remarks>
 public sealed partial record ZabWorld(
     ZabSetup Setup, ImmutableArray<ZabServer> Servers, Links Links,
     int Crashes, int Breaks, int Proposals, int Snapshots, EnsembleHistory Observed,
@@ -33,12 +33,12 @@ public sealed partial record ZabWorld(
     /// <summary>The ensemble's history as it was after each step that a server took during the latest simulated event.
     /// Used only to explain that event to the user.</summary>
     [NotInFingerprint("it is for people")]
-    public ImmutableArray<EnsembleHistory> Seen { get; private init; } = [];
+    public ImmutableArray<EnsembleHistory> Steps { get; private init; } = [];
 
     /// <summary>The history of the run up to an invariant violation. It is used only to explain the violation to the
     /// user.</summary>
     [NotInFingerprint("it is for people")]
-    public EnsembleHistory? SeenBroken { get; private init; }
+    public EnsembleHistory? BrokenAt { get; private init; }
 
     /// <summary>The index of the server that must take the next step, or −1 if any server can take the next
     /// step.</summary>
@@ -48,18 +48,21 @@ public sealed partial record ZabWorld(
     /// <inheritdoc/>
     public bool IsPassing => Turn >= 0;
 
-    /// <summary>Creates a simulated ensemble. If the simulation is meant for exhaustive search, also starts all servers
-    /// except those in <c>setup.Late</c>.</summary>
+    /// <summary>Creates a simulated ensemble. With <see cref="ZabScope.Detailed"/>, all servers are down at first.
+    /// Otherwise, only the servers in <see cref="ZabSetup.LateServers"/> are down.</summary>
     public static ZabWorld Start(ZabSetup setup)
     {
-        var world = new ZabWorld(setup,
-            [.. Enumerable.Range(0, setup.Servers)
-                .Select(i => ZabServer.With(setup.Disks.IsDefaultOrEmpty ? Durable.New : setup.Disks[i]))],
-                Links.None(setup.Servers), setup.Crashes, setup.Breaks, setup.Proposals, setup.Snapshots,
-            HistoryOf(setup)) { TimeOuts = setup.TimeOuts, LostDisks = setup.LostDisks };
-        if (setup.Grain == Grain.Whole) return world;
+        var servers = Enumerable.Range(0, setup.Servers)
+            .Select(i => ZabServer.With(setup.Disks.IsDefaultOrEmpty ? Durable.New : setup.Disks[i]));
+        var world = new ZabWorld(setup, [.. servers], Links.None(setup.Servers),
+            setup.Crashes, setup.Breaks, setup.Proposals, setup.Snapshots, HistoryOf(setup))
+        {
+            TimeOuts = setup.TimeOuts,
+            LostDisks = setup.LostDisks,
+        };
+        if (setup.Scope == ZabScope.Detailed) return world;
         for (var i = 0; i < setup.Servers; i++)
-            if (!setup.Late.Contains(i)) world = world.After(new(ZabMoves.Restart, i))!;
+            if (!setup.LateServers.Contains(i)) world = world.After(new(ZabMoves.Restart, i))!;
         return world with { Reached = 0, Trail = [] };
     }
 
@@ -84,7 +87,7 @@ public sealed partial record ZabWorld(
         foreach (var server in Servers) server.AddTo(ref f);
         Links.AddTo(ref f);
         f.Add(new ZabBudgets(Crashes, Breaks, Proposals, Snapshots, Round, Leader, TimeOuts, LostDisks).Packed);
-        if (Setup.Grain != Grain.Whole) Observed.AddTo(ref f);
+        if (Setup.Scope != ZabScope.Detailed) Observed.AddTo(ref f);
         return f.Value;
     }
 
@@ -101,28 +104,28 @@ public sealed partial record ZabWorld(
 
     /// <summary>Returns the first invariant that a server's last step breaks, or null. This method checks only
     /// invariants about a single server.</summary>
-    public static Broken? Judge(ZabSetup setup, int i, NodeState before, Input input, Step<NodeState, Effect> step)
+    public static Broken? Check(ZabSetup setup, int i, NodeState before, Input input, Step<NodeState, Effect> step)
     {
         var after = step.State;
         foreach (var invariant in NodeState.Invariants)
-            if (setup.Judges(invariant.Rule) && !invariant.Holds(after))
+            if (setup.Checks(invariant.Rule) && !invariant.Holds(after))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {after}");
         foreach (var invariant in NodeState.StepInvariants)
-            if (setup.Judges(invariant.Rule) && !invariant.Holds((before, after)))
+            if (setup.Checks(invariant.Rule) && !invariant.Holds((before, after)))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {before} became {after}");
-        var taken = new Taken(new(i + 1), before, input, step, setup.Members);
-        foreach (var invariant in Taken.Invariants)
-            if (setup.Judges(invariant.Rule) && !invariant.Holds(taken))
+        var taken = new TakenStep(new(i + 1), before, input, step, setup.Members);
+        foreach (var invariant in TakenStep.Invariants)
+            if (setup.Checks(invariant.Rule) && !invariant.Holds(taken))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {before} became {after} on {input}");
         return null;
     }
 
     /// <summary>Checks the invariants that involve several servers. Returns the first one that is violated after the
     /// latest step, or null.</summary>
-    public static Broken? Judge(ZabSetup setup, int i, EnsembleHistory observed, NodeState after)
+    public static Broken? Check(ZabSetup setup, int i, EnsembleHistory observed, NodeState after)
     {
         foreach (var invariant in EnsembleHistory.Invariants)
-            if (setup.Judges(invariant.Rule) && !invariant.Holds(observed))
+            if (setup.Checks(invariant.Rule) && !invariant.Holds(observed))
                 return new(invariant.Rule, invariant.Claim, $"after server {i + 1} became {after}");
         return null;
     }
@@ -137,23 +140,26 @@ public sealed partial record ZabWorld(
     }
 
     /// <summary>This bit is set in <c>Reached</c> if a server has lost unfinished writes in a crash.</summary>
-    public static ulong LostWrites => 1ul << EnsembleHistory.Goals.Length;
+    public static ulong LostWritesGoal => 1ul << EnsembleHistory.Goals.Length;
 
     /// <summary>Removes the parts of a run's history that no invariant needs any more. This reduces the number of
     /// different states that the explorer must visit.</summary>
-    /// <remarks>Random runs keep the whole history. Without elections, the checker needs no history of elections. When
-    /// a quorum has a later epoch on disk, the checker forgets which servers led the earlier epochs. No server can be
-    /// promised or established in these epochs any more, unless another invariant is broken first.</remarks>
-    public static EnsembleHistory Kept(Grain grain, EnsembleHistory observed)
+    /// <remarks>With <see cref="ZabScope.Detailed"/>, nothing is removed. A simulation without elections needs no
+    /// record of votes. Once a quorum has accepted an epoch on disk, the leaders of earlier epochs are forgotten. No
+    /// server can gain a quorum in those epochs without first violating another invariant.</remarks>
+    public static EnsembleHistory Prune(ZabScope scope, EnsembleHistory observed)
     {
-        if (grain == Grain.Whole) return observed;
+        if (scope == ZabScope.Detailed) return observed;
         var accepted = observed.Disks.Values.Select(d => d.AcceptedEpoch).Order().ToArray();
-        var left = accepted[(accepted.Length - 1) / 2]; // a quorum has this epoch or a later one on disk
+        var minEpoch = accepted[(accepted.Length - 1) / 2]; // a quorum has this epoch or a later one on disk
         return observed with
         {
-            Latest = null, Deliveries = [], Stood = grain == Grain.Oracle ? observed.Stood.Clear() : observed.Stood,
-            Holders = observed.Holders.RemoveRange(observed.Holders.Keys.Where(e => e < left)),
-                Established = observed.Established.RemoveRange(observed.Established.Keys.Where(e => e < left)),
+            Latest = null,
+            Deliveries = [],
+            OwnVotes = scope == ZabScope.Oracle ? observed.OwnVotes.Clear() : observed.OwnVotes,
+            PromisedLeaders =
+                observed.PromisedLeaders.RemoveRange(observed.PromisedLeaders.Keys.Where(e => e < minEpoch)),
+            Established = observed.Established.RemoveRange(observed.Established.Keys.Where(e => e < minEpoch)),
         };
     }
 
@@ -167,8 +173,8 @@ public sealed partial record ZabWorld(
         private Broken? _broken = origin.Broken;
         private ulong _reached = origin.Reached;
         private readonly LazyLines _trail = [];
-        private ImmutableArray<EnsembleHistory> _seen = [];
-        private EnsembleHistory? _seenBroken = origin.SeenBroken;
+        private ImmutableArray<EnsembleHistory> _steps = [];
+        private EnsembleHistory? _brokenAt = origin.BrokenAt;
 
         public readonly ZabSetup Setup => origin.Setup;
 
@@ -177,7 +183,7 @@ public sealed partial record ZabWorld(
 
         public int Turn { get; set; } = origin.Turn;
 
-        public bool IsNoticed { get; set; }
+        public bool AffectsOthers { get; set; }
 
         public readonly bool IsBroken => _broken is not null;
 
@@ -188,7 +194,7 @@ public sealed partial record ZabWorld(
         public void Deliver(int to, int from)
         {
             (_links, var packet) = _links.Take(from, to);
-            if (packet is not Packet.Carries) IsNoticed = true;
+            if (packet is not Packet.Carries) AffectsOthers = true;
             var input = InputOf(packet, from);
             var step = _servers[to].Take(Setup, to, input);
             Apply(to, step, () => input is Received r ? $"{from + 1}→{to + 1} {r.Message}" : $"{to + 1} {input}");
@@ -212,17 +218,19 @@ public sealed partial record ZabWorld(
                 LocalMove.Start => $"{i + 1} starts with {server.Disk}",
                 LocalMove.Snapshot => $"{i + 1} is asked for a snapshot",
                 LocalMove.SnapshotDone => $"{i + 1} disk: snapshot {server.Snapshot!.Value.Zxid}",
-                LocalMove.Named => number == i ? $"the oracle names {i + 1} as leader" : $"{i + 1} joins {number + 1}",
-                LocalMove.Lose => $"{i + 1} crashes and loses its disk",
+                LocalMove.Appoint =>
+                    number == i ? $"the oracle names {i + 1} as leader" : $"{i + 1} joins {number + 1}",
+                LocalMove.LoseDisk => $"{i + 1} crashes and loses its disk",
                 LocalMove.Crash when number > server.Pending.Count =>
                     $"{i + 1} loses power, and data that it had read but not synced; on disk: {step.Next.Disk}",
-                _ when step.Lost > 0 => $"{i + 1} crashes, and loses {string.Join(", ", server.Pending.Skip(number))}; "
+                _ when step.LostWrites > 0 =>
+                    $"{i + 1} crashes, and loses {string.Join(", ", server.Pending.Skip(number))}; "
                     + $"on disk: {step.Next.Disk}",
                 _ => $"{i + 1} crashes; on disk: {step.Next.Disk}",
             });
         }
 
-        public readonly void Joins(int i, bool joined) => _servers[i] = _servers[i] with { Joined = joined };
+        public readonly void SetJoined(int i, bool joined) => _servers[i] = _servers[i] with { Joined = joined };
 
         public void OnLink(int a, int b, LinkMove move, int detail)
         {
@@ -233,11 +241,22 @@ public sealed partial record ZabWorld(
 
         public readonly ZabWorld World() => origin with
         {
-            Servers = [.. _servers], Links = _links, Observed = _observed, Broken = _broken, Reached = _reached,
-                Trail = _trail, Seen = _seen, SeenBroken = _seenBroken,
-            Crashes = Budgets.Crashes, Breaks = Budgets.Breaks, Proposals = Budgets.Proposals,
-                Snapshots = Budgets.Snapshots, Round = Budgets.Round, Leader = Budgets.Leader,
-                TimeOuts = Budgets.TimeOuts, LostDisks = Budgets.LostDisks,
+            Servers = [.. _servers],
+            Links = _links,
+            Observed = _observed,
+            Broken = _broken,
+            Reached = _reached,
+            Trail = _trail,
+            Steps = _steps,
+            BrokenAt = _brokenAt,
+            Crashes = Budgets.Crashes,
+            Breaks = Budgets.Breaks,
+            Proposals = Budgets.Proposals,
+            Snapshots = Budgets.Snapshots,
+            Round = Budgets.Round,
+            Leader = Budgets.Leader,
+            TimeOuts = Budgets.TimeOuts,
+            LostDisks = Budgets.LostDisks,
             Turn = Turn,
         };
 
@@ -248,7 +267,7 @@ public sealed partial record ZabWorld(
             _servers[i] = local.Next;
             foreach (var (peer, message) in local.Links)
                 _links = message is null ? _links.Close(i, peer) : _links.Send(i, peer, message);
-            if (local.Lost > 0) _reached |= LostWrites;
+            if (local.LostWrites > 0) _reached |= LostWritesGoal;
             if (local.Core is not var (before, input, step))
             {
                 _trail.Add(line);
@@ -256,20 +275,20 @@ public sealed partial record ZabWorld(
             }
             _trail.Add(step.Ignored is null ? line : Ignored(line, step.Ignored));
             var observed = _observed.After(new(i + 1), before, input, step);
-            _seen = _seen.Add(observed);
-            _broken ??= Judge(Setup, i, before, input, step) ?? Judge(Setup, i, observed, step.State);
-            if (_broken is not null) _seenBroken ??= observed;
+            _steps = _steps.Add(observed);
+            _broken ??= Check(Setup, i, before, input, step) ?? Check(Setup, i, observed, step.State);
+            if (_broken is not null) _brokenAt ??= observed;
             _reached = GoalsOf(observed, _reached);
-            var kept = Kept(Setup.Grain, observed);
-            var isReduced = Setup is { Grain: Grain.Oracle, Reduced: true };
-            if (isReduced) IsNoticed |= ZabMoves.IsNoticed(local, IsOther(kept, _observed));
+            var kept = Prune(Setup.Scope, observed);
+            var isReduced = Setup is { Scope: ZabScope.Oracle, Reduced: true };
+            if (isReduced) AffectsOthers |= ZabMoves.AffectsOthers(local, Differs(kept, _observed));
             _observed = kept;
         }
 
         private static Func<string> Ignored(Func<string> line, string why) => () => $"{line()} (ignored: {why})";
     }
 
-    private static bool IsOther(EnsembleHistory one, EnsembleHistory other) =>
+    private static bool Differs(EnsembleHistory one, EnsembleHistory other) =>
         Reference.Kernel.Fingerprint.Of(one) != Reference.Kernel.Fingerprint.Of(other);
 
     /// <summary>Returns the input that a server's state machine gets when a packet arrives.</summary>

@@ -16,7 +16,8 @@ internal static class AbandonedRequests
     {
         foreach (var (name, group) in state.Groups)
             foreach (var m in group.Members.Values)
-                state = state.With(state.Groups[name].With(m with { Join = Replace(m.Join), Sync = Replace(m.Sync) }));
+                state = state.With(state.Groups[name].With(
+                    m with { JoinToken = Replace(m.JoinToken), SyncToken = Replace(m.SyncToken) }));
         foreach (var (number, purpose) in state.Appends)
             if (purpose is StoreOffsets commit && isAbandoned(commit.Token))
                 state = state with { Appends = state.Appends.SetItem(number, commit with { Token = Token }) };

@@ -2,7 +2,7 @@ using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using static Reference.Checking.Importance;
-using static Reference.Worlds.Groups.GroupWords;
+using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
 
@@ -34,7 +34,7 @@ internal sealed class GroupNarrator(StepReport report, int coordinator, Func<lon
     {
         SendJoin => NodeAction.Message(member, coordinator, "JOIN", High),
         SendSync => NodeAction.Message(member, coordinator, "SYNC", Detail),
-        SendBeat => NodeAction.Message(member, coordinator, "HEARTBEAT", Normal),
+        SendHeartbeat => NodeAction.Message(member, coordinator, "HEARTBEAT", Normal),
         SendLeave => NodeAction.Message(member, coordinator, "LEAVE", High),
         Revoke e => new(member, "give", $"up {PartitionNames(e.Partitions)}", Low),
         Lose e => new(member, "give", $"up {PartitionNames(e.Partitions)}", High),

@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
-using static Reference.Worlds.Groups.GroupWords;
+using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
 
@@ -37,7 +37,7 @@ internal static class GroupPicture
 
     private static string Dump(ConsumerState s) =>
         $"{s.Phase}, id '{s.Member}', generation {s.Generation}, owns {PartitionNames(s.Owned)}, "
-        + $"polled at {s.PolledMs} ms, heartbeat at {s.BeatMs} ms, response at {s.HeardMs} ms, "
+        + $"polled at {s.PolledMs} ms, heartbeat at {s.LastHeartbeatMs} ms, response at {s.LastHeardMs} ms, "
         + $"must rejoin: {s.MustRejoin}, knows the coordinator: {s.KnowsCoordinator}";
 
     private static IEnumerable<string> Dump(Group g) =>

@@ -6,7 +6,7 @@ using Reference.Replication.Groups.Membership;
 namespace Reference.Worlds.Groups;
 
 /// <summary>Provides display names for the parts of a simulated consumer group.</summary>
-internal static class GroupWords
+internal static class GroupText
 {
     /// <summary>Returns the display name of the group member with the given zero-based index.</summary>
     public static string MemberName(int m) => $"member {m + 1}";

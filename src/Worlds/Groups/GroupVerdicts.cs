@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
-using static Reference.Worlds.Groups.GroupWords;
+using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
 
@@ -21,13 +21,13 @@ internal sealed class GroupVerdicts(int coordinator)
         new($"Yet the committed offset is now {after}.",
             "The next owner of the partition will process records again.", coordinator, OffsetName(partition, after)));
 
-    public Verdict OffsetForgotten(int m, TopicPartition partition, long acknowledged, long told) => new(
+    public Verdict OffsetForgotten(int m, TopicPartition partition, long acknowledged, long returned) => new(
         "A committed offset is forgotten.",
         new($"Offset {acknowledged} of {PartitionNames(partition)} is committed.",
             "A coordinator has confirmed the commit.", coordinator, OffsetName(partition, acknowledged)),
-        new($"Yet {MemberName(m)} starts to read at offset {told}.",
+        new($"Yet {MemberName(m)} starts to read at offset {returned}.",
             "The coordinator's response lacked the commit, so the member will process records again.", m + 1,
-            OffsetName(partition, told)));
+            OffsetName(partition, returned)));
 
     public static Verdict TwoOwners(int one, int other, int generation, TopicPartition partition) => new(
         "Two members own the same partition.",
@@ -48,12 +48,12 @@ internal sealed class GroupVerdicts(int coordinator)
         new($"Yet {MemberName(m)} still owns {PartitionNames(member.Owned)}.",
             "No other member may take over, so new records stay unread.", m + 1, PartitionNames(member.Owned.Min)));
 
-    public Verdict StaleHeartbeat(int m, int named, int present) => new(
+    public Verdict StaleHeartbeat(int m, int sent, int current) => new(
         "A member doesn't learn that it missed a rebalance.",
-        new($"The group is in generation {present}.", "Each generation divides the partitions anew.", coordinator,
-            GenerationName(present)),
-        new($"Yet the coordinator accepts a heartbeat for generation {named}.",
-            $"So {MemberName(m)} keeps the partitions of that generation.", m + 1, GenerationName(named)));
+        new($"The group is in generation {current}.", "Each generation divides the partitions anew.", coordinator,
+            GenerationName(current)),
+        new($"Yet the coordinator accepts a heartbeat for generation {sent}.",
+            $"So {MemberName(m)} keeps the partitions of that generation.", m + 1, GenerationName(sent)));
 
     public Verdict EndlessRebalance(Group group, long longestMs) => new(
         "A rebalance doesn't end.",

@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
-using static Reference.Worlds.Groups.GroupWords;
+using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
 
@@ -26,7 +26,7 @@ public sealed partial record GroupWorld
     {
         if (!Offer().Contains(move)) return null;
         var world = this with { Broken = null, _verdict = null, Trail = [] };
-        return move.Kind == Restart ? world.Restarts(move.Owner).Judged()
+        return move.Kind == Restart ? world.RestartMember(move.Owner).CheckInvariants()
             : world.WithLimitsRaisedBy(1).After(move)?.WithLimitsRaisedBy(-1);
     }
 
@@ -37,15 +37,16 @@ public sealed partial record GroupWorld
         return move.Kind switch
         {
             Poll => Act($"Member {node} polls, and asks to join the group", isRoutine: true),
-            Beat => Act($"Member {node} sends a heartbeat", isRoutine: true),
+            Heartbeat => Act($"Member {node} sends a heartbeat", isRoutine: true),
             Read => Act($"Member {node} asks for the committed offsets", isRoutine: _acknowledged.IsEmpty),
             Commit => Act($"Member {node} commits offset {NextOffset(move)} of partition {move.Detail}"),
             Store => Act($"The coordinator stores {Contents(_appends[0])} in its log",
                 isRoutine: _appends[0].Records is [GenerationRecord]),
             Load => Act("The new coordinator finishes reading its log"),
-            Due => new(IsDueForTheDead() ? ChoiceKind.Act : ChoiceKind.OtherFault, node, "The rebalance times out"),
+            RebalanceTimeout =>
+                new(AwaitsOnlyDeadMembers() ? ChoiceKind.Act : ChoiceKind.OtherFault, node, "The rebalance times out"),
             Evict => DescribeExpiry(move.Other, move.Detail),
-            Overdue => new(ChoiceKind.OtherFault, node, $"Member {node} takes too long between two polls"),
+            PollTimeout => new(ChoiceKind.OtherFault, node, $"Member {node} takes too long between two polls"),
             Crash => new(ChoiceKind.Stop, node, $"Member {node} stops running"),
             Restart => new(ChoiceKind.Restart, node, $"Member {node} starts again"),
             _ => DescribeFailover(lost: _appends.Count - move.Detail),
@@ -56,28 +57,31 @@ public sealed partial record GroupWorld
 
     private long NextOffset(Move commit) => _members[commit.Owner].Positions[new("t", commit.Detail)] + 1;
 
-    private Choice DescribeExpiry(int m, int life) =>
-        new(HolderOf(Id(m, life)) < 0 ? ChoiceKind.Act : ChoiceKind.OtherFault, CoordinatorNode,
-            $"The {(life == _members[m].Ids ? "session" : $"old session {life}")} of {MemberName(m)} expires");
+    private Choice DescribeExpiry(int m, int incarnation)
+    {
+        var kind = HolderOf(Id(m, incarnation)) < 0 ? ChoiceKind.Act : ChoiceKind.OtherFault;
+        var session = incarnation == _members[m].IdCount ? "session" : $"old session {incarnation}";
+        return new(kind, CoordinatorNode, $"The {session} of {MemberName(m)} expires");
+    }
 
     private Choice DescribeFailover(int lost) => lost == 0
         ? new(ChoiceKind.Stop, CoordinatorNode, "The coordinator stops, and moves to another broker")
         : new(ChoiceKind.CutPower, CoordinatorNode,
             $"The coordinator loses power and {Words.Count(lost, "unfinished write")}, and moves to another broker");
 
-    /// <summary>Returns a copy of the simulation that allows additional offset commits and additional faults of each
-    /// kind. The parameter <c>more</c> says how many.</summary>
-    private GroupWorld WithLimitsRaisedBy(int more) => this with
+    /// <summary>Returns a copy of the simulation with <c>extra</c> added to the limits on offset commits and on each
+    /// kind of fault. No limit drops below 0.</summary>
+    private GroupWorld WithLimitsRaisedBy(int extra) => this with
     {
-        _commits = Math.Max(0, _commits + more),
-        _crashes = Math.Max(0, _crashes + more),
-        _failovers = Math.Max(0, _failovers + more),
-        _slow = Math.Max(0, _slow + more),
+        _commits = Math.Max(0, _commits + extra),
+        _crashes = Math.Max(0, _crashes + extra),
+        _failovers = Math.Max(0, _failovers + extra),
+        _stalls = Math.Max(0, _stalls + extra),
     };
 
-    private GroupWorld Restarts(int m) => this with
+    private GroupWorld RestartMember(int m) => this with
     {
-        _coordinator = _coordinator.Abandon(token => token / Tokens == m),
+        _coordinator = _coordinator.Abandon(token => token / TokenKinds == m),
         _members = _members.SetItem(m,
             _members[m] with { State = ConsumerState.Start, IsUp = true, Positions = _members[m].Positions.Clear() }),
     };

@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
 using static Reference.Checking.Importance;
-using static Reference.Worlds.Groups.GroupWords;
+using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
 
@@ -48,7 +48,7 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
             $"COMMIT {OffsetName(new("t", move.Detail), NextOffset(move))}", High),
         Store => new(CoordinatorNode, "store", Contents(_appends[0]), Normal),
         Load => new(CoordinatorNode, "begin", "to serve the group", High),
-        Overdue => new(move.Owner + 1, "take", "too long", High),
+        PollTimeout => new(move.Owner + 1, "take", "too long", High),
         Crash => new(move.Owner + 1, "stop", "running", High),
         Restart => new(move.Owner + 1, "start", "again", High),
         FailOver => new(CoordinatorNode, "move", "to another broker", High),
@@ -56,7 +56,7 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
     };
 
     private int SenderOf(long token) =>
-        token != AbandonedRequests.Token && _members[(int)token / Tokens].IsUp ? ((int)token / Tokens) + 1 : 0;
+        token != AbandonedRequests.Token && _members[(int)token / TokenKinds].IsUp ? ((int)token / TokenKinds) + 1 : 0;
 
     /// <summary>Reports how the group coordinator reacts to an input. The report omits timestamps and timers, because
     /// this simulation doesn't model time.</summary>
@@ -66,14 +66,14 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
         _narrator?.Add(before, input, WithoutTimes(step), () => WithoutTimes(correct.Take(before, input)));
 
         static Step<CoordinatorState, GroupEffect> WithoutTimes(Step<CoordinatorState, GroupEffect> step) =>
-            new(Timeless(step.State), step.Effects.RemoveAll(e => e is SetSessionAlarm or SetRebalanceAlarm));
+            new(WithoutTimestamps(step.State), step.Effects.RemoveAll(e => e is SetSessionAlarm or SetRebalanceAlarm));
     }
 
     private NodePicture DrawMember(GroupWorldMember member, int m)
     {
         var node = GroupPicture.OfMember(m, member.State, member.IsUp);
         var offsets = member.Positions.Where(p => member.IsUp && p.Value >= 0).Select(p => OffsetName(p.Key, p.Value));
-        var hasSession = (Group ?? StoredGroup)?.Members.ContainsKey(Id(m, member.Ids)) ?? false;
+        var hasSession = (Group ?? StoredGroup)?.Members.ContainsKey(Id(m, member.IdCount)) ?? false;
         return node with
         {
             Memory = [.. node.Memory, .. GroupPicture.Blocks(offsets)],

@@ -8,14 +8,21 @@ public static class GroupWorlds
 {
     /// <summary>Returns the settings for a simulation of a consumer group that doesn't model time. The group's
     /// coordinator may move from one broker to another.</summary>
-    public static GroupSetup Group(Coordinator? rules = null, ImmutableArray<string> judged = default, int members = 3,
-        int partitions = 2, int generations = 2, int commits = 2, int crashes = 1, int failovers = 1, int slow = 1) =>
-        new(members, partitions, generations, commits, crashes, failovers, slow, rules
-            ?? new Coordinator(new(InitialDelayMs: 0))) { Judged = judged.IsDefault ? [] : judged };
+    public static GroupSetup Group(Coordinator? rules = null, ImmutableArray<string> checkedIds = default,
+        int members = 3, int partitions = 2, int generations = 2, int commits = 2, int crashes = 1, int failovers = 1,
+        int stalls = 1) =>
+        new(members, partitions, generations, commits, crashes, failovers, stalls,
+            rules ?? new Coordinator(new(InitialDelayMs: 0)))
+        {
+            CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
+        };
 
     /// <summary>Returns the settings for a consumer group simulation that models the passage of time. The coordinator
     /// never fails in this simulation.</summary>
-    public static TimedGroupSetup TimedGroup(Rules? rules = null, ImmutableArray<string> judged = default,
+    public static TimedGroupSetup TimedGroup(Rules? rules = null, ImmutableArray<string> checkedIds = default,
         bool isStatic = false, int members = 2, int generations = 3, int crashes = 1) =>
-        new(rules ?? Rules.True, members, generations, crashes, isStatic) { Judged = judged.IsDefault ? [] : judged };
+        new(rules ?? Rules.Correct, members, generations, crashes, isStatic)
+        {
+            CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
+        };
 }

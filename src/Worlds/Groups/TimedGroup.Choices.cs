@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
-using static Reference.Worlds.Groups.GroupWords;
+using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
 
@@ -9,11 +9,11 @@ public sealed partial record TimedGroup
 {
     /// <summary>Simulation events that occur only when a user picks them by hand. <c>Wait</c> advances the clock, which
     /// triggers any heartbeats and timers that are due.</summary>
-    private const int Wait = Die + 1, Restart = Die + 2;
+    private const int Wait = CrashPending + 1, Restart = CrashPending + 2;
 
     /// <summary>The maximum number of timers that fire in one clock tick. Without a limit, an injected bug that keeps
     /// setting the same timer would stop the simulated clock.</summary>
-    private const int MostAlarmsPerTick = 32;
+    private const int MaxAlarmsPerTick = 32;
 
     /// <inheritdoc/>
     public IEnumerable<Move> Offer()
@@ -32,9 +32,10 @@ public sealed partial record TimedGroup
     {
         var world = this with { Broken = null, _verdict = null, Trail = [] };
         if (move.Detail is > 0 and <= TimedGroupSetup.MaxPollMs / TimedGroupSetup.TickMs
-            && move == WaitFor(move.Detail)) return world.Waits(move.Detail);
+            && move == WaitFor(move.Detail))
+            return world.RunFor(move.Detail);
         if (!Offer().Contains(move)) return null;
-        return move.Kind == Restart ? world.Restarts(move.Owner).JudgedWhole()
+        return move.Kind == Restart ? world.RestartMember(move.Owner).CheckInvariants()
             : world.WithMoreCrashes(1).After(move)?.WithMoreCrashes(-1);
     }
 
@@ -46,12 +47,13 @@ public sealed partial record TimedGroup
         {
             Wait => Act($"The group runs for {Words.Count(move.Detail, "second")} with heartbeats, but without polls"),
             Tick => Act("The clock runs for 1 second, but nobody reacts yet", isRoutine: true),
-            Ring => Act($"The coordinator checks {NextTimer}", isRoutine: !IsTimeout(_alarms[0].Member)),
-            Look => Act($"Member {node} checks its timers",
-                isRoutine: _members[move.Owner].State is not { Beats: true, PolledMs: < -TimedGroupSetup.MaxPollMs }),
+            Fire => Act($"The coordinator checks {NextTimer}", isRoutine: !HasTimedOut(_alarms[0].Member)),
+            CheckTimers => Act($"Member {node} checks its timers", isRoutine:
+                _members[move.Owner].State is not { SendsHeartbeats: true, PolledMs: < -TimedGroupSetup.MaxPollMs }),
             Poll => Act($"Member {node} polls for records"),
             Crash => new(ChoiceKind.Stop, node, $"Member {node} stops running"),
-            Die => new(ChoiceKind.OtherFault, node, $"Member {node} asks for an id, and stops before it joins"),
+            CrashPending =>
+                new(ChoiceKind.OtherFault, node, $"Member {node} asks for an id, and stops before it joins"),
             _ => new(ChoiceKind.Restart, node, $"Member {node} starts again"),
         };
 
@@ -63,34 +65,36 @@ public sealed partial record TimedGroup
 
     /// <summary>Returns whether the session of the group member with the given id has timed out. If <c>id</c> is empty,
     /// returns whether the group's rebalance has timed out.</summary>
-    private bool IsTimeout(string id) => Group is { } group && (id is ""
-        ? group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance, RebalanceMs: <= 0 }
+    private bool HasTimedOut(string id) => Group is { } group && (id is ""
+        ? group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance, RebalanceDueMs: <= 0 }
         : group.Pending.ContainsKey(id)
             || group.Members.GetValueOrDefault(id) is { IsWaiting: false, DeadlineMs: <= 0 });
 
     private Move WaitFor(int seconds) => new(Wait, _members.Length, 0, seconds);
 
-    private TimedGroup WithMoreCrashes(int more) => this with { _crashes = Math.Max(0, _crashes + more) };
+    private TimedGroup WithMoreCrashes(int extra) => this with { _crashes = Math.Max(0, _crashes + extra) };
 
-    private TimedGroup Waits(int seconds)
+    private TimedGroup RunFor(int seconds)
     {
-        var world = RunsTimers();
-        for (var second = 0; second < seconds; second++) world = world.Later().RunsTimers();
-        return world.JudgedWhole();
+        var world = RunTimers();
+        for (var second = 0; second < seconds; second++) world = world.AdvanceClock().RunTimers();
+        return world.CheckInvariants();
     }
 
     /// <summary>Lets every group member check its timers, and fires all of the coordinator's timers that are
     /// due.</summary>
-    private TimedGroup RunsTimers()
+    private TimedGroup RunTimers()
     {
         var world = this;
         for (var m = 0; m < _members.Length; m++)
-            if (world.Can(Look, m)) world = world.Looks(m);
-        for (var rung = 0; world.IsTimeUp && rung < MostAlarmsPerTick; rung++) world = world.Rings();
+            if (world.Can(CheckTimers, m)) world = world.TickMember(m);
+        for (var fired = 0; world.IsAlarmDue && fired < MaxAlarmsPerTick; fired++) world = world.FireAlarm();
         return world;
     }
 
-    private TimedGroup Restarts(int m) =>
-        With(m, _members[m] with { State = ConsumerState.Start, IsUp = true })
-            with { _coordinator = _coordinator.Abandon(token => token / TokenKinds == m) };
+    private TimedGroup RestartMember(int m) =>
+        With(m, _members[m] with { State = ConsumerState.Start, IsUp = true }) with
+        {
+            _coordinator = _coordinator.Abandon(token => token / TokenKinds == m),
+        };
 }

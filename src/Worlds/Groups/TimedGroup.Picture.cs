@@ -2,7 +2,7 @@ using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using static Reference.Checking.Importance;
-using static Reference.Worlds.Groups.GroupWords;
+using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
 
@@ -37,8 +37,8 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
     public IEnumerable<RunEvent> Tell(TimedGroup before, Move move, int number)
     {
         var report = new StepReport(number);
-        if (move.Kind == Die) report.Add(NodeAction.Message(move.Owner + 1, CoordinatorNode, "JOIN", High));
-        if (before.FirstAction(move) is { } action) report.Add(action, isFault: move.Kind is Crash or Die);
+        if (move.Kind == CrashPending) report.Add(NodeAction.Message(move.Owner + 1, CoordinatorNode, "JOIN", High));
+        if (before.FirstAction(move) is { } action) report.Add(action, isFault: move.Kind is Crash or CrashPending);
         if (move.Kind is Tick or Wait)
             report.AddTime(CoordinatorNode, Words.Count(Math.Max(1, move.Detail), "second"));
         return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
@@ -48,11 +48,11 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
     /// clock.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
-        Ring => new(CoordinatorNode, "check", NextTimer, Fallback),
-        Look => new(move.Owner + 1, "check", "its timers", Fallback),
+        Fire => new(CoordinatorNode, "check", NextTimer, Fallback),
+        CheckTimers => new(move.Owner + 1, "check", "its timers", Fallback),
         Poll => new(move.Owner + 1, "poll", "for records", Low),
         Crash => new(move.Owner + 1, "stop", "running", High),
-        Die => new(move.Owner + 1, "stop", "before it joins", High),
+        CrashPending => new(move.Owner + 1, "stop", "before it joins", High),
         Restart => new(move.Owner + 1, "start", "again", High),
         _ => null,
     };
@@ -71,7 +71,7 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
         return node with
         {
             Status = isReading ? LastPoll(member.State) : node.Status,
-            SessionLeft = Group?.Members.GetValueOrDefault(Id(m, member.Ids)) is { } known
+            SessionLeft = Group?.Members.GetValueOrDefault(Id(m, member.IdCount)) is { } known
                 ? Math.Clamp((double)known.DeadlineMs / TimedGroupSetup.SessionMs, 0, 1)
                 : member.State.Member is "" ? null : 0,
         };

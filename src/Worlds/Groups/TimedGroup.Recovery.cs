@@ -32,13 +32,13 @@ public sealed partial record TimedGroup
     /// member.</summary>
     public Recovering<TimedGroup> WithRecovery() => new(this, Recover, variants: 2);
 
-    /// <summary>Returns a simulation in which one member of the consumer group may stop polling permanently. The other
-    /// members must then take over all partitions.</summary>
+    /// <summary>Adds a check to the simulation: when one member of the consumer group stops polling permanently, the
+    /// other members must take over all partitions.</summary>
     public Recovering<TimedGroup> WithStalledMember() =>
         new(this, run => AwaitOwners(run, stalled: run.Variant), variants: _members.Length);
 
-    /// <summary>Returns a simulation in which the network may lose one group member's heartbeats for a while. After the
-    /// outage, the group must again divide its partitions among all members.</summary>
+    /// <summary>Adds a check to the simulation: after the network has lost one member's heartbeats for a while, the
+    /// group must again divide its partitions among all running members.</summary>
     public Recovering<TimedGroup> WithLostHeartbeats() => new(this, RecoverFromOutage, variants: _members.Length);
 
     private static void RecoverFromOutage(RecoveryRun<TimedGroup> run)
@@ -48,7 +48,7 @@ public sealed partial record TimedGroup
         run.Change(w => w with { _cutOff = member });
         run.Repeat(OutageRounds, () => RecoveryRound(run));
         run.Note(member, "reconnects to the coordinator");
-        run.Change(w => (w with { _cutOff = null }).Reconnected(member));
+        run.Change(w => (w with { _cutOff = null }).Reconnect(member));
         AwaitOwners(run, stalled: null);
     }
 
@@ -69,8 +69,8 @@ public sealed partial record TimedGroup
     private static void AwaitOwners(RecoveryRun<TimedGroup> run, int? stalled)
     {
         if (stalled is { } member) run.Note(member, "the application hangs, and never polls again");
-        var owned = GroupProgress.PartitionsGetOwners
-            .Of<TimedGroup>(w => ([.. w.RunningExcept(stalled).Select(w.ShareOf)], Partitions: w._members.Length));
+        var owned = GroupProgress.PartitionsGetOwners.Of<TimedGroup>(
+            w => ([.. w.RunningExcept(stalled).Select(w.PartitionCountOf)], Partitions: w._members.Length));
         run.Await(owned, RecoveryRounds, () => RecoveryRound(run, stalled), DescribeMembers);
     }
 
@@ -82,18 +82,20 @@ public sealed partial record TimedGroup
         var coordinator = run.World._members.Length;
         for (var m = 0; m < run.World._members.Length; m++)
         {
-            run.Do(new(Look, m));
+            run.Do(new(CheckTimers, m));
             if (m != stalled) run.Do(new(Poll, m));
         }
-        for (var alarms = run.World._alarms.Count; alarms > 0; alarms--) run.Do(new(Ring, coordinator));
+        for (var alarms = run.World._alarms.Count; alarms > 0; alarms--) run.Do(new(Fire, coordinator));
         run.Do(new(Tick, coordinator));
     }
 
-    private int? ShareOf(ConsumerState member) =>
-        Group is { Phase: GroupPhase.Stable } group && member.Phase == ConsumerPhase.Stable
-            && member.Generation == group.Generation ? member.Owned.Count : null;
+    private int? PartitionCountOf(ConsumerState member) =>
+        Group is { Phase: GroupPhase.Stable } group
+        && member.Phase == ConsumerPhase.Stable && member.Generation == group.Generation
+            ? member.Owned.Count
+            : null;
 
-    private TimedGroup Stored(Append append) =>
+    private TimedGroup WriteToLog(Append append) =>
         append.Records is [.., GenerationRecord last] ? this with { _stored = last } : this;
 
     /// <summary>Simulates a change of the group coordinator. The new coordinator inherits no timers, and loads the
@@ -102,15 +104,15 @@ public sealed partial record TimedGroup
     {
         var epoch = _coordinator.Epoch + 1;
         var world = (this with { _coordinator = CoordinatorState.Start, _alarms = [] })
-            .Take(new Elected(epoch), "another broker becomes the coordinator")
-            .Take(new RecordsRead(epoch, _stored is null ? [] : [_stored]), "the coordinator reads its log")
-            .Take(new LogRead(epoch, 0), "the coordinator has read its log");
-        for (var m = 0; m < _members.Length; m++) world = world.Reconnected(m);
+            .StepCoordinator(new Elected(epoch), "another broker becomes the coordinator")
+            .StepCoordinator(new RecordsRead(epoch, _stored is null ? [] : [_stored]), "the coordinator reads its log")
+            .StepCoordinator(new LogRead(epoch, 0), "the coordinator has read its log");
+        for (var m = 0; m < _members.Length; m++) world = world.Reconnect(m);
         return world;
     }
 
-    private TimedGroup Reconnected(int m) =>
-        _members[m].IsUp ? Tell(m, new CoordinatorLost(0), "loses its coordinator") : this;
+    private TimedGroup Reconnect(int m) =>
+        _members[m].IsUp ? StepMember(m, new CoordinatorLost(0), "loses its coordinator") : this;
 
     private static string DescribeMembers(TimedGroup w) =>
         $"the coordinator's list of members has {Words.List(w.Group?.Members.Keys ?? [], "no id")}; "

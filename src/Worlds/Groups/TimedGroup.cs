@@ -8,11 +8,11 @@ namespace Reference.Worlds.Groups;
 
 /// <summary>The settings for simulating a consumer group with clocks. They limit the number of members, generations and
 /// crashes.</summary>
-/// <param name="Rules">Creates the state machines.</param>
+/// <param name="Rules">Creates the protocol's state machines, possibly with injected bugs.</param>
 /// <param name="Members">The number of members.</param>
 /// <param name="Generations">The number of generations after which a run ends.</param>
 /// <param name="Crashes">The total number of times that a member may crash.</param>
-/// <param name="IsStatic">Whether the members are static.</param>
+/// <param name="IsStatic">Whether each member has a <c>group.instance.id</c>.</param>
 /// <param name="SessionTimeoutMs">The session timeout of each member.</param>
 public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generations = 3, int Crashes = 1,
     bool IsStatic = false, int SessionTimeoutMs = TimedGroupSetup.SessionMs)
@@ -30,10 +30,10 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
 
     /// <summary>The numbers of the invariants to evaluate, such as GROUP-INV-7. If the list is empty, all invariants
     /// are evaluated.</summary>
-    public ImmutableArray<string> Judged { get; init; } = [];
+    public ImmutableArray<string> CheckedIds { get; init; } = [];
 
     /// <summary>Whether the simulation describes each event in words.</summary>
-    public bool Tells { get; init; } = true;
+    public bool Narrates { get; init; } = true;
 
     /// <summary>The state machine of the coordinator.</summary>
     public Coordinator Coordinator { get; } = Rules.New<Coordinator>(CoordinatorSettings);
@@ -44,7 +44,8 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
             .Select(m => Rules.New<GroupConsumer>(MemberSettings(m, IsStatic, SessionTimeoutMs)))];
 
     /// <summary>The longest time that a rebalance may take, in milliseconds.</summary>
-    /// <remarks>With static members, the coordinator may first wait until any member joins.</remarks>
+    /// <remarks>The limit is doubled for static members, because the coordinator keeps waiting until at least one
+    /// member rejoins.</remarks>
     internal long LongestRebalanceMs => IsStatic ? 2 * MaxPollMs : MaxPollMs;
 
     internal static ConsumerGroupSettings MemberSettings(int m, bool isStatic, int sessionMs) =>
@@ -53,15 +54,15 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
 
 /// <summary>A simulated consumer group with clocks. The coordinator and the members run the real code, with their
 /// timeouts.</summary>
-/// <remarks>A message takes less than a tick. Each member looks at its clock once a tick, and its application may or
-/// may not poll in a tick. The simulation stores all times relative to the present. So the same situation is the same
-/// state, whenever it occurs. Every alarm rings at its time, even if a later alarm has replaced it.</remarks>
+/// <remarks>Messages arrive at once. Each member checks its timers once per tick, and its application may or may not
+/// poll in a tick. All times are stored relative to the present, so equal situations at different times are the same
+/// state. Every timer fires when it is due, even if the coordinator has since set a later one.</remarks>
 public sealed partial record TimedGroup : IWorld<TimedGroup>
 {
     private const string Name = "g";
-    private const int Tick = 0, Ring = 1, Look = 2, Poll = 3, Crash = 4, Die = 5;
-    private const ulong Assigned = 1, Rebalanced = 2, SlowInTime = 4, LeftOverdue = 8, SessionEnded = 16,
-        StaleAlarm = 32, NeverCame = 64;
+    private const int Tick = 0, Fire = 1, CheckTimers = 2, Poll = 3, Crash = 4, CrashPending = 5;
+    private const ulong Assigned = 1, Rebalanced = 2, SlowButAlive = 4, LeftOverdue = 8, SessionEnded = 16,
+        StaleAlarm = 32, NeverJoined = 64;
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
@@ -83,8 +84,8 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
     public TimedGroup(TimedGroupSetup setup)
     {
         (_setup, _crashes) = (setup, setup.Crashes);
-        _coordinator = setup.Coordinator.Take(setup.Coordinator.Take(CoordinatorState.Start, new Elected(0)).State,
-            new LogRead(0, 0)).State;
+        var elected = setup.Coordinator.Take(CoordinatorState.Start, new Elected(0)).State;
+        _coordinator = setup.Coordinator.Take(elected, new LogRead(0, 0)).State;
         _members =
             [.. Enumerable.Range(0, setup.Members).Select(_ => new TimedMember(ConsumerState.Start, true, 0, false))];
     }
@@ -100,7 +101,7 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
 
     private Group? Group => _coordinator.Groups.GetValueOrDefault(Name);
 
-    private bool IsTimeUp => !_alarms.IsEmpty && _alarms[0].AtMs <= 0;
+    private bool IsAlarmDue => !_alarms.IsEmpty && _alarms[0].AtMs <= 0;
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
@@ -111,9 +112,9 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
     private void AddMoves(List<Move> moves)
     {
         if (CanTick()) moves.Add(new(Tick, _members.Length));
-        if (IsTimeUp) moves.Add(new(Ring, _members.Length));
+        if (IsAlarmDue) moves.Add(new(Fire, _members.Length));
         for (var m = 0; m < _members.Length; m++)
-            for (var kind = Look; kind <= Die; kind++)
+            for (var kind = CheckTimers; kind <= CrashPending; kind++)
                 if (Can(kind, m)) moves.Add(new(kind, m));
     }
 
@@ -121,20 +122,20 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
     public TimedGroup? After(Move move)
     {
         var m = move.Owner;
-        if (move.Kind is >= Look && !(m < _members.Length && Can(move.Kind, m))) return null;
+        if (move.Kind is >= CheckTimers && !(m < _members.Length && Can(move.Kind, m))) return null;
         var world = this with { Trail = [] };
         return (move.Kind switch
         {
-            Tick => CanTick() ? world.Later() : null,
-            Ring => IsTimeUp ? world.Rings() : null,
-            Look => world.Looks(m),
-            Poll => world.Tell(m, new Polled(0), "polls"),
-            Crash => (world with { _crashes = _crashes - 1, Trail = Line($"{m + 1} is killed") })
+            Tick => CanTick() ? world.AdvanceClock() : null,
+            Fire => IsAlarmDue ? world.FireAlarm() : null,
+            CheckTimers => world.TickMember(m),
+            Poll => world.StepMember(m, new Polled(0), "polls"),
+            Crash => (world with { _crashes = _crashes - 1, Trail = TrailWith($"{m + 1} is killed") })
                 .With(m, _members[m] with { IsUp = false }),
-            Die => (world.Asks(m, new SendJoin(0, "", Protocols)) with { _crashes = _crashes - 1 })
-                .Says($"{m + 1} is killed when it gets its id").With(m, _members[m] with { IsUp = false }),
+            CrashPending => (world.RequestJoin(m, new SendJoin(0, "", Protocols)) with { _crashes = _crashes - 1 })
+                .Log($"{m + 1} is killed when it gets its id").With(m, _members[m] with { IsUp = false }),
             _ => null,
-        })?.JudgedWhole();
+        })?.CheckInvariants();
     }
 
     /// <inheritdoc/>
@@ -155,144 +156,154 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
 
     /// <summary>Returns whether the simulated clock can advance by one tick. The clock waits until all due timers have
     /// fired and every running consumer has checked its timeouts.</summary>
-    private bool CanTick() => !IsTimeUp && _members.All(m => m.HasLooked || !m.IsUp);
+    private bool CanTick() => !IsAlarmDue && _members.All(m => m.HasTicked || !m.IsUp);
 
     private bool Can(int kind, int m) => _members[m] is { IsUp: true } member && kind switch
     {
-        Look => !member.HasLooked,
+        CheckTimers => !member.HasTicked,
         Poll => member.State.PolledMs < 0 || member.State.Phase == ConsumerPhase.Outside || member.State.MustRejoin,
         Crash => _crashes > 0,
-        Die => _crashes > 0 && !_setup.IsStatic && member.State is { Phase: ConsumerPhase.Outside, Member: "" },
+        CrashPending =>
+            _crashes > 0 && !_setup.IsStatic && member.State is { Phase: ConsumerPhase.Outside, Member: "" },
         _ => false,
     };
 
     private static ImmutableArray<GroupProtocol> Protocols { get; } =
         [new(Assignor.Range, ConsumerProtocol.Write(new Subscription(["t"], [])))];
 
-    private static string Id(int m, int life) =>
-        string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{m + 1}.{life}");
+    private static string Id(int m, int incarnation) =>
+        string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{m + 1}.{incarnation}");
 
-    private ImmutableArray<string> Line(string line) => _setup.Tells ? [.. Trail, line] : [];
+    private ImmutableArray<string> TrailWith(string line) => _setup.Narrates ? [.. Trail, line] : [];
 
-    private TimedGroup Says(string line) => this with { Trail = Line(line) };
+    private TimedGroup Log(string line) => this with { Trail = TrailWith(line) };
 
     private TimedGroup With(int m, TimedMember member) => this with { _members = _members.SetItem(m, member) };
 
-    private TimedGroup Looks(int m) => With(m, _members[m] with { HasLooked = true }).Tell(m, new Ticked(0), "");
+    private TimedGroup TickMember(int m) =>
+        With(m, _members[m] with { HasTicked = true }).StepMember(m, new Ticked(0), "");
 
     /// <summary>Advances the clock of the simulation by one tick.</summary>
     /// <remarks>Times that are too old to matter become equal, so that the explorer finds fewer states.</remarks>
-    private TimedGroup Later()
+    private TimedGroup AdvanceClock()
     {
         static long Shift(long ms) => Math.Max(ms - TimedGroupSetup.TickMs, TimedGroupSetup.LongAgoMs);
         var coordinator = Group is not { } g ? _coordinator : _coordinator.With(g with
         {
-            SinceMs = Shift(g.SinceMs), RebalanceMs = Shift(g.RebalanceMs), Pending =
-                g.Pending.ToImmutableSortedDictionary(p => p.Key, p => Shift(p.Value), StringComparer.Ordinal),
-            Members = g.Members.ToImmutableSortedDictionary(m => m.Key, m => m.Value
-                with { DeadlineMs = Shift(m.Value.DeadlineMs) }, StringComparer.Ordinal),
+            SinceMs = Shift(g.SinceMs),
+            RebalanceDueMs = Shift(g.RebalanceDueMs),
+            Pending = g.Pending.ToImmutableSortedDictionary(p => p.Key, p => Shift(p.Value), StringComparer.Ordinal),
+            Members = g.Members.ToImmutableSortedDictionary(
+                m => m.Key, m => m.Value with { DeadlineMs = Shift(m.Value.DeadlineMs) }, StringComparer.Ordinal),
         });
         return this with
         {
             _coordinator = coordinator,
             _alarms = [.. _alarms.Select(a => (a.AtMs - TimedGroupSetup.TickMs, a.Member))],
-            _members =
-                [.. _members.Select(m => m
-                    with { HasLooked = false, State = m.State
-                        with { PolledMs = Shift(m.State.PolledMs), HeardMs = Shift(m.State.HeardMs),
-                            BeatMs = Shift(m.State.BeatMs) } })],
-            Trail = Line("a tick passes"),
+            _members = [.. _members.Select(m => m with
+            {
+                HasTicked = false,
+                State = m.State with
+                {
+                    PolledMs = Shift(m.State.PolledMs),
+                    LastHeardMs = Shift(m.State.LastHeardMs),
+                    LastHeartbeatMs = Shift(m.State.LastHeartbeatMs),
+                },
+            })],
+            Trail = TrailWith("a tick passes"),
         };
     }
 
-    /// <summary>Fires the coordinator's oldest timer: either a member's session timeout or the group's rebalance
-    /// timeout.</summary>
-    /// <remarks>An alarm without a member's id is for the rebalance.</remarks>
-    private TimedGroup Rings()
+    /// <summary>Fires the coordinator's timer with the earliest deadline: either a member's session timeout or the
+    /// group's rebalance timeout.</summary>
+    /// <remarks>The rebalance timer is stored with an empty member id.</remarks>
+    private TimedGroup FireAlarm()
     {
         var (_, id) = _alarms[0];
         var world = this with { _alarms = _alarms.Remove(_alarms[0]) };
-        if (id.Length == 0) return world.Take(new RebalanceDue(Name, 0), "the rebalance is due");
+        if (id.Length == 0) return world.StepCoordinator(new RebalanceDue(Name, 0), "the rebalance is due");
         if (Group is { } g && g.Members.TryGetValue(id, out var member) && member.DeadlineMs > 0)
             world = world with { Reached = Reached | StaleAlarm };
-        if (Group?.Pending.ContainsKey(id) ?? false) world = world with { Reached = Reached | NeverCame };
-        return world.Take(new SessionDue(Name, id, 0), $"an alarm for the session of {id} rings");
+        if (Group?.Pending.ContainsKey(id) ?? false) world = world with { Reached = Reached | NeverJoined };
+        return world.StepCoordinator(new SessionDue(Name, id, 0), $"an alarm for the session of {id} rings");
     }
 
     /// <summary>Passes an input to a member's state machine, and carries out the effects at once.</summary>
-    private TimedGroup Tell(int m, ConsumerInput input, string what)
+    private TimedGroup StepMember(int m, ConsumerInput input, string what)
     {
         var step = _setup.Consumers[m].Take(_members[m].State, input);
         _narrator?.Add(m, _members[m].State, input, step,
             new(TimedGroupSetup.MemberSettings(m, _setup.IsStatic, _setup.SessionTimeoutMs)));
         var world = With(m, _members[m] with { State = step.State with { Request = 0 } });
-        if (what.Length > 0) world = world.Says($"{m + 1} {what}");
-        foreach (var effect in step.Effects) world = world.Run(m, effect);
+        if (what.Length > 0) world = world.Log($"{m + 1} {what}");
+        foreach (var effect in step.Effects) world = world.RunEffect(m, effect);
         return world;
     }
 
-    private TimedGroup Run(int m, ConsumerEffect effect)
+    private TimedGroup RunEffect(int m, ConsumerEffect effect)
     {
         switch (effect)
         {
             case FindCoordinator:
-                return Tell(m, new CoordinatorFound(0), "");
+                return StepMember(m, new CoordinatorFound(0), "");
             case SendJoin e:
-                return Asks(m, e);
+                return RequestJoin(m, e);
             case SendSync e:
-                return Take(new SyncRequested(Token(m, SyncToken), Name, e.Generation, e.Member, Instance(m),
-                    e.Assignments, 0), $"→coordinator {m + 1} syncs");
-            case SendBeat when m == _cutOff:
-                return Says($"a heartbeat of {m + 1} is lost");
-            case SendBeat e:
-                return Take(new HeartbeatReceived(Token(m, BeatToken), Name, e.Generation, e.Member, Instance(m), 0),
+                return StepCoordinator(
+                    new SyncRequested(Token(m, SyncToken), Name, e.Generation, e.Member, Instance(m), e.Assignments, 0),
+                    $"→coordinator {m + 1} syncs");
+            case SendHeartbeat when m == _cutOff:
+                return Log($"a heartbeat of {m + 1} is lost");
+            case SendHeartbeat e:
+                return StepCoordinator(
+                    new HeartbeatReceived(Token(m, HeartbeatToken), Name, e.Generation, e.Member, Instance(m), 0),
                     $"→coordinator heartbeat of {m + 1}, generation {e.Generation}");
             case SendLeave e:
                 return (this with { Reached = Reached | LeftOverdue })
-                    .Take(new LeaveRequested(Token(m, LeaveToken), Name, [(e.Member, null)], 0),
+                    .StepCoordinator(new LeaveRequested(Token(m, LeaveToken), Name, [(e.Member, null)], 0),
                         $"→coordinator {m + 1} leaves");
             case Revoke:
-                return Tell(m, new Released(0), "");
+                return StepMember(m, new Released(0), "");
             case Assign:
                 return this with { Reached = Reached | Assigned };
-            case Say e:
-                return Says($"{m + 1}: {e.What}");
+            case NotifyUser e:
+                return Log($"{m + 1}: {e.Text}");
             default:
                 return this;
         }
     }
 
-    private TimedGroup Asks(int m, SendJoin e)
+    private TimedGroup RequestJoin(int m, SendJoin e)
     {
-        var id = e.Member.Length == 0 ? Id(m, _members[m].Ids + 1) : "";
-        var world = id.Length == 0 ? this : With(m, _members[m] with { Ids = _members[m].Ids + 1 });
-        return world.Take(new JoinRequested(Token(m, JoinToken), Name, e.Member, id, Instance(m), "c", "h",
-            _setup.SessionTimeoutMs, TimedGroupSetup.MaxPollMs, "consumer", e.Protocols, true, 0),
-            $"→coordinator {m + 1} joins");
+        var id = e.Member.Length == 0 ? Id(m, _members[m].IdCount + 1) : "";
+        var world = id.Length == 0 ? this : With(m, _members[m] with { IdCount = _members[m].IdCount + 1 });
+        var request = new JoinRequested(Token(m, JoinToken), Name, e.Member, id, Instance(m), "c", "h",
+            _setup.SessionTimeoutMs, TimedGroupSetup.MaxPollMs, "consumer", e.Protocols, true, 0);
+        return world.StepCoordinator(request, $"→coordinator {m + 1} joins");
     }
 
-    private const int JoinToken = 0, SyncToken = 1, BeatToken = 2, LeaveToken = 3, TokenKinds = 4;
+    private const int JoinToken = 0, SyncToken = 1, HeartbeatToken = 2, LeaveToken = 3, TokenKinds = 4;
 
     private static long Token(int m, int kind) => (m * TokenKinds) + kind;
 
     private string? Instance(int m) => _setup.IsStatic ? $"i{m + 1}" : null;
 
-    private TimedGroup Take(GroupInput input, string what)
+    private TimedGroup StepCoordinator(GroupInput input, string what)
     {
         var before = Group;
         var step = _setup.Coordinator.Take(_coordinator, input);
         if (_narrator is not null) Narrate(input, step);
-        var world = (this with { _coordinator = step.State }).Says(what);
+        var world = (this with { _coordinator = step.State }).Log(what);
         if (before is { Generation: > 0 } && (world.Group?.Generation ?? 0) > before.Generation)
             world = world with { Reached = world.Reached | Rebalanced };
-        world = world.JudgedRemovals(before);
+        world = world.CheckRemovals(before);
         foreach (var effect in step.Effects)
         {
             world = effect switch
             {
-                Append append => world.Stored(append)
-                    .Take(new Appended(append.Number, 0), "the log has committed the append"),
-                Answer answer => world.Answered(answer),
+                Append append => world.WriteToLog(append)
+                    .StepCoordinator(new Appended(append.Number, 0), "the log has committed the append"),
+                Answer answer => world.DeliverAnswer(answer),
                 SetSessionAlarm alarm => world with { _alarms = world._alarms.Add((alarm.AtMs, alarm.Member)) },
                 SetRebalanceAlarm alarm => world with { _alarms = world._alarms.Add((alarm.AtMs, "")) },
                 _ => world,
@@ -301,7 +312,7 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
         return world;
     }
 
-    private TimedGroup Answered(Answer answer)
+    private TimedGroup DeliverAnswer(Answer answer)
     {
         var (m, kind) = ((int)(answer.Token / TokenKinds), (int)(answer.Token % TokenKinds));
         var member = _members[m];
@@ -311,22 +322,20 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
             // This response may be for a process that died when it got its id. The member's own state machine didn't
             // send the request.
             case JoinToken when member.State.Phase == ConsumerPhase.Joining:
-                return Tell(m,
-                    new JoinTold(member.State.Request, (JoinAnswer)answer.Body,
-                        ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal)
-                        .Add("t", _members.Length), 0), "");
+                var topics =
+                    ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal).Add("t", _members.Length);
+                return StepMember(m, new JoinAnswered(member.State.Request, (JoinAnswer)answer.Body, topics, 0), "");
             case SyncToken when member.State.Phase == ConsumerPhase.Syncing:
-                return Tell(m, new SyncTold(member.State.Request, (SyncAnswer)answer.Body, 0), "");
-            case BeatToken:
-                var told = answer.Body.Error;
-                var slow = told == GroupError.None && -member.State.PolledMs > TimedGroupSetup.SessionMs ? SlowInTime
-                    : 0;
-                var world = this with { Reached = Reached | slow };
-                var (named, present) = (member.State.Generation, Group?.Generation ?? -1);
-                if (Breaks(HeartbeatsNeedTheCurrentGeneration, (told, named, present)))
-                    world =
-                        world.Failed(HeartbeatsNeedTheCurrentGeneration, Verdicts.StaleHeartbeat(m, named, present));
-                return world.Tell(m, new BeatTold(member.State.Generation, told, 0), "");
+                return StepMember(m, new SyncAnswered(member.State.Request, (SyncAnswer)answer.Body, 0), "");
+            case HeartbeatToken:
+                var error = answer.Body.Error;
+                var isSlow = error == GroupError.None && -member.State.PolledMs > TimedGroupSetup.SessionMs;
+                var world = this with { Reached = Reached | (isSlow ? SlowButAlive : 0) };
+                var (sent, current) = (member.State.Generation, Group?.Generation ?? -1);
+                if (IsViolated(HeartbeatsNeedTheCurrentGeneration, (error, sent, current)))
+                    world = world.WithViolation(HeartbeatsNeedTheCurrentGeneration,
+                        Verdicts.StaleHeartbeat(m, sent, current));
+                return world.StepMember(m, new HeartbeatAnswered(member.State.Generation, error, 0), "");
             default:
                 return this;
         }
@@ -334,7 +343,7 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
 
     /// <summary>Checks that the coordinator hasn't removed a healthy member from the group. A member is healthy while
     /// it polls for records often enough.</summary>
-    private TimedGroup JudgedRemovals(Group? before)
+    private TimedGroup CheckRemovals(Group? before)
     {
         if (before is null) return this;
         var world = this;
@@ -343,49 +352,52 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
             if (Group?.Members.ContainsKey(id) ?? false) continue;
             var holder = -1;
             for (var m = 0; m < _members.Length; m++)
-                if (_members[m].IsUp && _members[m].State.Beats && _members[m].State.Member == id) holder = m;
+                if (_members[m].IsUp && _members[m].State.SendsHeartbeats && _members[m].State.Member == id) holder = m;
             if (holder < 0) world = world with { Reached = world.Reached | SessionEnded };
-            else if (world.Breaks(PollingMembersStay,
+            else if (world.IsViolated(PollingMembersStay,
                 (-_members[holder].State.PolledMs, TimedGroupSetup.MaxPollMs, TimedGroupSetup.TickMs)))
-                world = world.Failed(PollingMembersStay, Verdicts.HealthyMemberRemoved(holder, _members[holder].State));
+                world = world.WithViolation(PollingMembersStay,
+                    Verdicts.HealthyMemberRemoved(holder, _members[holder].State));
         }
         return world;
     }
 
-    private TimedGroup JudgedWhole()
+    private TimedGroup CheckInvariants()
     {
-        foreach (var claim in CoordinatorState.Invariants)
-            if (Breaks(claim, _coordinator)) return Failed(claim, Verdicts.Of(claim, Group!));
+        foreach (var invariant in CoordinatorState.Invariants)
+            if (IsViolated(invariant, _coordinator)) return WithViolation(invariant, Verdicts.Of(invariant, Group!));
         for (var m = 0; m < _members.Length; m++)
-            if (_members[m] is { IsUp: true, HasLooked: true, State: var s }
-                && Breaks(StalledMembersOwnNothing, (-s.PolledMs, TimedGroupSetup.MaxPollMs, s.Owned.Count)))
-                return Failed(StalledMembersOwnNothing, GroupVerdicts.StalledOwner(m, s));
-        if (!IsTimeUp && Group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance } g
-            && g.Members.Values.Any(m => m.IsWaiting) && Breaks(RebalancesEnd, (-g.SinceMs, _setup.LongestRebalanceMs)))
-            return Failed(RebalancesEnd, Verdicts.EndlessRebalance(g, _setup.LongestRebalanceMs));
-        return JudgedOwners();
+            if (_members[m] is { IsUp: true, HasTicked: true, State: var s }
+                && IsViolated(StalledMembersOwnNothing, (-s.PolledMs, TimedGroupSetup.MaxPollMs, s.Owned.Count)))
+                return WithViolation(StalledMembersOwnNothing, GroupVerdicts.StalledOwner(m, s));
+        if (!IsAlarmDue && Group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance } g
+            && g.Members.Values.Any(m => m.IsWaiting)
+            && IsViolated(RebalancesEnd, (-g.SinceMs, _setup.LongestRebalanceMs)))
+            return WithViolation(RebalancesEnd, Verdicts.EndlessRebalance(g, _setup.LongestRebalanceMs));
+        return CheckOwners();
     }
 
     /// <summary>Checks that each partition has at most one owner in each generation.</summary>
-    private TimedGroup JudgedOwners()
+    private TimedGroup CheckOwners()
     {
         for (var a = 0; a < _members.Length; a++)
             for (var b = a + 1; b < _members.Length; b++)
-                if (Breaks(OneOwnerPerPartition, (Of(a), Of(b))))
-                    return Failed(OneOwnerPerPartition,
-                        GroupVerdicts.TwoOwners(a, b, Of(a).Generation, Of(a).Owned.Intersect(Of(b).Owned).Min));
+                if (IsViolated(OneOwnerPerPartition, (Ownership(a), Ownership(b))))
+                    return WithViolation(OneOwnerPerPartition, GroupVerdicts.TwoOwners(
+                        a, b, Ownership(a).Generation, Ownership(a).Owned.Intersect(Ownership(b).Owned).Min));
         return this;
 
-        (int Generation, ImmutableSortedSet<TopicPartition> Owned) Of(int m) =>
+        (int Generation, ImmutableSortedSet<TopicPartition> Owned) Ownership(int m) =>
             _members[m] is { IsUp: true, State: var state } ? (state.Generation, state.Owned) : (-1, []);
     }
 
     /// <summary>Returns whether the given invariant is enabled and violated. Always returns false once the simulation
     /// has recorded its first violation.</summary>
-    private bool Breaks<T>(Invariant<T> invariant, T of) =>
-        Broken is null && (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(of);
+    private bool IsViolated<T>(Invariant<T> invariant, T of) =>
+        Broken is null && (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(invariant.Rule))
+        && !invariant.Holds(of);
 
-    private TimedGroup Failed<T>(Invariant<T> invariant, Verdict verdict) => this with
+    private TimedGroup WithViolation<T>(Invariant<T> invariant, Verdict verdict) => this with
     {
         Broken = new(invariant.Rule, invariant.Claim, $"{verdict.First.Text} {verdict.Second.Text}"),
         _verdict = verdict,
@@ -395,9 +407,9 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
 /// <summary>One consumer in <c>TimedGroup</c>, which simulates a consumer group and its timeouts.</summary>
 /// <param name="State">The state of the member's state machine.</param>
 /// <param name="IsUp">Whether the member's process is running.</param>
-/// <param name="Ids">The number of ids for which the member has asked.</param>
-/// <param name="HasLooked">Whether the member has looked at its clock in this tick.</param>
-public sealed record TimedMember(ConsumerState State, bool IsUp, int Ids, bool HasLooked) : IFingerprinted
+/// <param name="IdCount">How many times the member has requested a new member id.</param>
+/// <param name="HasTicked">Whether the member has checked its timers in the current tick.</param>
+public sealed record TimedMember(ConsumerState State, bool IsUp, int IdCount, bool HasTicked) : IFingerprinted
 {
     /// <summary>Adds this group member to a fingerprint. If the member has crashed, its consumer state is ignored,
     /// because a restart resets that state anyway.</summary>
@@ -405,7 +417,7 @@ public sealed record TimedMember(ConsumerState State, bool IsUp, int Ids, bool H
     {
         f.Add(IsUp ? State : ConsumerState.Start);
         f.Add(IsUp);
-        f.Add(Ids);
-        f.Add(HasLooked);
+        f.Add(IdCount);
+        f.Add(HasTicked);
     }
 }

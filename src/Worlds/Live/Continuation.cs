@@ -31,8 +31,8 @@ public sealed class Continuation
     /// <summary>A text that tells the user how the simulation differs from the real cluster.</summary>
     public string Differences => string.Join(' ', (string[])
     [
-        Shortening(),
-        Omissions(),
+        DescribeShortening(),
+        DescribeOmissions(),
         .. _log.Copies.SelectMany(DifferencesOf),
     ]);
 
@@ -52,30 +52,30 @@ public sealed class Continuation
 
     private ShortCopy Shorten(LogCopy copy)
     {
-        var entries = Completed(copy);
-        return new(copy.Role, TrustIn(copy), Math.Max(0, copy.Epoch), entries.Count(e => !e.IsAfter(copy.Synced)),
+        var entries = InferredEntries(copy);
+        return new(copy.Role, EligibilityOf(copy), Math.Max(0, copy.Epoch), entries.Count(e => !e.IsAfter(copy.Synced)),
             entries.Count(e => !e.IsAfter(copy.Committed)), [.. entries.Select(entry => entry.Epoch)]);
     }
 
-    private Trust TrustIn(LogCopy copy) => _log.Term switch
+    private Eligibility EligibilityOf(LogCopy copy) => _log.Term switch
     {
-        { } term when term.Isr.Contains(copy.Id) => Trust.InSync,
-        { } term when term.Elr.Contains(copy.Id) => Trust.Eligible,
-        _ => Trust.None,
+        { } term when term.Isr.Contains(copy.Id) => Eligibility.InSync,
+        { } term when term.Elr.Contains(copy.Id) => Eligibility.Eligible,
+        _ => Eligibility.None,
     };
 
-    private LogPosition[] Reported(LogCopy copy) => [.. _kept.Where(e => copy.Has(e, _committed.Contains(e)))];
+    private LogPosition[] ReportedEntries(LogCopy copy) => [.. _kept.Where(e => copy.Has(e, _committed.Contains(e)))];
 
     /// <summary>Returns a server's log entries, and fills in missing entries from the other servers' logs. The logs are
     /// sampled at slightly different times, so a follower could otherwise appear to be ahead of its leader.</summary>
-    private LogPosition[] Completed(LogCopy copy)
+    private LogPosition[] InferredEntries(LogCopy copy)
     {
         var longest = _log.Copies.MaxBy(other => other.Last)!;
-        var entries = Reported(copy == _leader && longest.Last.Epoch == _log.Epoch ? longest : copy);
-        return TrustIn(copy) == Trust.None || _committed.All(entries.Contains) ? entries : _committed;
+        var entries = ReportedEntries(copy == _leader && longest.Last.Epoch == _log.Epoch ? longest : copy);
+        return EligibilityOf(copy) == Eligibility.None || _committed.All(entries.Contains) ? entries : _committed;
     }
 
-    private string Shortening()
+    private string DescribeShortening()
     {
         if (_kept.Length == 0) return "The simulation starts with empty logs.";
         var entries = _log.Term is null
@@ -84,7 +84,7 @@ public sealed class Continuation
         return $"The simulation shortens the logs: it keeps only {entries}, with new numbering.";
     }
 
-    private string Omissions()
+    private string DescribeOmissions()
     {
         if (_log.Term is not null)
             return "It leaves out other partitions, clients and messages in flight, and treats no record as flushed.";
@@ -96,7 +96,7 @@ public sealed class Continuation
     {
         var name = Words.Capital(_log.NameOf(copy));
         if (copy.Role == CopyRole.Silent) yield return $"{name} didn't respond, so it is down here.";
-        if (!Completed(copy).SequenceEqual(Reported(copy)))
+        if (!InferredEntries(copy).SequenceEqual(ReportedEntries(copy)))
             yield return $"{name} also gets the entries that it must have had, according to the other servers.";
         else if (!copy.IsKnown) yield return $"{name} never reported its log, so its log is empty here.";
         if (copy.Id != index + 1) yield return $"{name} has the number {index + 1} here.";

@@ -13,8 +13,8 @@ public sealed class LiveEnsemble(ShortLog log)
 {
     private const int Proposals = 2, Elections = 2;
 
-    /// <summary>The servers that have entered the leader's epoch, or an empty list if they don't form a
-    /// quorum.</summary>
+    /// <summary>The indexes of the servers that have entered the latest epoch. Empty unless these servers form a quorum
+    /// that includes the leader.</summary>
     private readonly int[] _members = MembersOf(log);
 
     private ZabWorld? _prepared;
@@ -26,7 +26,7 @@ public sealed class LiveEnsemble(ShortLog log)
     private int PlayedProposals => _members is [] ? 0 : log.Copies[log.Leader].Entries.Count(e => e == log.Epoch);
 
     public ZabWorld Start(Variant variant) =>
-        (_prepared ??= Prepare()) with { Setup = Setup(Entries.Peers(variant), variant.Judged) };
+        (_prepared ??= Prepare()) with { Setup = Setup(Entries.PeerFactory(variant), variant.Invariants) };
 
     private ZabWorld Prepare()
     {
@@ -47,14 +47,16 @@ public sealed class LiveEnsemble(ShortLog log)
         return log.Epoch > 0 && members.Contains(log.Leader) && 2 * members.Length > log.Copies.Length ? members : [];
     }
 
-    private ZabSetup Setup(Func<PeerSettings, Peer>? rules, ImmutableArray<string> judged) =>
-        EnsembleWorlds.Oracle(rules, log.Copies.Length, proposals: PlayedProposals + Proposals, judged: judged)
-            with { Disks = [.. Servers.Select(FirstDisk)], Rounds = Elections + (_members is [] ? 0 : 1) };
+    private ZabSetup Setup(Func<PeerSettings, Peer>? rules, ImmutableArray<string> checkedIds)
+    {
+        var setup = EnsembleWorlds.Oracle(
+            rules, log.Copies.Length, proposals: PlayedProposals + Proposals, invariants: checkedIds);
+        return setup with { Disks = [.. Servers.Select(FirstDisk)], Rounds = Elections + (_members is [] ? 0 : 1) };
+    }
 
     private Durable FirstDisk(int i)
     {
-        if (_members.Contains(i))
-            return new(log.Epoch - 1, log.Epoch - 1, Older(log.Copies[log.Leader]));
+        if (_members.Contains(i)) return new(log.Epoch - 1, log.Epoch - 1, Older(log.Copies[log.Leader]));
         var copy = log.Copies[i];
         return _members is [] ? new(log.Epoch, copy.Epoch, HistoryOf(copy.Entries))
             : new(log.Epoch - 1, copy.Epoch, Older(copy));
@@ -77,7 +79,7 @@ public sealed class LiveEnsemble(ShortLog log)
 
     private ZabWorld PlayEpoch(ZabWorld world)
     {
-        world = Try(world, new(ZabMoves.Name, log.Leader));
+        world = Try(world, new(ZabMoves.Appoint, log.Leader));
         foreach (var i in _members) world = Try(world, new(ZabMoves.Follow, i, log.Leader));
         world = RunWhile(world, _ => true);
         for (var n = 0; n < PlayedProposals; n++)
@@ -90,7 +92,7 @@ public sealed class LiveEnsemble(ShortLog log)
     /// out.</summary>
     private ZabWorld TakeRole(ZabWorld world, int i) => log.Copies[i] switch
     {
-        { Runs: false } => Try(world with { Crashes = 1 }, new(ZabMoves.Crash, i, 0, world.Servers[i].Pending.Count)),
+        { IsUp: false } => Try(world with { Crashes = 1 }, new(ZabMoves.Crash, i, 0, world.Servers[i].Pending.Count)),
         { Role: CopyRole.Waits } when world.Servers[i].TimeOut is { } alarm =>
             Try(world, new(ZabMoves.TimeOut, i, 0, (int)alarm)),
         _ => world,
@@ -104,8 +106,8 @@ public sealed class LiveEnsemble(ShortLog log)
         return _members.All(i => world.Servers[i] is not { State: { } state } server
             || (IsWithin(state.Durable, log.Copies[i].Entries.Length) && IsWithin(server.Disk, log.Copies[i].Synced)));
 
-        bool IsWithin(Durable data, int most) =>
-            data.History.Last.Epoch < log.Epoch || data.History.Entries.Count <= most;
+        bool IsWithin(Durable data, int max) =>
+            data.History.Last.Epoch < log.Epoch || data.History.Entries.Count <= max;
     }
 
     /// <summary>Runs the simulated ensemble as far as possible without entering a state that <c>isAllowed</c> rejects.

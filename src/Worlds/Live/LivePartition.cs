@@ -20,23 +20,24 @@ public sealed class LivePartition(ShortLog log)
     public IsrWorld Start(Variant variant)
     {
         var stored = new PartitionState(log.Leader < 0 ? BrokerId.None : new(log.Leader + 1), new(log.Epoch),
-            BrokersWith(Trust.InSync), BrokersWith(Trust.Eligible), 1, 0);
+            BrokersWith(Eligibility.InSync), BrokersWith(Eligibility.Eligible), 1, 0);
         var setup = PartitionWorlds.Isr(me => variant.Rules.New<Replica>(me, ReplicaSetup.LagMs), log.Copies.Length,
-            log.MinInSync, log.Epoch + 1 + Elections, _records.Count + Records, judged: variant.Judged) with
+            log.MinInSync, log.Epoch + 1 + Elections, _records.Count + Records, checkedIds: variant.Invariants) with
         {
-            Tells = variant.Tells,
+            Narrates = variant.Narrates,
             Oracle = variant.Rules.New<Oracle>(),
             // The protocol tolerates a power failure only if at least two replicas have each committed record.
             OnlyKills = Math.Min(log.MinInSync, stored.Isr.Union(stored.Elr).Count) < 2,
         };
-        return IsrWorld.Resume(setup, stored, log.Copies.Select((_, i) => Broker(setup, stored, i)), Past(), Records);
+        var brokers = log.Copies.Select((_, i) => Broker(setup, stored, i));
+        return IsrWorld.Resume(setup, stored, brokers, InitialHistory(), Records);
     }
 
     private static IEnumerable<LogPosition> PositionsOf(ShortCopy copy) =>
         copy.Entries.Select((epoch, offset) => new LogPosition(epoch, offset + 1));
 
-    private BrokerSet BrokersWith(Trust trust) => BrokerSet.Of(Enumerable.Range(1, log.Copies.Length)
-        .Where(id => log.Copies[id - 1].Trust == trust).Select(id => new BrokerId(id)));
+    private BrokerSet BrokersWith(Eligibility eligibility) => BrokerSet.Of(Enumerable.Range(1, log.Copies.Length)
+        .Where(id => log.Copies[id - 1].Eligibility == eligibility).Select(id => new BrokerId(id)));
 
     /// <remarks>Every record gets an even number as its value, because the simulation treats such records as sent with
     /// acks=all.</remarks>
@@ -50,13 +51,13 @@ public sealed class LivePartition(ShortLog log)
             [.. copy.Entries.Distinct().Select(e => new EpochStart(new(e), Array.IndexOf(copy.Entries, e)))]);
         var state = setup.Replicas[i]
             .Recover(new(epochs, 0, copy.Entries.Length, 0, copy.Committed), new(log.MinInSync), cleanly: true);
-        return new(i, state, RecordsOf(copy), [], 0, IsUp: copy.Runs, IsRegistered: copy.Runs, KeptTail: true, i + 1,
-            copy.Runs ? [stored] : [], [], [], [], null, null);
+        return new(i, state, RecordsOf(copy), [], 0, IsUp: copy.IsUp, IsRegistered: copy.IsUp, KeptTail: true, i + 1,
+            copy.IsUp ? [stored] : [], [], [], [], null, null);
     }
 
     /// <summary>Builds the history with which the simulation starts. The history treats every committed record as
     /// acknowledged and consumed, so losing such a record violates an invariant.</summary>
-    private IsrHistory Past()
+    private IsrHistory InitialHistory()
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;
         Sequence<Promise> committed = [.. RecordsOf(informed).Take(informed.Committed)

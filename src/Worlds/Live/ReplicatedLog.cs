@@ -13,7 +13,7 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
     /// <summary>The newest partition state that any replica knows. Null if this log belongs to a ZAB ensemble rather
     /// than a partition.</summary>
     [JsonIgnore]
-    public PartitionTerm? Term => Copies.Select(copy => copy.Term).Aggregate(PartitionTerm.Newer);
+    public PartitionStatus? Term => Copies.Select(copy => copy.Term).Aggregate(PartitionStatus.Newer);
 
     /// <summary>The latest epoch that any server has entered.</summary>
     [JsonIgnore]
@@ -43,7 +43,7 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
 /// <param name="IsEpochSynced">False while an ensemble server is still writing its epoch to disk.</param>
 /// <param name="Term">The partition state that a broker knows. Null for an ensemble server.</param>
 public sealed record LogCopy(int Id, CopyRole Role, int Epoch, LogPosition[] Ends, LogPosition Synced,
-    LogPosition Committed, bool IsEpochSynced = true, PartitionTerm? Term = null)
+    LogPosition Committed, bool IsEpochSynced = true, PartitionStatus? Term = null)
 {
     [JsonIgnore]
     public LogPosition Last => Ends.LastOrDefault(LogPosition.None);
@@ -102,8 +102,8 @@ public sealed record LogPosition(int Epoch, long Number) : IComparable<LogPositi
 /// <param name="Isr">The in-sync replicas.</param>
 /// <param name="Elr">The replicas that have left the ISR, but are still eligible to lead.</param>
 /// <param name="MinInSync">The setting min.insync.replicas.</param>
-public sealed record PartitionTerm(int Version, int Leader, int[] Replicas, int[] Isr, int[] Elr, int MinInSync)
+public sealed record PartitionStatus(int Version, int Leader, int[] Replicas, int[] Isr, int[] Elr, int MinInSync)
 {
-    public static PartitionTerm? Newer(PartitionTerm? a, PartitionTerm? b) =>
+    public static PartitionStatus? Newer(PartitionStatus? a, PartitionStatus? b) =>
         a is null || b?.Version > a.Version ? b : a;
 }

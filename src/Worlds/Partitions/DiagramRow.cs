@@ -8,18 +8,18 @@ namespace Reference.Worlds.Partitions;
 /// <param name="From">The number of the node that sent the message, or 0 if this event isn't a message.</param>
 /// <param name="IsMinor">If true, diagrams hide this event unless an injected bug caused it.</param>
 /// <param name="IsFault">Whether this event is a fault, such as a crash or a lost message.</param>
-internal sealed record Happening(int Node, string Text, int From = 0, bool IsMinor = false, bool IsFault = false)
+internal sealed record DiagramRow(int Node, string Text, int From = 0, bool IsMinor = false, bool IsFault = false)
 {
     /// <summary>Returns a copy with a negated description. For example, "appends A" becomes "doesn't append
     /// A".</summary>
-    public Happening Negated()
+    public DiagramRow Negated()
     {
         if (From > 0) return new(From, $"doesn't send “{Text}”");
         var verb = Text.Split(' ')[0];
         return new(Node, $"doesn't {verb.TrimEnd('s')}{Text[verb.Length..]}");
     }
 
-    public RunEvent InStep(int number, bool isWrong)
+    public RunEvent ToRunEvent(int number, bool isWrong)
     {
         if (isWrong) return new(number, RunEventKind.Difference, Node, From, $"{Text}  (bug)", []) { Brief = Text };
         var kind = IsFault ? RunEventKind.Fault : From > 0 ? RunEventKind.Message : RunEventKind.Note;
@@ -29,22 +29,22 @@ internal sealed record Happening(int Node, string Text, int From = 0, bool IsMin
 
 /// <summary>Describes the event that caused a simulation step. <c>Choice</c> contains a sentence to show to the user,
 /// and <c>Rows</c> contains the rows to draw in a diagram.</summary>
-internal sealed record Cause(Choice Choice, params ImmutableArray<Happening> Rows)
+internal sealed record Cause(Choice Choice, params ImmutableArray<DiagramRow> Rows)
 {
-    /// <summary>Describes an event at one node, both as a sentence and as a diagram label. The text in <c>more</c> is
+    /// <summary>Describes an event at one node, both as a sentence and as a diagram label. The <c>suffix</c> is
     /// appended to the sentence, but not to the label.</summary>
-    public static Cause At(int node, string name, string does, string more = "", ChoiceKind kind = ChoiceKind.Act)
+    public static Cause At(int node, string name, string does, string suffix = "", ChoiceKind kind = ChoiceKind.Act)
     {
-        var choice = new Choice(kind, node, $"{Words.Capital(name)} {does}{more}");
-        return new(choice, new Happening(node, does, IsFault: choice.IsFault));
+        var choice = new Choice(kind, node, $"{Words.Capital(name)} {does}{suffix}");
+        return new(choice, new DiagramRow(node, does, IsFault: choice.IsFault));
     }
 
     /// <summary>Describes an event that a diagram shows as an arrow.</summary>
     public static Cause Of(MessageInFlight message, string sentence, ChoiceKind kind = ChoiceKind.Deliver) =>
         new(new(kind, message.To, sentence, kind is ChoiceKind.Deliver or ChoiceKind.Drop ? message.From : 0),
-            new Happening(message.To, message.Text, message.From, IsFault: kind == ChoiceKind.Drop));
+            new DiagramRow(message.To, message.Text, message.From, IsFault: kind == ChoiceKind.Drop));
 
-    public Cause Routine(bool isRoutine = true) => this with { Choice = Choice with { IsRoutine = isRoutine } };
+    public Cause AsRoutine(bool isRoutine = true) => this with { Choice = Choice with { IsRoutine = isRoutine } };
 
-    public Cause Then(Happening row) => this with { Rows = Rows.Add(row) };
+    public Cause Then(DiagramRow row) => this with { Rows = Rows.Add(row) };
 }

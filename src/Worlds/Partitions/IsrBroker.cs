@@ -5,11 +5,11 @@ namespace Reference.Worlds.Partitions;
 
 /// <summary>A fetch request that is still in flight, although its follower has crashed or entered another leader
 /// epoch.</summary>
-public sealed partial record LateFetch(BrokerId To, FetchAsked Fetch) : IFingerprinted;
+public sealed partial record LateFetch(BrokerId To, FollowerFetch Fetch) : IFingerprinted;
 
 /// <summary>A simulated broker with its replica, and with all messages that are in flight to and from this
 /// broker.</summary>
-/// <param name="Place">The index of the broker, counted from 0.</param>
+/// <param name="Index">The index of the broker, counted from 0.</param>
 /// <param name="State">The state of the broker's replica. While the broker is down, this is the state after its next
 /// start.</param>
 /// <param name="Records">The records in the broker's log.</param>
@@ -18,23 +18,24 @@ public sealed partial record LateFetch(BrokerId To, FetchAsked Fetch) : IFingerp
 /// <param name="IsUp">Whether the broker is running.</param>
 /// <param name="IsRegistered">Whether the broker is registered in the ensemble.</param>
 /// <param name="KeptTail">Whether the broker certainly has every record that it had before it went down.</param>
-/// <param name="Life">The broker epoch of the last registration.</param>
+/// <param name="BrokerEpoch">The broker epoch of the last registration.</param>
 /// <param name="Orders">The controller's commands that are in flight to this broker, in the order of their
 /// arrival.</param>
 /// <param name="ToStore">The broker's requests that are in flight to the ensemble, in the order of their
 /// arrival.</param>
 /// <param name="FromStore">The ensemble's responses that are in flight to this broker, in the order of their
 /// arrival.</param>
-/// <param name="Late">The broker's fetches from earlier leader epochs that are still in flight.</param>
-/// <param name="Sent">The request that is in flight to the leader. With simplifications, this field isn't
-/// needed.</param>
-/// <param name="Given">The response that is in flight from the leader. With simplifications, this field isn't
-/// needed.</param>
+/// <param name="LateFetches">The fetch requests still in flight that the broker sent before a crash or in an earlier
+/// leader epoch.</param>
+/// <param name="Request">The request that is in flight to the leader. Always null if <see cref="IsrSetup.Reduced"/> is
+/// set.</param>
+/// <param name="Response">The response that is in flight from the leader. Always null if <see cref="IsrSetup.Reduced"/>
+/// is set.</param>
 public sealed partial record IsrBroker(
-    int Place, ReplicaState State, Sequence<HistoryRecord> Records, Sequence<HistoryRecord> Lost, long LostFrom,
-        bool IsUp, bool IsRegistered, bool KeptTail, long Life,
+    int Index, ReplicaState State, Sequence<HistoryRecord> Records, Sequence<HistoryRecord> Lost, long LostFrom,
+    bool IsUp, bool IsRegistered, bool KeptTail, long BrokerEpoch,
     Sequence<PartitionState> Orders, Sequence<ReplicaEffect> ToStore, Sequence<ReplicaInput> FromStore,
-        ImmutableArray<LateFetch> Late, ReplicaMessage? Sent, ReplicaMessage? Given) : IFingerprinted
+    ImmutableArray<LateFetch> LateFetches, ReplicaMessage? Request, ReplicaMessage? Response) : IFingerprinted
 {
     /// <summary>The index of the broker from which this broker replicates, or −1 if this broker isn't a
     /// follower.</summary>
@@ -42,11 +43,11 @@ public sealed partial record IsrBroker(
         ? State.Partition!.Leader.Value - 1 : -1;
 
     /// <summary>The fetch request that the broker would send to its leader now.</summary>
-    public FetchAsked Fetch => new(State.Partition!.LeaderEpoch, State.Log.End, new(Life));
+    public FollowerFetch Fetch => new(State.Partition!.LeaderEpoch, State.Log.End, new(BrokerEpoch));
 
     /// <summary>Returns whether the broker has the given record at the given offset, or had it there before the last
     /// loss of power.</summary>
-    public bool Held(long offset, HistoryRecord record) =>
+    public bool HasOrLost(long offset, HistoryRecord record) =>
         At(Records, offset) == record || At(Lost, offset - LostFrom) == record;
 
     private static HistoryRecord? At(Sequence<HistoryRecord> records, long at) =>
@@ -55,15 +56,15 @@ public sealed partial record IsrBroker(
 
 /// <summary>Everything that changes when a broker's replica receives one input.</summary>
 /// <param name="Next">The broker after the input.</param>
-/// <param name="Given">The response to a fetch, if the input was a fetch.</param>
-/// <param name="Answered">The successful responses to producers.</param>
+/// <param name="Response">The response to a fetch, if the input was a fetch.</param>
+/// <param name="ProduceAnswers">The successful responses to producers.</param>
 /// <param name="Write">The change of the ISR that the broker has requested, or null.</param>
-/// <param name="Refused">Why the broker refused a command of the controller, if it did.</param>
+/// <param name="Error">Why the broker refused a command of the controller, if it did.</param>
 /// <param name="IsDeleted">Whether the broker has deleted its log.</param>
 /// <param name="Breach">The invariant that the step broke, or null.</param>
 /// <param name="Line">Describes the step in one line.</param>
-public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<AnswerProduce> Answered, WriteIsr? Write,
-    ReplicaError Refused, bool IsDeleted, Breach? Breach, string Line)
+public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArray<AnswerProduce> ProduceAnswers,
+    WriteIsr? Write, ReplicaError Error, bool IsDeleted, Breach? Breach, string Line)
 {
     /// <summary>Passes an input to the state machine of a broker's replica, and carries out the effects on this
     /// broker.</summary>
@@ -72,10 +73,10 @@ public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<A
     {
         var before = broker.State;
         var step = setup.Replicas[i].Take(before, input);
-        var next = broker with { State = Timeless(step.State) };
-        if (step.State.EnteredEpoch != before.EnteredEpoch) next = LeavesTerm(setup, broker, next);
+        var next = broker with { State = WithoutTimestamps(step.State) };
+        if (step.State.EnteredEpoch != before.EnteredEpoch) next = LeaveEpoch(setup, broker, next);
 
-        FetchGiven? given = null;
+        FetchReply? response = null;
         WriteIsr? write = null;
         var (refused, isDeleted) = (ReplicaError.None, false);
         var answered = ImmutableArray.CreateBuilder<AnswerProduce>();
@@ -100,7 +101,7 @@ public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<A
                     answered.Add(answer);
                     break;
                 case AnswerFetch answer:
-                    given = GivenTo(next, answer);
+                    response = ResponseOf(next, answer);
                     break;
                 case WriteIsr order:
                     write = order;
@@ -117,51 +118,51 @@ public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<A
                     next = next with { Records = [] };
                     break;
                 case Fetch when !setup.Reduced:
-                    next = next with { Sent = next.Fetch };
+                    next = next with { Request = next.Fetch };
                     break;
                 case AskEpochEnd ask when !setup.Reduced:
-                    next = next with { Sent = new EpochEndAsked(ask.LeaderEpoch, ask.Epoch) };
+                    next = next with { Request = new EpochEndQuery(ask.LeaderEpoch, ask.Epoch) };
                     break;
                 default:
-                    break; // other effects change nothing here: alarms may ring at any time
+                    break; // other effects change nothing here: timers may fire at any time
             }
         }
-        var line = !setup.Tells ? "" : step.Ignored is null ? $"{input}" : $"{input} (ignored: {step.Ignored})";
-        return new(next, given, answered.DrainToImmutable(), write, refused, isDeleted,
-            Judge(setup, i, before, step.State), line);
+        var line = !setup.Narrates ? "" : step.Ignored is null ? $"{input}" : $"{input} (ignored: {step.Ignored})";
+        return new(next, response, answered.DrainToImmutable(), write, refused, isDeleted,
+            CheckInvariants(setup, i, before, step.State), line);
     }
 
     /// <summary>Updates a simulated follower whose leader epoch has ended. Its last fetch request may still reach the
     /// old leader, but the response will be ignored.</summary>
-    private static IsrBroker LeavesTerm(IsrSetup setup, IsrBroker before, IsrBroker next) =>
-        next with { Late = Delayed(setup, before), Sent = null, Given = null };
+    private static IsrBroker LeaveEpoch(IsrSetup setup, IsrBroker before, IsrBroker next) =>
+        next with { LateFetches = LateFetchesOf(setup, before), Request = null, Response = null };
 
     /// <summary>Returns a broker's fetch requests that can still reach a leader after the broker has crashed or moved
     /// to a new leader epoch.</summary>
-    public static ImmutableArray<LateFetch> Delayed(IsrSetup setup, IsrBroker broker)
+    public static ImmutableArray<LateFetch> LateFetchesOf(IsrSetup setup, IsrBroker broker)
     {
-        var fetch = setup.Reduced ? broker.State.Phase == ReplicaPhase.Fetching ? broker.Fetch : null
-            : broker.Sent as FetchAsked;
-        return fetch is null ? broker.Late : broker.Late.Add(new(broker.State.Partition!.Leader, fetch));
+        var fetch = broker.Request as FollowerFetch;
+        if (setup.Reduced) fetch = broker.State.Phase == ReplicaPhase.Fetching ? broker.Fetch : null;
+        return fetch is null ? broker.LateFetches : broker.LateFetches.Add(new(broker.State.Partition!.Leader, fetch));
     }
 
     /// <summary>Clears the timestamps in a replica's state. The simulation has no clock, so timestamps would only
     /// increase the number of states to explore.</summary>
-    private static ReplicaState Timeless(ReplicaState s)
+    private static ReplicaState WithoutTimestamps(ReplicaState s)
     {
         if (s.Lead is not { } lead) return s;
         foreach (var follower in lead.Followers)
-            if (follower.CaughtUpMs != 0 || follower.FetchedMs != 0 || follower.LeaderEndAtFetch != 0)
-                return s
-                    with { Lead = lead
-                        with { Followers = [.. lead.Followers.Select(f => f
-                            with { CaughtUpMs = 0, FetchedMs = 0, LeaderEndAtFetch = 0 })] } };
+        {
+            if (follower.CaughtUpMs == 0 && follower.FetchedMs == 0 && follower.LeaderEndAtFetch == 0) continue;
+            var cleared = lead.Followers.Select(f => f with { CaughtUpMs = 0, FetchedMs = 0, LeaderEndAtFetch = 0 });
+            return s with { Lead = lead with { Followers = [.. cleared] } };
+        }
         return s;
     }
 
     /// <summary>Creates a leader's response to a fetch request. The response has a separate batch for each leader
     /// epoch, like a real response.</summary>
-    private static FetchGiven GivenTo(IsrBroker leader, AnswerFetch answer)
+    private static FetchReply ResponseOf(IsrBroker leader, AnswerFetch answer)
     {
         var records = Sequence<HistoryRecord>.Empty;
         var batches = ImmutableArray.CreateBuilder<Batch>();
@@ -174,17 +175,18 @@ public sealed record IsrStep(IsrBroker Next, FetchGiven? Given, ImmutableArray<A
                     batches[^1] = batches[^1] with { LastOffset = offset };
                 else batches.Add(new(record.Epoch, offset, offset));
             }
-        return new(new(answer.LeaderEpoch, answer.From, answer.Error, answer.HighWatermark, answer.LogStart,
-            batches.ToImmutable()), records);
+        var answered = new FetchAnswered(answer.LeaderEpoch, answer.From, answer.Error, answer.HighWatermark,
+            answer.LogStart, batches.ToImmutable());
+        return new(answered, records);
     }
 
-    private static Breach? Judge(IsrSetup setup, int i, ReplicaState before, ReplicaState after)
+    private static Breach? CheckInvariants(IsrSetup setup, int i, ReplicaState before, ReplicaState after)
     {
         foreach (var invariant in ReplicaInvariants.OfState)
-            if (setup.Judges(invariant.Rule) && !invariant.Holds(after))
+            if (setup.Checks(invariant.Rule) && !invariant.Holds(after))
                 return new(invariant.Rule, invariant.Claim, ReplicaVerdicts.Of(invariant.Rule, i + 1, before, after));
         foreach (var invariant in ReplicaInvariants.OfStep)
-            if (setup.Judges(invariant.Rule) && !invariant.Holds((before, after)))
+            if (setup.Checks(invariant.Rule) && !invariant.Holds((before, after)))
                 return new(invariant.Rule, invariant.Claim, ReplicaVerdicts.Of(invariant.Rule, i + 1, before, after));
         return null;
     }

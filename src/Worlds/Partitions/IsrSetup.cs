@@ -6,7 +6,8 @@ namespace Reference.Worlds.Partitions;
 
 /// <summary>The limits of a small simulated partition. They say how many records, elections and faults may happen in
 /// one run.</summary>
-/// <remarks>Timeouts have no limit. A follower may lag, and the controller may elect a leader, at any time.</remarks>
+/// <remarks>The simulation has no clock. Within these limits, a follower may lag, and the controller may elect a
+/// leader, at any time.</remarks>
 /// <param name="Brokers">The number of brokers. Each of them has a replica.</param>
 /// <param name="MinInSync">The setting min.insync.replicas.</param>
 /// <param name="Epochs">The number of leader epochs, including the first one.</param>
@@ -15,14 +16,13 @@ namespace Reference.Worlds.Partitions;
 /// controller may also remove brokers.</param>
 /// <param name="Expands">The total number of times that a leader may add a follower to the ISR.</param>
 /// <param name="Crashes">The total number of times that a broker may lose power or be killed.</param>
-/// <param name="Rules">Creates the state machine of a broker's replica. This may be a version with one wrong
-/// rule.</param>
+/// <param name="Rules">Creates the state machine of a broker's replica, possibly with an injected bug.</param>
 public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Records, int Shrinks, int Expands,
     int Crashes, Func<BrokerId, Replica> Rules)
 {
     /// <summary>The numbers of the invariants to evaluate, such as REPL-INV-10. If the list is empty, all invariants
     /// are evaluated.</summary>
-    public ImmutableArray<string> Judged { get; init; } = [];
+    public ImmutableArray<string> CheckedIds { get; init; } = [];
 
     /// <summary>Whether the explorer saves time by skipping runs that can't reveal any further bugs.</summary>
     /// <remarks>See spec/exploration.md.</remarks>
@@ -37,43 +37,43 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
 
     /// <summary>Whether the simulated brokers run the controller's code to choose the partition's leaders. Otherwise,
     /// the simulation itself chooses the leaders.</summary>
-    /// <remarks>A <see cref="ClusterWorld"/> with real controllers contains this simulation.</remarks>
-    public bool IsControlled { get; init; }
+    /// <remarks>True when this simulation is part of a <see cref="ClusterWorld"/>.</remarks>
+    public bool HasControllers { get; init; }
 
     /// <summary>Whether the simulation describes each event in words. Explorations switch this off to save
     /// time.</summary>
-    public bool Tells { get; init; } = true;
+    public bool Narrates { get; init; } = true;
 
     /// <summary>The seed of the fingerprints.</summary>
     public ulong Seed { get; init; }
 
     /// <summary>Decides whether a restarted broker stays in the ISR. In a real cluster, the controller makes this
     /// decision.</summary>
-    /// <remarks>This may be a version with a wrong rule.</remarks>
+    /// <remarks>A subclass can inject a bug into this decision.</remarks>
     public Oracle Oracle { get; init; } = new();
 
     /// <summary>Returns whether the invariant with the given number is checked.</summary>
-    public bool Judges(string invariant) => Judged.IsEmpty || Judged.Contains(invariant);
+    public bool Checks(string invariant) => CheckedIds.IsEmpty || CheckedIds.Contains(invariant);
 
     /// <summary>The state machine of each broker's replica.</summary>
     public ImmutableArray<Replica> Replicas { get; internal init; } =
         [.. Enumerable.Range(1, Brokers).Select(id => Rules(new(id)))];
 
     /// <summary>The set of all brokers. Each broker has a replica of the partition.</summary>
-    public BrokerSet All { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
+    public BrokerSet AllBrokers { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
 }
 
 /// <summary>Stands in for the controller in simple simulations. When a broker may have lost records in a restart, this
 /// class decides whether the broker stays in the ISR.</summary>
 public class Oracle
 {
-    /// <summary>Returns the ISR and the eligible leader replicas (ELR) without the broker <c>doubtful</c>, which may
-    /// have lost records. If the two sets contain no other broker, they are returned unchanged.</summary>
+    /// <summary>Returns the ISR and the eligible leader replicas (ELR) without a broker that may have lost records. If
+    /// the two sets contain no other broker, they are returned unchanged.</summary>
     /// <remarks>This is the rule CTRL-REBOOT-1.</remarks>
-    public virtual (BrokerSet Isr, BrokerSet Elr) WithoutDoubtful(PartitionState stored, BrokerId doubtful)
+    public virtual (BrokerSet Isr, BrokerSet Elr) AfterDataLoss(PartitionState stored, BrokerId broker)
     {
         if (stored.Isr.Union(stored.Elr).Count <= 1) return (stored.Isr, stored.Elr);
-        var elr = stored.Elr.Remove(doubtful);
-        return (stored.Isr.Count > 1 || !elr.IsEmpty ? stored.Isr.Remove(doubtful) : stored.Isr, elr);
+        var elr = stored.Elr.Remove(broker);
+        return (stored.Isr.Count > 1 || !elr.IsEmpty ? stored.Isr.Remove(broker) : stored.Isr, elr);
     }
 }

@@ -8,13 +8,13 @@ namespace Reference.Worlds.Partitions;
 /// this history.</summary>
 /// <param name="Acknowledged">The records that were acknowledged with acks=all.</param>
 /// <param name="Consumed">The records that consumers have read, by offset.</param>
-/// <param name="FarthestEnd">The highest end offset that a consumer was told.</param>
-public sealed partial record IsrHistory(Sequence<Promise> Acknowledged, Sequence<Promise> Consumed, long FarthestEnd)
+/// <param name="MaxEndOffset">The highest end offset that a consumer was told.</param>
+public sealed partial record IsrHistory(Sequence<Promise> Acknowledged, Sequence<Promise> Consumed, long MaxEndOffset)
     : IFingerprinted;
 
 /// <summary>Caches that speed up the exhaustive search of a simulated partition. They store each distinct state once,
 /// and remember the results of simulation steps and invariant checks.</summary>
-public sealed class IsrMemory(int brokers, ulong seed)
+public sealed class IsrCaches(int brokers, ulong seed)
 {
     /// <summary>All permutations of the broker ids.</summary>
     public ImmutableArray<Renaming> Renamings { get; } = Renaming.All(brokers);
@@ -33,64 +33,67 @@ public sealed class IsrMemory(int brokers, ulong seed)
     public Interned<IsrHistory> Histories { get; } = new(seed);
 
     /// <summary>Remembers the results of a broker's steps, so that equal steps are computed only once.</summary>
-    public Remembered<(IsrStep Step, Part<IsrBroker> Next)> Steps { get; } = new();
+    public SharedMemo<(IsrStep Step, Part<IsrBroker> Next)> Steps { get; } = new();
 
     /// <summary>Caches the results of invariant checks that look at one replica or at a pair of replicas.</summary>
-    public Remembered<Breach?> Pairs { get; } = new();
+    public SharedMemo<Breach?> Checks { get; } = new();
 
-    /// <summary>Caches the results of <c>IsrWorld.View</c>, which checks what consumers can read. Each result holds the
-    /// updated history of the run, and the violated invariant, if any.</summary>
-    public Remembered<(Part<IsrHistory> Observed, Breach? Breach)> Views { get; } = new();
+    /// <summary>Caches the results of <c>IsrWorld.ReadAndCheck</c>, which checks what consumers can read. Each result
+    /// holds the updated history of the run, and the violated invariant, if any.</summary>
+    public SharedMemo<(Part<IsrHistory> Observed, Breach? Breach)> Reads { get; } = new();
 }
 
 /// <summary>Checks the invariants of the partition. Only replicas that the last event has changed are checked
 /// again.</summary>
 public sealed partial record IsrWorld
 {
-    /// <summary>Adds an acknowledged record to the history of the run. Such a record must never be lost.</summary>
-    private IsrWorld Promised(int i, AnswerProduce answer)
+    /// <summary>Adds an acknowledged record to the history of the run, if it was sent with acks=all. Such a record must
+    /// never be lost.</summary>
+    private IsrWorld Acknowledge(int i, AnswerProduce answer)
     {
         var broker = Broker(i);
         var record = broker.Records[(int)answer.BaseOffset];
         if (record.Value % 2 != 0) return this; // acks=1 promises nothing
         var wanted = Math.Min(Setup.MinInSync, Setup.Brokers);
         var promise = new Promise(answer.BaseOffset, record, broker.State.Partition!.LeaderEpoch,
-            _brokers.Count(b => b.Value.Held(answer.BaseOffset, record)), wanted);
+            _brokers.Count(b => b.Value.HasOrLost(answer.BaseOffset, record)), wanted);
         var broken = Breach
-            ?? Judge(PartitionHistory.AcknowledgedRecordsAreReplicated, Of([], new([promise], [], 0)));
-        return this
-            with { _observed = _memory.Histories.Of(Observed
-                with { Acknowledged = Observed.Acknowledged.Add(promise with { Copies = wanted }) }), Breach = broken,
-                Reached = Reached | Committed };
+            ?? Check(PartitionHistory.AcknowledgedRecordsAreReplicated, HistoryOf([], new([promise], [], 0)));
+        var observed = Observed with { Acknowledged = Observed.Acknowledged.Add(promise with { Copies = wanted }) };
+        return this with { _observed = _caches.Histories.Of(observed), Breach = broken, Reached = Reached | Committed };
     }
 
     /// <summary>A consumer reads all records that are visible to consumers at the given leader. The consumer also asks
     /// where the leader's log ends.</summary>
-    /// <remarks>With simplifications, this is no separate event.</remarks>
-    private IsrWorld Consumes(int i)
+    /// <remarks>If <see cref="IsrSetup.Reduced"/> is set, the consumer reads after every event instead.</remarks>
+    private IsrWorld ConsumeFrom(int i)
     {
-        var (observed, broken) = View(i, Observed, EndToTell(i));
-        return this
-            with { _observed = observed, Breach = Breach ?? broken,
-                Trail = [$"consumer reads from {i + 1} up to {Setup.Replicas[i].ReadableUpTo(Broker(i).State)}"] };
+        var (observed, broken) = ReadAndCheck(i, Observed, EndOffsetOf(i));
+        return this with
+        {
+            _observed = observed,
+            Breach = Breach ?? broken,
+            Trail = [$"consumer reads from {i + 1} up to {Setup.Replicas[i].ReadableUpTo(Broker(i).State)}"],
+        };
     }
 
     /// <summary>Returns the offset that broker <c>i</c> would report if a consumer asked where the log ends. Returns −1
     /// if the broker isn't allowed to answer.</summary>
-    /// <remarks>Only the leader that is named in the ensemble reports an end.</remarks>
-    private long EndToTell(int i) =>
+    /// <remarks>Only the leader of the leader epoch that is stored in the ensemble may answer.</remarks>
+    private long EndOffsetOf(int i) =>
         Broker(i).State is { Lead: not null, Partition: { } partition } state
-            && partition.LeaderEpoch == Stored.LeaderEpoch
+        && partition.LeaderEpoch == Stored.LeaderEpoch
         && Setup.Replicas[i].LatestOffset(state, LeaderEpoch.None) is { Error: ReplicaError.None } answer
             ? answer.Offset : -1;
 
-    /// <summary>Checks all invariants after an event.</summary>
-    private IsrWorld Judged(IsrWorld before)
+    /// <summary>Runs after an event: drops useless fetch requests, checks the invariants, and records the coverage
+    /// goals. If <see cref="IsrSetup.Reduced"/> is set, it also delivers orders to offline replicas, and lets a
+    /// consumer read.</summary>
+    private IsrWorld FinishMove(IsrWorld before)
     {
-        var world = Setup.Reduced ? OfflineTakeOrders().WithoutVainFetches() : WithoutVainFetches();
+        var world = Setup.Reduced ? DeliverFirstOrders().DropUselessFetches() : DropUselessFetches();
         var (broken, observed, reached) = (world.Breach, world._observed, world.Reached);
-        if (!ReferenceEquals(before._stored, world._stored) && broken is null)
-            broken = JudgeStored(before.Stored);
+        if (!ReferenceEquals(before._stored, world._stored) && broken is null) broken = CheckStored(before.Stored);
         for (var i = 0; i < _brokers.Length; i++)
         {
             var isChanged = !ReferenceEquals(before._brokers[i], world._brokers[i]);
@@ -99,8 +102,8 @@ public sealed partial record IsrWorld
             if (Setup.Reduced && world.Broker(i) is { IsUp: true, State.Lead: not null })
             {
                 var at = observed;
-                (observed, var seen) = _memory.Views.Of(world._brokers[i].Number, at.Number, world.EndToTell(i),
-                    static v => v.world.View(v.i, v.at.Value, v.world.EndToTell(v.i)), (world, i, at));
+                (observed, var seen) = _caches.Reads.Of(world._brokers[i].Number, at.Number, world.EndOffsetOf(i),
+                    static v => v.world.ReadAndCheck(v.i, v.at.Value, v.world.EndOffsetOf(v.i)), (world, i, at));
                 broken ??= seen;
             }
             if (!isChanged) continue;
@@ -108,22 +111,22 @@ public sealed partial record IsrWorld
             {
                 if (j == i) continue;
                 var (a, b) = i < j ? (world._brokers[i], world._brokers[j]) : (world._brokers[j], world._brokers[i]);
-                broken ??= _memory.Pairs.Of(a.Number, b.Number, 0, static p => p.world.JudgePair(p.a.Value, p.b.Value),
-                    (world, a, b));
+                broken ??= _caches.Checks.Of(a.Number, b.Number, 0,
+                    static p => p.world.CheckPair(p.a.Value, p.b.Value), (world, a, b));
             }
         }
         for (var i = 0; i < _brokers.Length && broken is null; i++)
             if (world.Broker(i) is { IsUp: true, State.Lead: not null }
                 && (!ReferenceEquals(before._brokers[i], world._brokers[i])
                     || !ReferenceEquals(before._observed, observed)))
-                broken = _memory.Pairs.Of(world._brokers[i].Number, observed.Number, 1,
-                    static p => p.world.JudgeOne(p.world.Broker(p.i), p.observed.Value), (world, i, observed));
+                broken = _caches.Checks.Of(world._brokers[i].Number, observed.Number, 1,
+                    static p => p.world.CheckLeader(p.world.Broker(p.i), p.observed.Value), (world, i, observed));
         if (observed.Value.Consumed.Count > before.Observed.Consumed.Count) reached |= ConsumedGoal;
-        if (observed.Value.Acknowledged.Count > 0 && world.IsLedAnew()) reached |= FailedOver;
+        if (observed.Value.Acknowledged.Count > 0 && world.HasLeaderOfLaterEpoch()) reached |= FailedOver;
         return world with { Breach = broken, _observed = observed, Reached = reached };
     }
 
-    private bool IsLedAnew()
+    private bool HasLeaderOfLaterEpoch()
     {
         foreach (var part in _brokers)
             if (part.Value is { IsUp: true, State: { Lead: not null, Partition: { } partition } }
@@ -132,39 +135,39 @@ public sealed partial record IsrWorld
     }
 
     /// <summary>Drops delayed fetch requests that would have no effect if they reached the leader.</summary>
-    private IsrWorld WithoutVainFetches()
+    private IsrWorld DropUselessFetches()
     {
         var world = this;
         for (var i = 0; i < _brokers.Length; i++)
         {
             var broker = Broker(i);
-            if (broker.Late.IsEmpty) continue;
-            var rest = broker.Late.RemoveAll(l => IsVain(i, l));
-            if (rest.Length < broker.Late.Length)
-                world = world
-                    with { _brokers = world._brokers.SetItem(i, _memory.Brokers.Of(broker with { Late = rest })) };
+            if (broker.LateFetches.IsEmpty) continue;
+            var rest = broker.LateFetches.RemoveAll(l => IsUseless(i, l));
+            if (rest.Length == broker.LateFetches.Length) continue;
+            var next = _caches.Brokers.Of(broker with { LateFetches = rest });
+            world = world with { _brokers = world._brokers.SetItem(i, next) };
         }
         return world;
     }
 
     /// <summary>Returns whether delivering a delayed fetch request would have no effect, for example because the
     /// receiving broker is down or would reject it.</summary>
-    private bool IsVain(int i, LateFetch late)
+    private bool IsUseless(int i, LateFetch late)
     {
         var receiver = Broker(late.To.Value - 1);
-        if (!receiver.IsUp || Setup.Replicas[receiver.Place]
-            .FetchableBy(receiver.State, late.Fetch.Epoch,
-                late.Fetch.From).Error == ReplicaError.FencedLeaderEpoch) return true;
+        if (!receiver.IsUp) return true;
+        var fetchable = Setup.Replicas[receiver.Index].FetchableBy(receiver.State, late.Fetch.Epoch, late.Fetch.From);
+        if (fetchable.Error == ReplicaError.FencedLeaderEpoch) return true;
         return Setup.Reduced && Stored.LeaderEpoch > late.Fetch.Epoch
             && receiver.State is { Lead: { } lead, Partition: { } partition }
             && partition.LeaderEpoch == late.Fetch.Epoch
-            && lead.Followers.Any(f => f.Broker == Id(i) && f.EndOffset == late.Fetch.From
-                && f.BrokerEpoch == late.Fetch.Life);
+            && lead.Followers.Any(
+                f => f.Broker == Id(i) && f.EndOffset == late.Fetch.From && f.BrokerEpoch == late.Fetch.BrokerEpoch);
     }
 
-    /// <summary>Checks that the leader on broker <c>i</c> offers consumers the same record at each offset that they
-    /// have read before.</summary>
-    private (Part<IsrHistory> Observed, Breach? Breach) View(int i, IsrHistory observed, long end)
+    /// <summary>Reads all committed records from the leader on broker <c>i</c>. Checks that the records match those
+    /// that consumers read earlier, and that the reported offset <c>end</c> hasn't decreased.</summary>
+    private (Part<IsrHistory> Observed, Breach? Breach) ReadAndCheck(int i, IsrHistory observed, long end)
     {
         var state = Broker(i).State;
         Breach? broken = null;
@@ -172,53 +175,58 @@ public sealed partial record IsrWorld
         {
             var record = Broker(i).Records[offset];
             if (offset == observed.Consumed.Count)
-                observed = observed
-                    with { Consumed = observed.Consumed.Add(new(offset, record, state.Partition!.LeaderEpoch, 1, 1)) };
-            else if (Setup.Judges(PartitionHistory.ReadersSeeOneLog.Rule)
+                observed = observed with
+                {
+                    Consumed = observed.Consumed.Add(new(offset, record, state.Partition!.LeaderEpoch, 1, 1)),
+                };
+            else if (Setup.Checks(PartitionHistory.ReadersSeeOneLog.Rule)
                 && !PartitionHistory.ReadersSeeOneLog.Holds((observed.Consumed[offset], record)))
                 broken ??= new(PartitionHistory.ReadersSeeOneLog.Rule, PartitionHistory.ReadersSeeOneLog.Claim,
-                    PartitionVerdicts.ReadDifferently(Cast, observed.Consumed[offset], i + 1, record));
+                    PartitionVerdicts.ReadDifferently(Diagram, observed.Consumed[offset], i + 1, record));
         }
         if (end >= 0)
         {
-            broken ??= Judge(PartitionHistory.ReportedEndNeverGoesBack, Of([], observed) with { LastEndTold = end });
-            observed = observed with { FarthestEnd = Math.Max(end, observed.FarthestEnd) };
+            broken ??= Check(PartitionHistory.ReportedEndNeverGoesBack,
+                HistoryOf([], observed) with { LastReportedEnd = end });
+            observed = observed with { MaxEndOffset = Math.Max(end, observed.MaxEndOffset) };
         }
-        return (_memory.Histories.Of(observed), broken);
+        return (_caches.Histories.Of(observed), broken);
     }
 
-    private Breach? JudgePair(IsrBroker a, IsrBroker b)
+    private Breach? CheckPair(IsrBroker a, IsrBroker b)
     {
-        var both = Of([a, b], new([], [], 0));
+        var both = HistoryOf([a, b], new([], [], 0));
         foreach (var invariant in PartitionHistory.Invariants)
-            if (Judge(invariant, both, a.Place + 1, b.Place + 1) is { } broken) return broken;
+            if (Check(invariant, both, a.Index + 1, b.Index + 1) is { } broken) return broken;
         return null;
     }
 
-    private Breach? JudgeOne(IsrBroker one, IsrHistory observed)
+    private Breach? CheckLeader(IsrBroker one, IsrHistory observed)
     {
-        var partition = Of([one], observed with { FarthestEnd = 0 });
+        var partition = HistoryOf([one], observed with { MaxEndOffset = 0 });
         foreach (var invariant in PartitionHistory.Invariants)
-            if (Judge(invariant, partition, one.Place + 1) is { } broken) return broken;
+            if (Check(invariant, partition, one.Index + 1) is { } broken) return broken;
         return null;
     }
 
     /// <summary>Checks an invariant for the replicas in <c>partition</c>. The parameter <c>brokers</c> lists the broker
     /// id of each replica.</summary>
-    private Breach? Judge(Invariant<PartitionHistory> invariant, PartitionHistory partition,
+    private Breach? Check(Invariant<PartitionHistory> invariant, PartitionHistory partition,
         params ReadOnlySpan<int> brokers) =>
-        !Setup.Judges(invariant.Rule) || invariant.Holds(partition) ? null
+        !Setup.Checks(invariant.Rule) || invariant.Holds(partition) ? null
             : new(invariant.Rule, invariant.Claim,
-                new PartitionVerdicts(Cast, partition) { Brokers = [.. brokers] }.Of(invariant.Rule));
+                new PartitionVerdicts(Diagram, partition) { Brokers = [.. brokers] }.Of(invariant.Rule));
 
-    private Breach? JudgeStored(PartitionState before)
+    private Breach? CheckStored(PartitionState before)
     {
         var (invariant, nothing) = (PartitionHistory.StoredEpochNeverGoesBack, new IsrHistory([], [], 0));
-        return !Setup.Judges(invariant.Rule) || invariant.Holds((Of([], nothing, before), Of([], nothing))) ? null
-            : new(invariant.Rule, invariant.Claim, PartitionVerdicts.Overwritten(Cast, before, Stored));
+        if (!Setup.Checks(invariant.Rule)) return null;
+        if (invariant.Holds((HistoryOf([], nothing, before), HistoryOf([], nothing)))) return null;
+        return new(invariant.Rule, invariant.Claim, PartitionVerdicts.Overwritten(Diagram, before, Stored));
     }
 
-    private PartitionHistory Of(ReadOnlySpan<IsrBroker> brokers, IsrHistory observed, PartitionState? stored = null)
+    private PartitionHistory HistoryOf(
+        ReadOnlySpan<IsrBroker> brokers, IsrHistory observed, PartitionState? stored = null)
     {
         var replicas = ImmutableArray.CreateBuilder<HistoryReplica>(brokers.Length);
         var leaders = ImmutableSortedDictionary<LeaderEpoch, BrokerSet>.Empty;
@@ -226,11 +234,10 @@ public sealed partial record IsrWorld
         {
             replicas.Add(new(b.State, b.Records, b.IsUp));
             if (b is { IsUp: true, State: { Lead: not null, Partition: { } partition } })
-                leaders =
-                    leaders.SetItem(partition.LeaderEpoch,
-                        leaders.GetValueOrDefault(partition.LeaderEpoch, BrokerSet.Empty).Add(Id(b.Place)));
+                leaders = leaders.SetItem(partition.LeaderEpoch,
+                    leaders.GetValueOrDefault(partition.LeaderEpoch, BrokerSet.Empty).Add(Id(b.Index)));
         }
-        return new(replicas.MoveToImmutable(), stored
-            ?? Stored, leaders, observed.Acknowledged, observed.Consumed, observed.FarthestEnd, observed.FarthestEnd);
+        return new(replicas.MoveToImmutable(), stored ?? Stored, leaders,
+            observed.Acknowledged, observed.Consumed, observed.MaxEndOffset, observed.MaxEndOffset);
     }
 }

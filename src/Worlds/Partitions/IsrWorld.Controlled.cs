@@ -10,94 +10,101 @@ public sealed partial record IsrWorld
 {
     /// <summary>Passes a command of the controller to a replica. Returns the replica's error, and whether the replica
     /// deleted its log.</summary>
-    internal (IsrWorld World, ReplicaError Refused, bool IsDeleted) Obeys(int i, ReplicaInput order)
+    internal (IsrWorld World, ReplicaError Refused, bool IsDeleted) HandleOrder(int i, ReplicaInput order)
     {
-        var taken = Remember(IsrStep.Of(Setup, i, Broker(i), order, null));
-        return ((this with { Trail = [] }).Applied(i, taken, Setup.Tells ? $"{i + 1}:" : ""), taken.Step.Refused,
-            taken.Step.IsDeleted);
+        var taken = Intern(IsrStep.Of(Setup, i, Broker(i), order, null));
+        var world = (this with { Trail = [] }).Apply(i, taken, Setup.Narrates ? $"{i + 1}:" : "");
+        return (world, taken.Step.Error, taken.Step.IsDeleted);
     }
 
     /// <summary>A client sends a forged fetch request in the name of a follower. The broker epoch in this request is
     /// wrong.</summary>
     /// <remarks>The client pretends that the follower has all records of the leader.</remarks>
-    internal IsrWorld Forged(int leader, int follower)
+    internal IsrWorld SendForgedFetch(int leader, int follower)
     {
         var state = Broker(leader).State;
-        var fetch = new FetchReceived(Id(follower), new(long.MaxValue), state.Partition!.LeaderEpoch, state.Log.End,
-            0) { Registered = new(Broker(follower).Life) };
-        return (this with { Trail = [] })
-            .Applied(leader, Remember(IsrStep.Of(Setup, leader, Broker(leader), fetch, null)), Setup.Tells
-                ? $"client→{leader + 1}" : "");
+        var fetch = new FetchReceived(Id(follower), new(long.MaxValue), state.Partition!.LeaderEpoch, state.Log.End, 0)
+        {
+            Registered = new(Broker(follower).BrokerEpoch),
+        };
+        var taken = Intern(IsrStep.Of(Setup, leader, Broker(leader), fetch, null));
+        return (this with { Trail = [] }).Apply(leader, taken, Setup.Narrates ? $"client→{leader + 1}" : "");
     }
 
-    /// <summary>Delivers the ensemble's response to the oldest request of a broker. If the broker is down, the response
-    /// is lost.</summary>
-    internal IsrWorld Answered(int i, ReplicaInput answer)
+    /// <summary>Removes a broker's oldest request to the ensemble, and puts the given response in flight. If the broker
+    /// is down, the response is lost.</summary>
+    internal IsrWorld QueueStoreAnswer(int i, ReplicaInput answer)
     {
         var broker = Broker(i);
-        return With(i, broker with { ToStore = broker.ToStore.RemoveFirst(1), FromStore = broker.IsUp
-            ? broker.FromStore.Add(answer) : broker.FromStore }, "");
+        return With(i, broker with
+        {
+            ToStore = broker.ToStore.RemoveFirst(1),
+            FromStore = broker.IsUp ? broker.FromStore.Add(answer) : broker.FromStore,
+        }, "");
     }
 
     /// <summary>Starts the process of a stopped broker.</summary>
-    internal IsrWorld Started(int i) =>
-        With(i, Broker(i) with { IsUp = true, IsRegistered = false, Life = BrokerEpoch.Unknown.Value }, "");
+    internal IsrWorld StartProcess(int i) =>
+        With(i, Broker(i) with { IsUp = true, IsRegistered = false, BrokerEpoch = BrokerEpoch.Unknown.Value }, "");
 
     /// <summary>The disk of a stopped broker loses all records except the first <c>kept</c> ones.</summary>
-    internal IsrWorld DiskForgets(int i, int kept)
+    internal IsrWorld LoseRecords(int i, int kept)
     {
         var broker = Broker(i);
-        var log = broker.State.Log
-            with { End = kept, Flushed = Math.Min(kept, broker.State.Log.Flushed),
-                CheckpointedHighWatermark = Math.Min(kept, broker.State.HighWatermark) };
+        var log = broker.State.Log with
+        {
+            End = kept,
+            Flushed = Math.Min(kept, broker.State.Log.Flushed),
+            CheckpointedHighWatermark = Math.Min(kept, broker.State.HighWatermark),
+        };
         var state = Setup.Replicas[i].Recover(log, broker.State.Settings, broker.KeptTail, isIncomplete: true);
         return With(i, broker with
         {
             State = state with { Log = state.Log with { CheckpointedHighWatermark = 0 } },
-                Records = broker.Records.RemoveLast(broker.Records.Count - kept), Lost = [.. broker.Records.Skip(kept)],
-                LostFrom = kept,
+            Records = broker.Records.RemoveLast(broker.Records.Count - kept),
+            Lost = [.. broker.Records.Skip(kept)],
+            LostFrom = kept,
         }, "");
     }
 
     /// <summary>Records that the controller no longer suspects the restarted broker <c>i</c> of having lost
     /// records.</summary>
-    /// <remarks>A kill then leaves the log as it is.</remarks>
-    internal IsrWorld WithTailKept(int i) => Broker(i).KeptTail
-        ? this : With(i, Broker(i) with { KeptTail = true }, "");
+    /// <remarks>The broker stays trusted if its process is killed later, because a kill loses no records.</remarks>
+    internal IsrWorld WithTailKept(int i) =>
+        Broker(i).KeptTail ? this : With(i, Broker(i) with { KeptTail = true }, "");
 
     /// <summary>Returns a copy of this simulation with the given partition state and broker registrations. The caller
     /// reads both from the simulated ensemble.</summary>
-    internal IsrWorld Knowing(PartitionState? stored, Func<int, (bool IsRegistered, long Life)> registrations)
+    internal IsrWorld WithMetadata(PartitionState? stored, Func<int, (bool IsRegistered, long Epoch)> registrations)
     {
         var world = stored is null || stored == Stored ? this : WithStored(stored);
         for (var i = 0; i < _brokers.Length; i++)
         {
-            var (isRegistered, life) = registrations(i);
-            if (world.Broker(i) is var broker && (broker.IsRegistered != isRegistered || broker.Life != life))
-                world = world
-                    with { _brokers = world._brokers.SetItem(i,
-                        _memory.Brokers.Of(broker with { IsRegistered = isRegistered, Life = life })) };
+            var (isRegistered, epoch) = registrations(i);
+            var broker = world.Broker(i);
+            if (broker.IsRegistered == isRegistered && broker.BrokerEpoch == epoch) continue;
+            var next = _caches.Brokers.Of(broker with { IsRegistered = isRegistered, BrokerEpoch = epoch });
+            world = world with { _brokers = world._brokers.SetItem(i, next) };
         }
         return world;
     }
 
-    /// <summary>Checks all invariants after a change. The parameter is the simulation before the change.</summary>
-    internal IsrWorld JudgedSince(IsrWorld before) => ReferenceEquals(before, this) ? this : Judged(before);
+    /// <summary>Checks the invariants, unless this simulation is the same object as <c>before</c>.</summary>
+    internal IsrWorld FinishMoveIfChanged(IsrWorld before) => ReferenceEquals(before, this) ? this : FinishMove(before);
 
     /// <summary>Returns a copy of this state from which a new run can start. In the copy, no coverage goal is marked as
     /// reached.</summary>
-    internal IsrWorld Anew() => this with { Reached = 0, Trail = [] };
+    internal IsrWorld AsInitialState() => this with { Reached = 0, Trail = [] };
 
     /// <summary>Creates a simulation whose partition doesn't exist yet. No broker has a replica, and no message is in
     /// flight.</summary>
-    internal static IsrWorld Unborn(IsrSetup setup)
+    internal static IsrWorld StartWithoutPartition(IsrSetup setup)
     {
         var stored = new PartitionState(BrokerId.None, LeaderEpoch.None, BrokerSet.Empty, BrokerSet.Empty, 0, -1);
-        var memory = new IsrMemory(setup.Brokers, setup.Seed);
-        var parts =
-            setup.Replicas.Select((r, i) =>
-                memory.Brokers.Of(new(i, r.Recover(ReplicaLog.Empty, new(setup.MinInSync), cleanly: true), [], [], 0,
-                    true, false, true, BrokerEpoch.Unknown.Value, [], [], [], [], null, null)));
-        return new IsrWorld(setup, memory, [.. parts], memory.Stored.Of(stored), memory.Histories.Of(new([], [], 0)));
+        var caches = new IsrCaches(setup.Brokers, setup.Seed);
+        var parts = setup.Replicas.Select((r, i) => caches.Brokers.Of(
+            new(i, r.Recover(ReplicaLog.Empty, new(setup.MinInSync), cleanly: true), [], [], 0,
+                true, false, true, BrokerEpoch.Unknown.Value, [], [], [], [], null, null)));
+        return new IsrWorld(setup, caches, [.. parts], caches.Stored.Of(stored), caches.Histories.Of(new([], [], 0)));
     }
 }

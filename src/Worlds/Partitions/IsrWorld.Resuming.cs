@@ -16,12 +16,12 @@ public sealed partial record IsrWorld
     public static IsrWorld Resume(IsrSetup setup, PartitionState stored, IEnumerable<IsrBroker> brokers,
         IsrHistory past, int records)
     {
-        var memory = new IsrMemory(setup.Brokers, setup.Seed);
-        var world = new IsrWorld(setup, memory, [.. brokers.Select(memory.Brokers.Of)], memory.Stored.Of(stored),
-            memory.Histories.Of(past)).OfflineTakeOrders();
-        foreach (var kind in (int[])[Store, Answer, Ask])
+        var caches = new IsrCaches(setup.Brokers, setup.Seed);
+        var world = new IsrWorld(setup, caches, [.. brokers.Select(caches.Brokers.Of)], caches.Stored.Of(stored),
+            caches.Histories.Of(past)).DeliverFirstOrders();
+        foreach (var kind in (int[])[Store, StoreAnswer, AskEpoch])
             for (var i = 0; i < setup.Brokers; i++)
                 if (world.After(new(kind, i)) is { } next && (next.Reached & Truncated) == 0) world = next;
-        return world with { Records = records, Reached = 0, Trail = [] };
+        return world with { RecordsLeft = records, Reached = 0, Trail = [] };
     }
 }

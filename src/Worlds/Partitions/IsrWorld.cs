@@ -13,8 +13,9 @@ namespace Reference.Worlds.Partitions;
 /// look-ups.</remarks>
 public sealed partial record IsrWorld : IWorld<IsrWorld>
 {
-    private const int Order = 0, Fetch = 1, Ask = 2, Late = 3, Produce = 4, Lag = 5, Store = 6, Answer = 7, Elect = 8,
-        Expire = 9, Return = 10, Consume = 11, Arrive = 12, Hear = 13, Again = 14, Register = 15, Crash = 16;
+    private const int Order = 0, Fetch = 1, AskEpoch = 2, LateArrival = 3, Produce = 4, Lag = 5, Store = 6,
+        StoreAnswer = 7, Elect = 8, Expire = 9, Restart = 10, Consume = 11, RequestArrival = 12,
+        ResponseArrival = 13, Retry = 14, Register = 15, Crash = 16;
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
@@ -26,16 +27,18 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         ["committed", "consumed", "truncated", "shrunk", "expanded", "left behind", "failed over",
             "lost unflushed records", "late fetch counted"];
 
-    private const ulong Committed = 1, ConsumedGoal = 2, Truncated = 4, Shrunk = 8, Expanded = 16, LeftBehind = 32,
-        FailedOver = 64, LostRecords = 128, LateCounted = 256;
+    private const ulong Committed = 1, ConsumedGoal = 2, Truncated = 4, Shrunk = 8, Expanded = 16, JoinedElr = 32,
+        FailedOver = 64, LostRecords = 128, LateFetchAccepted = 256;
 
-    private IsrWorld(IsrSetup setup, IsrMemory memory, ImmutableArray<Part<IsrBroker>> brokers,
-        Part<PartitionState> stored, Part<IsrHistory> observed) =>
-        (Setup, _memory, _brokers, _stored, _observed, Records, Shrinks, Expands, Crashes, LostAnswers) =
-            (setup, memory, brokers, stored, observed, setup.Records, setup.Shrinks, setup.Expands, setup.Crashes,
-                setup.LostAnswers);
+    private IsrWorld(IsrSetup setup, IsrCaches caches, ImmutableArray<Part<IsrBroker>> brokers,
+        Part<PartitionState> stored, Part<IsrHistory> observed)
+    {
+        (Setup, _caches, _brokers, _stored, _observed) = (setup, caches, brokers, stored, observed);
+        (RecordsLeft, ShrinksLeft, ExpandsLeft) = (setup.Records, setup.Shrinks, setup.Expands);
+        (CrashesLeft, LostAnswersLeft) = (setup.Crashes, setup.LostAnswers);
+    }
 
-    private IsrMemory _memory;
+    private IsrCaches _caches;
     private ImmutableArray<Part<IsrBroker>> _brokers;
     private Part<PartitionState> _stored;
     private Part<IsrHistory> _observed;
@@ -44,19 +47,19 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
     public IsrSetup Setup { get; private init; }
 
     /// <summary>The number of records that producers may still send.</summary>
-    public int Records { get; private init; }
+    public int RecordsLeft { get; private init; }
 
     /// <summary>How many more times a leader may shrink the ISR in this simulated run.</summary>
-    public int Shrinks { get; private init; }
+    public int ShrinksLeft { get; private init; }
 
     /// <summary>How many more times a leader is allowed to add a follower to the ISR in this simulated run.</summary>
-    public int Expands { get; private init; }
+    public int ExpandsLeft { get; private init; }
 
     /// <summary>The number of crashes that may still happen.</summary>
-    public int Crashes { get; private init; }
+    public int CrashesLeft { get; private init; }
 
     /// <summary>The number of responses from the ensemble that may still be lost.</summary>
-    public int LostAnswers { get; private init; }
+    public int LostAnswersLeft { get; private init; }
 
     /// <summary>The state of the partition that is stored in the ensemble.</summary>
     public PartitionState Stored => _stored.Value;
@@ -83,15 +86,14 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
     /// chosen as the leader.</summary>
     public static IsrWorld Start(IsrSetup setup)
     {
-        var stored = new PartitionState(new(1), LeaderEpoch.First, setup.All, BrokerSet.Empty, 1, 0);
-        var memory = new IsrMemory(setup.Brokers, setup.Seed);
-        var parts =
-            setup.Replicas.Select((r, i) =>
-                memory.Brokers.Of(new(i, r.Recover(ReplicaLog.Empty, new(setup.MinInSync), cleanly: true), [], [], 0,
-                    true, true, true, i + 1, [stored], [], [], [], null, null)));
+        var stored = new PartitionState(new(1), LeaderEpoch.First, setup.AllBrokers, BrokerSet.Empty, 1, 0);
+        var caches = new IsrCaches(setup.Brokers, setup.Seed);
+        var parts = setup.Replicas.Select((r, i) => caches.Brokers.Of(
+            new(i, r.Recover(ReplicaLog.Empty, new(setup.MinInSync), cleanly: true), [], [], 0,
+                true, true, true, i + 1, [stored], [], [], [], null, null)));
         var start =
-            new IsrWorld(setup, memory, [.. parts], memory.Stored.Of(stored), memory.Histories.Of(new([], [], 0)));
-        return setup.Reduced ? start.OfflineTakeOrders() : start;
+            new IsrWorld(setup, caches, [.. parts], caches.Stored.Of(stored), caches.Histories.Of(new([], [], 0)));
+        return setup.Reduced ? start.DeliverFirstOrders() : start;
     }
 
     /// <inheritdoc/>
@@ -100,76 +102,78 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         for (var i = 0; i < _brokers.Length; i++)
         {
             var broker = Broker(i);
-            if (!broker.ToStore.IsEmpty && !Setup.IsControlled)
+            if (!broker.ToStore.IsEmpty && !Setup.HasControllers)
             {
                 moves.Add(new(Store, i));
-                if (LostAnswers > 0 && broker.IsUp) moves.Add(new(Store, i, 0, 1));
+                if (LostAnswersLeft > 0 && broker.IsUp) moves.Add(new(Store, i, 0, 1));
             }
-            if (broker.IsRegistered && !broker.IsUp && !Setup.IsControlled) moves.Add(new(Expire, i));
+            if (broker.IsRegistered && !broker.IsUp && !Setup.HasControllers) moves.Add(new(Expire, i));
             if (CanElect(i)) moves.Add(new(Elect, i));
-            for (var late = 0; late < broker.Late.Length; late++)
-                if (IsFirst(broker, late)) moves.Add(new(Late, i, 0, late));
+            for (var late = 0; late < broker.LateFetches.Length; late++)
+                if (IsNextToArrive(broker, late)) moves.Add(new(LateArrival, i, 0, late));
             if (!broker.IsUp)
             {
-                if (!Setup.IsControlled && (!Setup.Reduced || CanRegister(i))) moves.Add(new(Return, i));
+                if (!Setup.HasControllers && (!Setup.Reduced || CanRegister(i))) moves.Add(new(Restart, i));
                 continue;
             }
-            if (!Setup.IsControlled && !broker.IsRegistered && CanRegister(i)) moves.Add(new(Register, i));
+            if (!Setup.HasControllers && !broker.IsRegistered && CanRegister(i)) moves.Add(new(Register, i));
             if (!broker.Orders.IsEmpty) moves.Add(new(Order, i));
-            if (!broker.FromStore.IsEmpty) moves.Add(new(Answer, i));
-            if (Setup.Reduced) RequestMoves(i, broker, moves);
-            else StepwiseMoves(i, broker, moves);
-            if (broker.State.Lead is not null) LeaderMoves(i, broker, moves);
-            if (Crashes > 0) CrashMoves(i, broker, moves);
+            if (!broker.FromStore.IsEmpty) moves.Add(new(StoreAnswer, i));
+            if (Setup.Reduced) AddRequestMoves(i, broker, moves);
+            else AddStepwiseMoves(i, broker, moves);
+            if (broker.State.Lead is not null) AddLeaderMoves(i, broker, moves);
+            if (CrashesLeft > 0) AddCrashMoves(i, broker, moves);
         }
     }
 
     /// <summary>Finds the possible events in which the leader receives a follower's request, and adds them to
     /// <c>moves</c>. The leader's response either arrives immediately or is lost.</summary>
-    private void RequestMoves(int i, IsrBroker broker, List<Move> moves)
+    private void AddRequestMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader) || !Broker(leader).IsUp) return;
         if (broker.State.Phase == ReplicaPhase.Truncating)
         {
-            if (Setup.Replicas[leader]
-                .EpochEndOffset(Broker(leader).State, broker.State.Partition!.LeaderEpoch,
-                    broker.State.AskedEpoch).Error == ReplicaError.None) moves.Add(new(Ask, i));
+            var answer = Setup.Replicas[leader]
+                .EpochEndOffset(Broker(leader).State, broker.State.Partition!.LeaderEpoch, broker.State.AskedEpoch);
+            if (answer.Error == ReplicaError.None) moves.Add(new(AskEpoch, i));
             return;
         }
         var step = PreviewFetch(i, leader);
         if (step is null) moves.Add(new(Fetch, i));
-        if (step?.Given is not { } given) return;
+        if (step?.Response is not { } given) return;
         if (given.Answer.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange) moves.Add(new(Fetch, i));
         if (given.Answer.Error == ReplicaError.None) moves.Add(new(Fetch, i, 0, 1));
     }
 
     /// <summary>Lists the possible events between a follower and its leader when state-space reduction is off. A
     /// request and its response then arrive in separate events.</summary>
-    private void StepwiseMoves(int i, IsrBroker broker, List<Move> moves)
+    private void AddStepwiseMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader)) return;
-        if (broker.Sent is not null && Broker(leader).IsUp) moves.Add(new(Arrive, i));
-        if (broker.Given is not null) moves.Add(new(Hear, i));
-        if (broker.Sent is null) moves.Add(new(Again, i));
+        if (broker.Request is not null && Broker(leader).IsUp) moves.Add(new(RequestArrival, i));
+        if (broker.Response is not null) moves.Add(new(ResponseArrival, i));
+        if (broker.Request is null) moves.Add(new(Retry, i));
     }
 
-    private void LeaderMoves(int i, IsrBroker broker, List<Move> moves)
+    private void AddLeaderMoves(int i, IsrBroker broker, List<Move> moves)
     {
-        if (Records > 0)
+        if (RecordsLeft > 0)
         {
             moves.Add(new(Produce, i));
             if (!Setup.Reduced || broker.State.Partition!.Isr.Count < Setup.MinInSync) moves.Add(new(Produce, i, 0, 1));
         }
-        if (Shrinks > 0 && broker.State.Lead!.Change is null)
+        if (ShrinksLeft > 0 && broker.State.Lead!.Change is null)
         {
             var lagging = Lagging(broker.State);
             for (var some = lagging; some != 0; some = some - 1 & lagging) moves.Add(new(Lag, i, 0, some));
         }
-        if (!Setup.Reduced && (Observed.Consumed.Count < Setup.Replicas[i].ReadableUpTo(broker.State)
-            || EndToTell(i) is >= 0 and var end && end != Observed.FarthestEnd)) moves.Add(new(Consume, i));
+        if (!Setup.Reduced
+            && (Observed.Consumed.Count < Setup.Replicas[i].ReadableUpTo(broker.State)
+                || EndOffsetOf(i) is >= 0 and var end && end != Observed.MaxEndOffset))
+            moves.Add(new(Consume, i));
     }
 
-    private void CrashMoves(int i, IsrBroker broker, List<Move> moves)
+    private void AddCrashMoves(int i, IsrBroker broker, List<Move> moves)
     {
         for (var written = 0; written <= (broker.State.HighWatermark > 0 ? 1 : 0); written++)
         {
@@ -186,51 +190,53 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         var broker = Broker(i);
         switch (move.Kind)
         {
-            case Store when !broker.ToStore.IsEmpty && (move.Detail == 0 || LostAnswers > 0):
-                return StoreTakes(i, broker, loseAnswer: move.Detail == 1).Judged(this);
+            case Store when !broker.ToStore.IsEmpty && (move.Detail == 0 || LostAnswersLeft > 0):
+                return ServeStoreRequest(i, broker, loseAnswer: move.Detail == 1).FinishMove(this);
             case Expire when broker.IsRegistered && !broker.IsUp:
-                return With(i, broker with { IsRegistered = false }, Setup.Tells
-                    ? $"store: the session of {i + 1} expires" : "");
+                return With(i, broker with { IsRegistered = false },
+                    Setup.Narrates ? $"store: the session of {i + 1} expires" : "");
             case Elect when CanElect(i):
-                return ElectLeader(i).Judged(this);
-            case Late when move.Detail < broker.Late.Length && IsFirst(broker, move.Detail):
-                return LateArrives(i, broker, move.Detail).Judged(this);
-            case Return when !broker.IsUp && (!Setup.Reduced || CanRegister(i)):
-                return Returns(i, broker).Judged(this);
+                return ElectLeader(i).FinishMove(this);
+            case LateArrival when move.Detail < broker.LateFetches.Length && IsNextToArrive(broker, move.Detail):
+                return DeliverLateFetch(i, broker, move.Detail).FinishMove(this);
+            case Restart when !broker.IsUp && (!Setup.Reduced || CanRegister(i)):
+                return RestartBroker(i, broker).FinishMove(this);
         }
         if (!broker.IsUp) return null;
         switch (move.Kind)
         {
             case Register when !broker.IsRegistered && CanRegister(i):
-                return Registers(i, broker).Judged(this);
+                return RegisterBroker(i, broker).FinishMove(this);
             case Order when !broker.Orders.IsEmpty:
-                return TakesOrder(i).Judged(this);
-            case Answer when !broker.FromStore.IsEmpty:
-                return Takes(i, new(Answer, 0), b => b with { FromStore = b.FromStore.RemoveFirst(1) },
-                    b => b.FromStore[0], Setup.Tells ? $"store→{i + 1}" : "").Judged(this);
-            case Produce when Records > 0 && broker.State.Lead is not null:
-                return Produces(i, move.Detail).Judged(this);
-            case Lag when Shrinks > 0 && broker.State.Lead is { Change: null } && move.Detail != 0
+                return DeliverOrder(i).FinishMove(this);
+            case StoreAnswer when !broker.FromStore.IsEmpty:
+                return StepReplica(i, new(StoreAnswer, 0), b => b with { FromStore = b.FromStore.RemoveFirst(1) },
+                    b => b.FromStore[0], Setup.Narrates ? $"store→{i + 1}" : "").FinishMove(this);
+            case Produce when RecordsLeft > 0 && broker.State.Lead is not null:
+                return ProduceTo(i, move.Detail).FinishMove(this);
+            case Lag when ShrinksLeft > 0 && broker.State.Lead is { Change: null } && move.Detail != 0
                 && (move.Detail & ~Lagging(broker.State)) == 0:
-                return Lags(i, move.Detail).Judged(this);
+                return RunLagCheck(i, move.Detail).FinishMove(this);
             case Consume when !Setup.Reduced && broker.State.Lead is not null:
-                return Consumes(i).Judged(this);
-            case Crash when Crashes > 0 && move.Detail <= broker.State.Log.End && move.Detail < 0 == Setup.OnlyKills:
-                return Crashed(i, broker, move.Other == 1 ? broker.State.HighWatermark : 0, move.Detail).Judged(this);
+                return ConsumeFrom(i).FinishMove(this);
+            case Crash when CrashesLeft > 0 && move.Detail <= broker.State.Log.End
+                && move.Detail < 0 == Setup.OnlyKills:
+                var checkpoint = move.Other == 1 ? broker.State.HighWatermark : 0;
+                return CrashBroker(i, broker, checkpoint, move.Detail).FinishMove(this);
         }
         if (broker.Leader is not (>= 0 and var leader)) return null;
         switch (move.Kind)
         {
             case Fetch when Broker(leader).IsUp && broker.State.Phase == ReplicaPhase.Fetching:
-                return FetchHeard(i, leader, answered: move.Detail == 0)?.Judged(this);
-            case Ask when Broker(leader).IsUp && broker.State.Phase == ReplicaPhase.Truncating:
-                return Asks(i, leader)?.Judged(this);
-            case Arrive when broker.Sent is not null && Broker(leader).IsUp:
-                return Arrives(i, broker, leader).Judged(this);
-            case Hear when broker.Given is not null:
-                return Hears(i, broker).Judged(this);
-            case Again when broker.Sent is null:
-                return With(i, broker with { Given = null, Sent = RequestOf(broker) },
+                return FetchFromLeader(i, leader, answered: move.Detail == 0)?.FinishMove(this);
+            case AskEpoch when Broker(leader).IsUp && broker.State.Phase == ReplicaPhase.Truncating:
+                return QueryEpochEnd(i, leader)?.FinishMove(this);
+            case RequestArrival when broker.Request is not null && Broker(leader).IsUp:
+                return DeliverRequest(i, broker, leader).FinishMove(this);
+            case ResponseArrival when broker.Response is not null:
+                return DeliverResponse(i, broker).FinishMove(this);
+            case Retry when broker.Request is null:
+                return With(i, broker with { Response = null, Request = RequestOf(broker) },
                     $"{i + 1} asks {leader + 1} again");
             default:
                 return null;
@@ -240,8 +246,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
     /// <inheritdoc/>
     public ulong Fingerprint(ulong seed)
     {
-        var budgets = Records | Shrinks << 8 | Expands << 12 | Crashes << 16 | LostAnswers << 20;
-        if (!Setup.Reduced || Setup.IsControlled) // controllers prefer some brokers, so the brokers' numbers matter
+        var budgets = RecordsLeft | ShrinksLeft << 8 | ExpandsLeft << 12 | CrashesLeft << 16 | LostAnswersLeft << 20;
+        if (!Setup.Reduced || Setup.HasControllers) // controllers prefer some brokers, so the brokers' numbers matter
         {
             var f = new Fingerprint(seed);
             foreach (var part in _brokers) f.Add(part.Hash);
@@ -252,28 +258,28 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         }
         // States that differ only in the brokers' numbers count as one state, so the smallest hash stands for all of
         // them.
-        var least = ulong.MaxValue;
+        var min = ulong.MaxValue;
         Span<ulong> hashes = stackalloc ulong[_brokers.Length];
-        var stored = _stored.Images(_memory.Renamings, static (r, s) => r.Of(s), _memory.Seed);
-        for (var r = 0; r < _memory.Renamings.Length; r++)
+        var stored = _stored.RenamedHashes(_caches.Renamings, static (r, s) => r.Of(s), _caches.Seed);
+        for (var r = 0; r < _caches.Renamings.Length; r++)
         {
             foreach (var part in _brokers)
-                hashes[_memory.Renamings[r].Place(part.Value.Place)] =
-                    part.Images(_memory.Renamings, static (r, b) => r.Of(b), _memory.Seed)[r];
+                hashes[_caches.Renamings[r].NewIndexOf(part.Value.Index)] =
+                    part.RenamedHashes(_caches.Renamings, static (r, b) => r.Of(b), _caches.Seed)[r];
             var f = new Fingerprint(seed);
             foreach (var hash in hashes) f.Add(hash);
             f.Add(stored[r]);
             f.Add(_observed.Hash);
             f.Add(budgets);
-            least = Math.Min(least, f.Value);
+            min = Math.Min(min, f.Value);
         }
-        return least;
+        return min;
     }
 
     private static BrokerId Id(int index) => new(index + 1);
 
-    /// <summary>Returns the followers that are in the ISR but lack records. Bit i of the result stands for the broker
-    /// with index i.</summary>
+    /// <summary>Returns the ISR members that aren't known to have all of the leader's records. Bit i of the result
+    /// stands for the broker with index i.</summary>
     private static int Lagging(ReplicaState s)
     {
         var lagging = 0;
@@ -285,14 +291,14 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
 
     /// <summary>Returns whether a delayed fetch request is the oldest one on its connection to the leader. Only the
     /// oldest request can arrive next, because messages arrive in order.</summary>
-    private static bool IsFirst(IsrBroker broker, int late)
+    private static bool IsNextToArrive(IsrBroker broker, int late)
     {
         for (var earlier = 0; earlier < late; earlier++)
-            if (broker.Late[earlier].To == broker.Late[late].To) return false;
+            if (broker.LateFetches[earlier].To == broker.LateFetches[late].To) return false;
         return true;
     }
 
     private static ReplicaMessage RequestOf(IsrBroker broker) =>
         broker.State.Phase == ReplicaPhase.Fetching ? broker.Fetch
-            : new EpochEndAsked(broker.State.Partition!.LeaderEpoch, broker.State.AskedEpoch);
+            : new EpochEndQuery(broker.State.Partition!.LeaderEpoch, broker.State.AskedEpoch);
 }

@@ -25,19 +25,19 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
     [NotInFingerprint("the same in every state of a run")]
     private Replica _rules;
     [NotInFingerprint("the same in every state of a run")]
-    private readonly bool _isJudged;
+    private readonly bool _isChecked;
     private ReplicaState _leader;
     private LoadModel _model;
-    private long _now, _fetched, _has;
-    private int _ticks, _produced;
+    private long _now, _fetchedAt, _followerEnd;
+    private int _ticksLeft, _producedInTick;
 
     /// <summary>Creates the simulation at time 0, when the leader has just been elected.</summary>
-    public LoadWorld(Func<BrokerId, long, Replica> rules, int ticks, bool isJudged)
+    public LoadWorld(Func<BrokerId, long, Replica> rules, int ticks, bool isChecked)
     {
-        (_rules, _ticks, _isJudged) = (rules(new(1), LagTicks), ticks, isJudged);
+        (_rules, _ticksLeft, _isChecked) = (rules(new(1), LagTicks), ticks, isChecked);
         var both = BrokerSet.Of([new(1), new(2)]);
         _leader = _rules.Take(_rules.Recover(ReplicaLog.Empty, new(1), cleanly: true),
-            new StateTold(new(new(1), LeaderEpoch.First, both, BrokerSet.Empty, 1, 0), both, 0)).State;
+            new LeaderAndIsrReceived(new(new(1), LeaderEpoch.First, both, BrokerSet.Empty, 1, 0), both, 0)).State;
     }
 
     /// <inheritdoc/>
@@ -56,27 +56,31 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
     public void Moves(List<Move> moves)
     {
         if (CanTick) moves.Add(new(Tick, 0));
-        if (_produced == 0) moves.Add(new(Produce, 0));
-        if (_fetched < _now) moves.Add(new(Fetch, 1));
+        if (_producedInTick == 0) moves.Add(new(Produce, 0));
+        if (_fetchedAt < _now) moves.Add(new(Fetch, 1));
     }
 
     /// <inheritdoc/>
     public LoadWorld? After(Move move) => move.Kind switch
     {
-        Tick when CanTick =>
-            (this with { _now = _now + 1, _ticks = _ticks - 1, _produced = 0, Trail = [$"time {_now + 1}"] })
-                .Takes(new AlarmRang(ReplicaAlarm.LagCheck, _now + 1)),
-        Produce when _produced == 0 =>
-            (this with { _produced = 1, _model = _model.AfterProduce(), Trail = ["a producer sends a record"] })
-                .Takes(new ProduceReceived(_now, 1, Acks.None)),
-        Fetch when _fetched < _now => (this with
+        Tick when CanTick => (this with
         {
-            _fetched = _now,
-            _has = _leader.Log.End,
+            _now = _now + 1,
+            _ticksLeft = _ticksLeft - 1,
+            _producedInTick = 0,
+            Trail = [$"time {_now + 1}"],
+        }).StepLeader(new AlarmFired(ReplicaAlarm.LagCheck, _now + 1)),
+        Produce when _producedInTick == 0 =>
+            (this with { _producedInTick = 1, _model = _model.AfterProduce(), Trail = ["a producer sends a record"] })
+                .StepLeader(new ProduceReceived(_now, 1, Acks.None)),
+        Fetch when _fetchedAt < _now => (this with
+        {
+            _fetchedAt = _now,
+            _followerEnd = _leader.Log.End,
             _model = _model.AfterFetch(),
-            Reached = Reached | (_has < _leader.Log.End ? BehindAtFetch : 0),
-            Trail = [$"the follower fetches from offset {_has}"],
-        }).Takes(new FetchReceived(new(2), new(1), LeaderEpoch.First, _has, _now)),
+            Reached = Reached | (_followerEnd < _leader.Log.End ? BehindAtFetch : 0),
+            Trail = [$"the follower fetches from offset {_followerEnd}"],
+        }).StepLeader(new FetchReceived(new(2), new(1), LeaderEpoch.First, _followerEnd, _now)),
         _ => null,
     };
 
@@ -89,31 +93,32 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
         f.Add(_model.Copied);
         f.Add(_model.Confirmed);
         f.Add(_now);
-        f.Add(_fetched);
-        f.Add(_has);
-        f.Add(_ticks);
-        f.Add(_produced);
+        f.Add(_fetchedAt);
+        f.Add(_followerEnd);
+        f.Add(_ticksLeft);
+        f.Add(_producedInTick);
         return f.Value;
     }
 
     /// <summary>Whether the simulated clock can advance. The clock stops while the follower's next fetch request is
     /// overdue.</summary>
-    private bool CanTick => _ticks > 0 && _now - _fetched < LagTicks / 2;
+    private bool CanTick => _ticksLeft > 0 && _now - _fetchedAt < LagTicks / 2;
 
-    private LoadWorld Takes(ReplicaInput input)
+    private LoadWorld StepLeader(ReplicaInput input)
     {
         var step = _rules.Take(_leader, input);
         var expelled = step.Effects.OfType<WriteIsr>().Any(w => !w.Isr.Contains(new(2)));
-        var seen = new FollowerUnderLoad(TakesAll: true, expelled);
+        var seen = new FollowerUnderLoad(KeepsUp: true, expelled);
         return this with
         {
-            _leader = step.State, Reached = Reached | (step.State.HighWatermark > _leader.HighWatermark ? Advanced : 0),
-            Breach = Judge(FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr, seen, Expulsion)
-                ?? Judge(FollowerUnderLoad.OffsetsCountTheRecords, (step.State, _model.Produced, _model.Confirmed),
+            _leader = step.State,
+            Reached = Reached | (step.State.HighWatermark > _leader.HighWatermark ? Advanced : 0),
+            Breach = Check(FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr, seen, HealthyFollowerRemoved)
+                ?? Check(FollowerUnderLoad.OffsetsCountTheRecords, (step.State, _model.Produced, _model.Confirmed),
                     () => WrongOffsets(step.State)),
         };
     }
 
-    private Breach? Judge<T>(Invariant<T> invariant, T seen, Func<Verdict> explain) =>
-        _isJudged && !invariant.Holds(seen) ? new(invariant.Rule, invariant.Claim, explain()) : null;
+    private Breach? Check<T>(Invariant<T> invariant, T seen, Func<Verdict> explain) =>
+        _isChecked && !invariant.Holds(seen) ? new(invariant.Rule, invariant.Claim, explain()) : null;
 }

@@ -5,19 +5,19 @@ using Reference.Replication.Replicas;
 namespace Reference.Worlds.Partitions;
 
 /// <summary>Finds out what a step has done, by comparing the partition before and after the step.</summary>
-internal readonly partial record struct PartitionCast
+internal readonly partial record struct PartitionDiagram
 {
     /// <summary>Lists the differences between two states of a partition, for a diagram. Pass true for
-    /// <c>alwaysReads</c> if the simulated consumer reads after every step. The list then omits the consumer's
-    /// reads.</summary>
-    public IEnumerable<Happening> Changes(PartitionHistory before, PartitionHistory after, bool alwaysReads) =>
+    /// <c>alwaysReads</c> if the simulated consumer reads after every step. The consumer's reads are then marked as
+    /// minor.</summary>
+    public IEnumerable<DiagramRow> Changes(PartitionHistory before, PartitionHistory after, bool alwaysReads) =>
     [
         .. StoreChanges(before.Stored, after.Stored),
         .. after.Replicas.SelectMany((replica, i) => ReplicaChanges(i + 1, before.Replicas[i], replica)),
-        .. Promises(before, after, alwaysReads),
+        .. ClientChanges(before, after, alwaysReads),
     ];
 
-    private IEnumerable<Happening> StoreChanges(PartitionState was, PartitionState now)
+    private IEnumerable<DiagramRow> StoreChanges(PartitionState was, PartitionState now)
     {
         if (now.LeaderEpoch != was.LeaderEpoch || now.Leader != was.Leader)
             yield return new(Ensemble, $"stores {LeaderBlock(now)}, epoch {now.LeaderEpoch}");
@@ -27,7 +27,7 @@ internal readonly partial record struct PartitionCast
             yield return new(Ensemble, $"adds {Words.List(joined)} to the ISR");
     }
 
-    private static IEnumerable<Happening> ReplicaChanges(int broker, HistoryReplica was, HistoryReplica now)
+    private static IEnumerable<DiagramRow> ReplicaChanges(int broker, HistoryReplica was, HistoryReplica now)
     {
         var common = was.Records.Zip(now.Records).TakeWhile(pair => pair.First == pair.Second).Count();
         if (now.IsUp && Status(now) != Status(was))
@@ -59,14 +59,14 @@ internal readonly partial record struct PartitionCast
                 yield return $"counts {Words.Count(follower.EndOffset, "record")} at broker {follower.Broker}";
     }
 
-    private IEnumerable<Happening> Promises(PartitionHistory before, PartitionHistory after, bool alwaysReads)
+    private IEnumerable<DiagramRow> ClientChanges(PartitionHistory before, PartitionHistory after, bool alwaysReads)
     {
         foreach (var saved in after.Acknowledged.Skip(before.Acknowledged.Count))
             yield return new(Client, $"{saved.Record.Name()} is saved", LeaderOf(saved.Epoch, after));
         foreach (var read in after.Consumed.Skip(before.Consumed.Count).GroupBy(p => p.Epoch, p => p.Record))
             yield return new(LeaderOf(read.Key, after), $"lets the client read {read.Names()}", IsMinor: alwaysReads);
-        if (after.LastEndTold >= 0 && after.LastEndTold != before.LastEndTold)
-            yield return new(LeaderOf(after.Stored.LeaderEpoch, after), $"reports end offset {after.LastEndTold}",
+        if (after.LastReportedEnd >= 0 && after.LastReportedEnd != before.LastReportedEnd)
+            yield return new(LeaderOf(after.Stored.LeaderEpoch, after), $"reports end offset {after.LastReportedEnd}",
                 IsMinor: true);
     }
 

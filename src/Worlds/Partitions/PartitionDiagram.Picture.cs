@@ -6,7 +6,7 @@ namespace Reference.Worlds.Partitions;
 
 /// <summary>Draws the replicas of a partition, the partition's metadata in ZooKeeper, and the results that the client
 /// has received.</summary>
-internal readonly partial record struct PartitionCast
+internal readonly partial record struct PartitionDiagram
 {
     private const int EpochsShown = 2;
 
@@ -50,7 +50,7 @@ internal readonly partial record struct PartitionCast
     {
         var (state, records, isUp) = replica;
         var role = !isUp ? NodeRole.Down : state.Lead is null ? NodeRole.Follower : NodeRole.Leader;
-        var log = DrawLog(records.Select(PartitionWords.Name), state.HighWatermark, state.Log.Start);
+        var log = DrawLog(records.Select(PartitionText.Name), state.HighWatermark, state.Log.Start);
         var flushed = state.Log.Flushed - state.Log.Start;
         var durable = !isUp || flushed >= records.Count ? log.Length
             : (int)flushed + (state.HighWatermark < state.Log.Flushed ? 1 : 0);

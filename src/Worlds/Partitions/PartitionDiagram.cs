@@ -6,7 +6,7 @@ namespace Reference.Worlds.Partitions;
 
 /// <summary>Provides the node numbers and common event descriptions for diagrams of a simulated partition. The brokers
 /// are numbered from 1. The next two numbers stand for the ZooKeeper ensemble and the client.</summary>
-internal readonly partial record struct PartitionCast(int Brokers)
+internal readonly partial record struct PartitionDiagram(int Brokers)
 {
     public int Ensemble => Brokers + 1;
 
@@ -17,21 +17,21 @@ internal readonly partial record struct PartitionCast(int Brokers)
     public string Name(int node) =>
         node == Client ? "the client" : node == Ensemble ? "the ensemble" : $"broker {node}";
 
-    public Cause At(int node, string does, string more = "", ChoiceKind kind = ChoiceKind.Act) =>
-        Cause.At(node, Name(node), does, more, kind);
+    public Cause At(int node, string does, string suffix = "", ChoiceKind kind = ChoiceKind.Act) =>
+        Cause.At(node, Name(node), does, suffix, kind);
 
     public static MessageInFlight Message(int from, int to, object message) =>
-        new(from, to, PartitionWords.Label(message));
+        new(from, to, PartitionText.Label(message));
 
     public Cause Delivery(int from, int to, object message) => Cause.Of(Message(from, to, message),
-        $"{Words.Capital(Name(to))} receives “{PartitionWords.Label(message)}” from {Name(from)}");
+        $"{Words.Capital(Name(to))} receives “{PartitionText.Label(message)}” from {Name(from)}");
 
     public Cause Command(int broker, PartitionState state)
     {
         var leader = state.Leader == BrokerId.None ? "no broker"
             : state.Leader.Value == broker ? "it" : $"broker {state.Leader}";
         return Cause.Of(Message(Ensemble, broker, state),
-            $"Broker {broker} learns that {leader} leads epoch {state.LeaderEpoch}").Routine(state.Version == 0);
+            $"Broker {broker} learns that {leader} leads epoch {state.LeaderEpoch}").AsRoutine(state.Version == 0);
     }
 
     public Cause StoreRequest(int broker, ReplicaEffect request, bool losesResponse)
@@ -44,7 +44,7 @@ internal readonly partial record struct PartitionCast(int Brokers)
 
     public Cause Production(int broker, int number, bool waitsForAll)
     {
-        var (name, acks) = (PartitionWords.Letter(number), waitsForAll ? "acks=all" : "acks=1");
+        var (name, acks) = (PartitionText.Letter(number), waitsForAll ? "acks=all" : "acks=1");
         return Cause.Of(new(Client, broker, $"write {name}, {acks}"),
             $"The client sends record {name} to broker {broker} with {acks}", ChoiceKind.Act);
     }
@@ -63,8 +63,8 @@ internal readonly partial record struct PartitionCast(int Brokers)
 
     public Cause Restart(int broker) => At(broker, "restarts", kind: ChoiceKind.Restart);
 
-    public Cause Kill(int broker, string more) => At(broker, "is killed", more, ChoiceKind.Stop);
+    public Cause Kill(int broker, string suffix) => At(broker, "is killed", suffix, ChoiceKind.Stop);
 
-    public Cause PowerLoss(int broker, int kept, string more = "") =>
-        At(broker, "loses power", $"{more}, with {Words.Count(kept, "record")} on its disk", ChoiceKind.CutPower);
+    public Cause PowerLoss(int broker, int kept, string suffix = "") =>
+        At(broker, "loses power", $"{suffix}, with {Words.Count(kept, "record")} on its disk", ChoiceKind.CutPower);
 }

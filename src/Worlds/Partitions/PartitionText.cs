@@ -5,21 +5,22 @@ using Reference.Replication.Replicas;
 namespace Reference.Worlds.Partitions;
 
 /// <summary>Provides display names for the records and messages of a partition.</summary>
-internal static class PartitionWords
+internal static class PartitionText
 {
     /// <summary>The maximum number of records that a user can produce in a simulation. Each record is named by one
     /// letter of the alphabet.</summary>
-    public const int Letters = 26;
+    public const int MaxRecords = 26;
 
     /// <summary>Returns the name of a record: A for record 1, B for record 2, and so on.</summary>
-    public static string Letter(int number) => number is > 0 and <= Letters ? $"{(char)('@' + number)}" : $"R{number}";
+    public static string Letter(int number) =>
+        number is > 0 and <= MaxRecords ? $"{(char)('@' + number)}" : $"R{number}";
 
     /// <summary>Returns the label that a diagram shows for a record, such as "A" or "batch 0".</summary>
     public static string Name(this HistoryRecord record) =>
         record.Value < SimulatedProducer.ValuesPerEpoch ? Letter(record.Value / 2) : $"{BatchName.Of(record.Value)}";
 
     /// <summary>Returns a record's name for use in a sentence, such as "record A" or "batch 0".</summary>
-    public static string Noun(this HistoryRecord record) =>
+    public static string FullName(this HistoryRecord record) =>
         record.Value < SimulatedProducer.ValuesPerEpoch ? $"record {record.Name()}" : record.Name();
 
     public static string Names(this IEnumerable<HistoryRecord> records) =>
@@ -29,7 +30,7 @@ internal static class PartitionWords
         brokers.Any() ? string.Join(", ", brokers) : "none";
 
     /// <summary>Formats a list of brokers as text, such as "broker 1" or "brokers 1 and 2".</summary>
-    public static string Nouns(this IEnumerable<BrokerId> brokers) => brokers.Count() switch
+    public static string FullNames(this IEnumerable<BrokerId> brokers) => brokers.Count() switch
     {
         0 => "no broker",
         1 => $"broker {brokers.First()}",
@@ -41,13 +42,13 @@ internal static class PartitionWords
     {
         PartitionState state when state.Leader == BrokerId.None => $"no leader in epoch {state.LeaderEpoch}",
         PartitionState state => $"{state.Leader} leads epoch {state.LeaderEpoch}",
-        FetchAsked fetch => $"FETCH from offset {fetch.From}",
-        FetchGiven { Answer.Error: not ReplicaError.None } => "FETCH refused",
-        FetchGiven { Records: [] } given => $"high watermark {given.Answer.HighWatermark}",
-        FetchGiven { Records: [var only] } => only.Noun(),
-        FetchGiven given => Words.Count(given.Records.Count, "record"),
-        EpochEndAsked ask => $"where does epoch {ask.Asked} end?",
-        EpochEndGiven given => Label(new EpochEndAnswer(given.Answer.Error, given.Answer.End)),
+        FollowerFetch fetch => $"FETCH from offset {fetch.From}",
+        FetchReply { Answer.Error: not ReplicaError.None } => "FETCH refused",
+        FetchReply { Records: [] } given => $"high watermark {given.Answer.HighWatermark}",
+        FetchReply { Records: [var only] } => only.FullName(),
+        FetchReply given => Words.Count(given.Records.Count, "record"),
+        EpochEndQuery ask => $"where does epoch {ask.Asked} end?",
+        EpochEndReply given => Label(new EpochEndAnswer(given.Answer.Error, given.Answer.End)),
         EpochEndAnswer { Error: not ReplicaError.None } => "question refused",
         EpochEndAnswer answer when answer.End == EpochEnd.Undefined => "epoch unknown",
         EpochEndAnswer answer => $"epoch {answer.End.Epoch} ends at offset {answer.End.EndOffset}",

@@ -6,10 +6,10 @@ namespace Reference.Worlds.Partitions;
 
 /// <summary>Explains to the user how a partition has violated an invariant. It covers replicas that disagree with each
 /// other, and replicas that contradict an earlier response to a client.</summary>
-internal sealed class PartitionVerdicts(PartitionCast cast, PartitionHistory partition)
+internal sealed class PartitionVerdicts(PartitionDiagram diagram, PartitionHistory partition)
 {
     /// <summary>The broker id of each replica, in the order of <c>partition.Replicas</c>.</summary>
-    public ImmutableArray<int> Brokers { get; init; } = [.. Enumerable.Range(1, cast.Brokers)];
+    public ImmutableArray<int> Brokers { get; init; } = [.. Enumerable.Range(1, diagram.Brokers)];
 
     private IEnumerable<(int Broker, HistoryReplica Log)> Replicas => Brokers.Zip(partition.Replicas);
 
@@ -24,46 +24,49 @@ internal sealed class PartitionVerdicts(PartitionCast cast, PartitionHistory par
             (a, b, offset) => a.At(offset)?.Epoch == b.At(offset)?.Epoch,
             record => $"The record was written in epoch {record.Epoch}."),
         "REPL-INV-14" => TwoLeaders(),
-        "REPL-INV-15" => TooFewCopies(partition.Acknowledged.First(promise => promise.Copies < promise.Wanted)),
+        "REPL-INV-15" => TooFewCopies(partition.Acknowledged.First(promise => promise.Copies < promise.MinCopies)),
         "REPL-INV-16" => new("The end of the log moves backward.",
-            new($"The client was told that the log ends at offset {partition.FarthestEndTold}.", Node: cast.Client),
-            new($"Yet the leader now reports offset {partition.LastEndTold}.",
+            new($"The client was told that the log ends at offset {partition.MaxReportedEnd}.", Node: diagram.Client),
+            new($"Yet the leader now reports offset {partition.LastReportedEnd}.",
                 "To the client, committed records seem to have disappeared.",
                 Math.Max(0, partition.Stored.Leader.Value))),
         "REPL-INV-18" => WrongEpochs(),
         _ => throw new NotSupportedException($"{invariant} has no explanation"),
     };
 
-    public static Verdict Overwritten(PartitionCast cast, PartitionState was, PartitionState now) =>
+    public static Verdict Overwritten(PartitionDiagram diagram, PartitionState was, PartitionState now) =>
         new("An old state overwrites a newer state.",
             new($"The ensemble had stored leader epoch {was.LeaderEpoch}.",
-                $"The ISR consisted of {was.Isr.Nouns()}.", cast.Ensemble),
+                $"The ISR consisted of {was.Isr.FullNames()}.", diagram.Ensemble),
             new($"Yet the ensemble now stores epoch {now.LeaderEpoch}.",
-                $"A late write has set the ISR to {now.Isr.Nouns()}.", cast.Ensemble, $"epoch {now.LeaderEpoch}"));
+                $"A late write has set the ISR to {now.Isr.FullNames()}.",
+                diagram.Ensemble, $"epoch {now.LeaderEpoch}"));
 
-    public static Verdict ReadDifferently(PartitionCast cast, Promise read, int broker, HistoryRecord shown) =>
-        new("Clients read two different logs.", Read(cast, read),
-            new($"Yet broker {broker} now returns {shown.Noun()} for the same offset.", "", broker, shown.Name()));
+    public static Verdict ReadDifferently(PartitionDiagram diagram, Promise read, int broker, HistoryRecord shown) =>
+        new("Clients read two different logs.", Read(diagram, read),
+            new($"Yet broker {broker} now returns {shown.FullName()} for the same offset.", "", broker, shown.Name()));
 
-    public static Evidence Saved(PartitionCast cast, Promise promise) =>
-        new($"The client was told that {promise.Record.Noun()} is saved.",
-            $"The leader of epoch {promise.Epoch} acknowledged it with acks=all.", cast.Client,
-            PartitionCast.SavedBlock(promise.Record));
+    public static Evidence Saved(PartitionDiagram diagram, Promise promise) =>
+        new($"The client was told that {promise.Record.FullName()} is saved.",
+            $"The leader of epoch {promise.Epoch} acknowledged it with acks=all.", diagram.Client,
+            PartitionDiagram.SavedBlock(promise.Record));
 
-    private static Evidence Read(PartitionCast cast, Promise promise) =>
-        new($"The client has read {promise.Record.Noun()}.",
-            $"The leader of epoch {promise.Epoch} returned it for offset {promise.Offset}.", cast.Client,
-            PartitionCast.ReadBlock(promise.Record));
+    private static Evidence Read(PartitionDiagram diagram, Promise promise) =>
+        new($"The client has read {promise.Record.FullName()}.",
+            $"The leader of epoch {promise.Epoch} returned it for offset {promise.Offset}.", diagram.Client,
+            PartitionDiagram.ReadBlock(promise.Record));
 
-    private Verdict Lost(string headline, Sequence<Promise> promises, Func<PartitionCast, Promise, Evidence> told) => (
+    private Verdict Lost(
+        string headline, Sequence<Promise> promises, Func<PartitionDiagram, Promise, Evidence> evidenceOf) => (
         from promise in promises
         from replica in Replicas
         where !PartitionHistory.CommittedIsNeverLost.Holds(
             partition with { Replicas = [replica.Log], Acknowledged = [promise] })
-        select new Verdict(headline, told(cast, promise),
+        select new Verdict(headline, evidenceOf(diagram, promise),
             new($"Yet broker {replica.Broker} leads epoch {replica.Log.State.EnteredEpoch} without it.",
-                $"This leader has {replica.Log.At(promise.Offset)?.Noun() ?? "no record"} at offset {promise.Offset}. "
-                + "Followers delete every record that their leader lacks.", replica.Broker, promise.Record.Name()))
+                $"This leader has {replica.Log.At(promise.Offset)?.FullName() ?? "no record"} "
+                    + $"at offset {promise.Offset}. Followers delete every record that their leader lacks.",
+                replica.Broker, promise.Record.Name()))
         ).First();
 
     private Verdict Diverged(string headline, Func<HistoryReplica, HistoryReplica, long, bool> mustAgree,
@@ -78,7 +81,7 @@ internal sealed class PartitionVerdicts(PartitionCast cast, PartitionHistory par
                 Has("Yet broker", b.Broker, b.Log.At(offset), offset))).First();
 
         Evidence Has(string opening, int broker, HistoryRecord? record, int offset) =>
-            new($"{opening} {broker} has {record?.Noun() ?? "no record"} at offset {offset}.",
+            new($"{opening} {broker} has {record?.FullName() ?? "no record"} at offset {offset}.",
                 record is { } there ? why(there) : "", broker, record?.Name());
     }
 
@@ -91,15 +94,15 @@ internal sealed class PartitionVerdicts(PartitionCast cast, PartitionHistory par
     }
 
     private Verdict TooFewCopies(Promise promise) =>
-        new("An acknowledged record has too few copies.", Saved(cast, promise),
+        new("An acknowledged record has too few copies.", Saved(diagram, promise),
             new($"Yet only {Words.Count(promise.Copies, "broker")} had it at that moment.",
-                $"The setting min.insync.replicas demands {promise.Wanted}."));
+                $"The setting min.insync.replicas demands {promise.MinCopies}."));
 
     private Verdict WrongEpochs()
     {
         var (broker, replica) = Replicas.First(
             r => !PartitionHistory.LogsMatchTheirEpochHistory.Holds(partition with { Replicas = [r.Log] }));
-        var records = replica.Records.Select(record => $"{record.Noun()} from epoch {record.Epoch}");
+        var records = replica.Records.Select(record => $"{record.FullName()} from epoch {record.Epoch}");
         return new("A log doesn't match its list of epochs.",
             new($"Broker {broker} has {Words.List(records, "no records")}.", Node: broker),
             new("Yet its list of epochs describes another log.", ReplicaVerdicts.Epochs(replica.State.Log), broker));

@@ -9,30 +9,40 @@ public static class PartitionWorlds
     /// <summary>Creates a randomized simulation of a partition with three replicas and <c>min.insync.replicas=2</c>.
     /// One broker may lose power, but acknowledged records must not be lost.</summary>
     public static ReplicaWorld Partition3(Func<BrokerId, Replica>? rules = null,
-        ImmutableArray<string> judged = default) =>
+        ImmutableArray<string> checkedIds = default) =>
         ReplicaWorld.Start(new(3, MinInSync: 2, Kills: 2, PowerLosses: 1, Expiries: 2, Elections: 3, Breaks: 3,
-            Records: 6, rules ?? (me => new Replica(me, ReplicaSetup.LagMs))) { Judged = judged.IsDefault ? []
-            : judged });
+            Records: 6, rules ?? (me => new Replica(me, ReplicaSetup.LagMs)))
+        {
+            CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
+        });
 
     /// <summary>Creates a randomized simulation of a partition with two replicas and <c>min.insync.replicas=1</c>. No
     /// broker loses power.</summary>
     public static ReplicaWorld Partition2(Func<BrokerId, Replica>? rules = null,
-        ImmutableArray<string> judged = default) =>
+        ImmutableArray<string> checkedIds = default) =>
         ReplicaWorld.Start(new(2, MinInSync: 1, Kills: 3, PowerLosses: 0, Expiries: 2, Elections: 3, Breaks: 2,
-            Records: 5, rules ?? (me => new Replica(me, ReplicaSetup.LagMs))) { Judged = judged.IsDefault ? []
-            : judged });
+            Records: 5, rules ?? (me => new Replica(me, ReplicaSetup.LagMs)))
+        {
+            CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
+        });
 
     /// <summary>Returns the settings of a small partition for the explorer. There is no controller, so the simulation
     /// chooses the leaders itself.</summary>
     public static IsrSetup Isr(Func<BrokerId, Replica>? rules = null, int brokers = 3, int minInSync = 2,
         int epochs = 3, int records = 2, int shrinks = 1, int expands = 1, int crashes = 1,
-        ImmutableArray<string> judged = default) =>
-        new(brokers, minInSync, epochs, records, shrinks, expands, crashes, rules
-            ?? (me => new Replica(me, ReplicaSetup.LagMs))) { Judged = judged.IsDefault ? [] : judged };
+        ImmutableArray<string> checkedIds = default) =>
+        new(brokers, minInSync, epochs, records, shrinks, expands, crashes,
+            rules ?? (me => new Replica(me, ReplicaSetup.LagMs)))
+        {
+            CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
+        };
 
     /// <summary>Returns the settings for the simulation of an idempotent producer and its partition.</summary>
-    public static ProducerSetup Producer(ProducerRules? rules = null, ImmutableArray<string> judged = default,
+    public static ProducerSetup Producer(ProducerRules? rules = null, ImmutableArray<string> checkedIds = default,
         int records = 3, int breaks = 2, int refusals = 1, int failovers = 1, int restarts = 1, int renewals = 1) =>
-        new(records, breaks, refusals, failovers, restarts, rules
-            ?? ProducerRules.Standard) { Renewals = renewals, Judged = judged.IsDefault ? [] : judged };
+        new(records, breaks, refusals, failovers, restarts, rules ?? ProducerRules.Standard)
+        {
+            Renewals = renewals,
+            CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
+        };
 }

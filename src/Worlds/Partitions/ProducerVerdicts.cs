@@ -13,14 +13,14 @@ internal sealed class ProducerVerdicts(
 {
     public Verdict Of(string invariant) => invariant switch
     {
-        "REPL-INV-20" => OutOfOrder(Enumerable.Range(0, log.Length).First(at => log[at] != DueAt(at))),
+        "REPL-INV-20" => OutOfOrder(Enumerable.Range(0, log.Length).First(at => log[at] != ExpectedAt(at))),
         "REPL-INV-21" => Lost(saved.Except(log).First()),
         "REPL-INV-23" => Unfenced(Enumerable.Range(1, log.Length - 1).First(at => log[at].Epoch < log[at - 1].Epoch)),
         _ => throw new NotSupportedException($"{invariant} has no explanation"),
     };
 
     /// <summary>Explains that the leader has handled a batch differently from <see cref="VerdictModel"/>.</summary>
-    public Verdict Misjudged(BatchName batch, ProducerVerdict expected, ProducerVerdict actual) =>
+    public Verdict WrongResponse(BatchName batch, ProducerVerdict expected, ProducerVerdict actual) =>
         new("The leader gives a producer the wrong response.",
             new($"The leader must {Action(batch, expected)}.", $"The log had {Words.List(log, "no batches")}.", broker),
             new($"Yet the leader decides to {Action(batch, actual)}.", "", broker));
@@ -32,15 +32,16 @@ internal sealed class ProducerVerdicts(
         _ => $"append {batch}",
     };
 
-    private BatchName DueAt(int at) => log[at] with { Number = log.Take(at).Count(b => b.Epoch == log[at].Epoch) };
+    private BatchName ExpectedAt(int at) => log[at] with { Number = log.Take(at).Count(b => b.Epoch == log[at].Epoch) };
 
-    private Verdict OutOfOrder(int at) => log[at].Number < DueAt(at).Number
+    private Verdict OutOfOrder(int at) => log[at].Number < ExpectedAt(at).Number
         ? new("A batch is in the log twice.",
             new($"The producer wanted to write {log[at]} once.", "It only repeated its request.", producer),
             new($"Yet the log has {log[at]} twice.", "Consumers will read its records twice.", broker, $"{log[at]}"))
         : new("A producer's batches are out of order.",
             new($"The log has {log[at]}.", "", broker, $"{log[at]}"),
-            new($"Yet {DueAt(at)} isn't before it.", $"The producer sent {DueAt(at)} first.", broker, $"{DueAt(at)}"));
+            new($"Yet {ExpectedAt(at)} isn't before it.", $"The producer sent {ExpectedAt(at)} first.",
+                broker, $"{ExpectedAt(at)}"));
 
     private Verdict Lost(BatchName batch) => new("An acknowledged batch is lost.",
         new($"The producer was told that {batch} is saved.", "", producer, $"{batch} saved"),

@@ -8,30 +8,30 @@ namespace Reference.Worlds.Partitions;
 public sealed partial record ProducerWorld : IPlayable<ProducerWorld>, IComparableWorld<ProducerWorld>
 {
     /// <inheritdoc/>
-    public IEnumerable<Move> Offer() => Unlimited(Send).Listed();
+    public IEnumerable<Move> Offer() => WithRaisedLimits(Send).ListMoves();
 
     /// <inheritdoc/>
-    public ProducerWorld? Play(Move move) => Offer().Contains(move) ? Compared.Force(move) : null;
+    public ProducerWorld? Play(Move move) => Offer().Contains(move) ? Comparable.Force(move) : null;
 
     /// <inheritdoc/>
-    public Choice Describe(Move move) => Compared.CauseOf(move).Choice;
+    public Choice Describe(Move move) => Comparable.CauseOf(move).Choice;
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(ProducerWorld before, Move move, int number) =>
-        StepComparison.Tell(before, move, this, number);
+        StepComparison.Describe(before, move, this, number);
 
     /// <inheritdoc/>
     public Verdict? Explain() => Breach?.Verdict;
 
-    internal IComparableWorld<ProducerWorld> Compared => this;
+    internal IComparableWorld<ProducerWorld> Comparable => this;
 
-    ulong IComparableWorld<ProducerWorld>.Outcome => Fingerprint(0);
+    ulong IComparableWorld<ProducerWorld>.StateHash => Fingerprint(0);
 
-    ProducerWorld IComparableWorld<ProducerWorld>.Corrected() =>
+    ProducerWorld IComparableWorld<ProducerWorld>.WithoutBugs() =>
         this with { _setup = _setup with { Rules = ProducerRules.Standard } };
 
     ProducerWorld? IComparableWorld<ProducerWorld>.Force(Move move) =>
-        Unlimited(move.Kind).After(move) is not { } after ? null : after with
+        WithRaisedLimits(move.Kind).After(move) is not { } after ? null : after with
         {
             _breaks = Math.Min(_breaks, after._breaks),
             _refusals = Math.Min(_refusals, after._refusals),
@@ -41,7 +41,7 @@ public sealed partial record ProducerWorld : IPlayable<ProducerWorld>, IComparab
 
     /// <summary>Returns a copy of the simulation with higher limits on the number of events, so that an event of the
     /// given kind can happen.</summary>
-    private ProducerWorld Unlimited(int kind) => this with
+    private ProducerWorld WithRaisedLimits(int kind) => this with
     {
         _setup = kind == Send ? _setup with { Records = Math.Max(_setup.Records, _next + 1) } : _setup,
         _breaks = Math.Max(1, _breaks),

@@ -12,10 +12,10 @@ public sealed partial record ProducerWorld
 
     private ImmutableArray<BatchName> Saved =>
     [
-        .. _told.GroupBy(told => told.Epoch).SelectMany(epoch => Enumerable.Range(0, _setup.Records)
-            .Where(number => epoch.Any(told => told.First == FirstOf(number)))
+        .. _formerAcked.GroupBy(acked => acked.Epoch).SelectMany(epoch => Enumerable.Range(0, _setup.Records)
+            .Where(number => epoch.Any(acked => acked.First == FirstSequenceOf(number)))
             .Select(number => new BatchName(epoch.Key, number))),
-        .. _acknowledged.Select(Present),
+        .. _acknowledged.Select(CurrentBatch),
     ];
 
     /// <summary>The batch that the leader expects to receive next from the producer.</summary>
@@ -31,7 +31,7 @@ public sealed partial record ProducerWorld
         },
         new("the leader", "L", NodeRole.Leader, $"expects {Expected}") { Disk = DrawLog(_log.Length), IsInIsr = true },
         new("the follower", "F", NodeRole.Follower, "copies the log") { Disk = DrawLog(_copied), IsInIsr = true },
-    ], [.. _former.Select(Former).Concat(_late.Concat(_flight).Select(Present)).Select(Request)]);
+    ], [.. _former.Select(FormerBatch).Concat(_late.Concat(_inFlight).Select(CurrentBatch)).Select(Request)]);
 
     /// <inheritdoc/>
     public string Dump() => $"log: {string.Join("; ", _log)}\n"
@@ -39,22 +39,23 @@ public sealed partial record ProducerWorld
 
     Cause IComparableWorld<ProducerWorld>.CauseOf(Move move) => move.Kind switch
     {
-        Send => Cause.At(Producer, "the producer", $"sends {Present(_next)}").Routine(),
-        Deliver => Arrival(Present(_flight[0]), ""),
-        Late => Arrival(Present(_late[0]), " over the old connection"),
-        OfFormer => Arrival(Former(_former[0]), " from the old producer"),
+        Send => Cause.At(Producer, "the producer", $"sends {CurrentBatch(_next)}").AsRoutine(),
+        Deliver => Arrival(CurrentBatch(_inFlight[0]), ""),
+        DeliverLate => Arrival(CurrentBatch(_late[0]), " over the old connection"),
+        DeliverFormer => Arrival(FormerBatch(_former[0]), " from the old producer"),
         Copy => Cause.Of(new(Leader, Follower, $"{Logged[_copied]}"), $"The follower copies {Logged[_copied]}",
             ChoiceKind.Act),
         Break => Cause.Of(new(Producer, Leader, "connection"),
             "The connection breaks, and the producer sends all unacknowledged batches again", ChoiceKind.Drop),
-        Refuse => Cause.At(Leader, "the leader", $"refuses {Present(_flight[0])}",
+        Refuse => Cause.At(Leader, "the leader", $"refuses {CurrentBatch(_inFlight[0])}",
             ", because too few replicas are in sync", ChoiceKind.OtherFault),
-        Fail => Cause.At(Leader, "the leader", "fails", ", and swaps places with the follower", ChoiceKind.OtherFault),
+        FailOver =>
+            Cause.At(Leader, "the leader", "fails", ", and swaps places with the follower", ChoiceKind.OtherFault),
         Restart => Cause.At(Leader, "the leader", "restarts", kind: ChoiceKind.OtherFault),
         _ => Cause.At(Producer, "the producer", "is replaced", " by a new producer", ChoiceKind.OtherFault),
     };
 
-    IEnumerable<Happening> IComparableWorld<ProducerWorld>.ChangesSince(ProducerWorld before)
+    IEnumerable<DiagramRow> IComparableWorld<ProducerWorld>.ChangesSince(ProducerWorld before)
     {
         if (_log.Length < before._log.Length)
             yield return new(Leader, $"lacks {Words.List(before.Logged.Skip(_log.Length))}");
@@ -64,7 +65,7 @@ public sealed partial record ProducerWorld
 
     private Cause Arrival(BatchName name, string origin)
     {
-        var reaction = _setup.Rules.Judge(_known, BatchOf((short)name.Epoch, name.Number), isWhole: true) switch
+        var reaction = _setup.Rules.Check(_known, BatchOf((short)name.Epoch, name.Number), isWholeLog: true) switch
         {
             { Error: not ReplicaError.None } => $"refuses {name}",
             { Duplicate: not null } => "recognizes a duplicate",
@@ -74,11 +75,11 @@ public sealed partial record ProducerWorld
     }
 
     private ImmutableArray<Block> DrawLog(int batches) =>
-        PartitionCast.DrawLog(Logged.Take(batches).Select(batch => $"{batch}"), _copied);
+        PartitionDiagram.DrawLog(Logged.Take(batches).Select(batch => $"{batch}"), _copied);
 
-    private BatchName Present(int number) => new(_epoch, number);
+    private BatchName CurrentBatch(int number) => new(_epoch, number);
 
-    private BatchName Former(int number) => new(_epoch - 1, number);
+    private BatchName FormerBatch(int number) => new(_epoch - 1, number);
 
     private static BatchName NameOf(ProducerBatch batch) => new(batch.Epoch, NumberOf(batch));
 

@@ -16,7 +16,7 @@ public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Fa
 
     /// <summary>The numbers of the invariants to evaluate, such as REPL-INV-20. If the list is empty, all invariants
     /// are evaluated.</summary>
-    public ImmutableArray<string> Judged { get; init; } = [];
+    public ImmutableArray<string> CheckedIds { get; init; } = [];
 
     /// <summary>The maximum number of batches that the producer has in flight at the same time.</summary>
     public int InFlight { get; init; } = 3;
@@ -24,19 +24,19 @@ public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Fa
 
 /// <summary>Simulates an idempotent producer, a leader and one follower. The leader runs the real code that accepts or
 /// refuses batches.</summary>
-/// <remarks>The producer sends several batches at once. When its connection breaks, it sends all unacknowledged batches
-/// again. The batches on the old connection may still arrive, but the producer doesn't get the responses. A leader may
-/// refuse a batch because too few replicas are in sync, and then accept the next batch. A new producer may replace the
-/// first one. It has the next epoch, and numbers its batches from 0. The former producer doesn't know this, so its
-/// batches may still arrive at any time. The first batch uses nearly all sequence numbers, so the second batch passes
-/// the maximum. A batch is acknowledged when the follower has copied it. If the follower becomes leader, batches
-/// without a copy are lost. A restarted leader keeps its log, but forgets what it knew of producers.</remarks>
+/// <remarks>The producer has several batches in flight. When its connection breaks, it resends all unacknowledged
+/// batches. Batches on the old connection may still arrive, but get no response. The leader may refuse a batch because
+/// too few replicas are in sync. A new producer may take over with the next producer epoch, and number its batches from
+/// 0. The former producer's batches may still arrive afterwards. Each producer's first batch uses nearly all sequence
+/// numbers, so that they wrap around in the second batch. A batch is acknowledged when the follower has copied it. If
+/// the follower becomes leader, the batches that it hasn't copied are lost. A restarted leader rebuilds the producer's
+/// state from the log.</remarks>
 public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 {
     private const long ProducerId = 1;
-    private const int Send = 0, Deliver = 1, Late = 2, Copy = 3, Break = 4, Refuse = 5, Fail = 6, Restart = 7,
-        Renew = 8, OfFormer = 9;
-    private const ulong Committed = 1, Repeated = 2, TurnedAway = 4, FailedOver = 8, ReadAnew = 16, WentRound = 32,
+    private const int Send = 0, Deliver = 1, DeliverLate = 2, Copy = 3, Break = 4, Refuse = 5, FailOver = 6,
+        Restart = 7, Renew = 8, DeliverFormer = 9;
+    private const ulong Committed = 1, Repeated = 2, Refused = 4, FailedOver = 8, Reloaded = 16, WrappedAround = 32,
         Renewed = 64, FormerWrote = 128, Fenced = 256;
 
     /// <inheritdoc/>
@@ -54,11 +54,12 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     private Producers _known = Producers.None; // what the leader knows of producers
     private ImmutableArray<ProducerBatch> _log = [];
     private int _copied;
-    // batches in flight: on the producer's connection, on its last connection, and from the former producer
-    private ImmutableArray<int> _flight = [], _late = [], _former = [];
+    // batches in flight: on the producer's connection, on its broken connection, and from the former producer
+    private ImmutableArray<int> _inFlight = [], _late = [], _former = [];
     // batches of the present epoch, in ascending order: those that wait for a copy, and those that are acknowledged
-    private ImmutableArray<int> _taken = [], _acknowledged = [];
-    private ImmutableArray<(short Epoch, int First)> _told = []; // batches that were acknowledged to former producers
+    private ImmutableArray<int> _uncommitted = [], _acknowledged = [];
+    // batches that were acknowledged to former producers
+    private ImmutableArray<(short Epoch, int First)> _formerAcked = [];
     private int _next, _breaks, _refusals, _failovers, _restarts, _renewals;
     private short _epoch;
 
@@ -83,38 +84,44 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     public void Moves(List<Move> moves)
     {
         if (CanSend) moves.Add(new(Send, 0));
-        if (!_flight.IsEmpty)
+        if (!_inFlight.IsEmpty)
         {
             moves.Add(new(Deliver, 1));
             if (_refusals > 0) moves.Add(new(Refuse, 1));
         }
-        if (!_late.IsEmpty) moves.Add(new(Late, 1));
+        if (!_late.IsEmpty) moves.Add(new(DeliverLate, 1));
         if (_copied < _log.Length) moves.Add(new(Copy, 1));
         if (_breaks > 0 && _next > 0) moves.Add(new(Break, 0));
-        if (_failovers > 0) moves.Add(new(Fail, 1));
+        if (_failovers > 0) moves.Add(new(FailOver, 1));
         if (_restarts > 0 && !_log.IsEmpty) moves.Add(new(Restart, 1));
         if (_renewals > 0 && _next > 0) moves.Add(new(Renew, 0));
-        if (!_former.IsEmpty) moves.Add(new(OfFormer, 1));
+        if (!_former.IsEmpty) moves.Add(new(DeliverFormer, 1));
     }
 
     /// <inheritdoc/>
     public ProducerWorld? After(Move move) => move.Kind switch
     {
-        Send when CanSend => this with { _flight = _flight.Add(_next), _next = _next + 1 },
-        Deliver when !_flight.IsEmpty =>
-            (this with { _flight = _flight.RemoveAt(0) }).Takes(_epoch, _flight[0], isHeard: true),
-        Late when !_late.IsEmpty => (this with { _late = _late.RemoveAt(0) }).Takes(_epoch, _late[0], isHeard: false),
-        Refuse when !_flight.IsEmpty && _refusals > 0 =>
-            this with { _flight = _flight.RemoveAt(0), _refusals = _refusals - 1 },
-        Copy when _copied < _log.Length => Copies(),
-        Break when _breaks > 0 && _next > 0 =>
-            this with { _breaks = _breaks - 1, _late = _flight, _flight = UnacknowledgedBelow(_next), _taken = [] },
-        Fail when _failovers > 0 => FailsOver(),
+        Send when CanSend => this with { _inFlight = _inFlight.Add(_next), _next = _next + 1 },
+        Deliver when !_inFlight.IsEmpty =>
+            (this with { _inFlight = _inFlight.RemoveAt(0) }).DeliverBatch(_epoch, _inFlight[0], isAwaited: true),
+        DeliverLate when !_late.IsEmpty =>
+            (this with { _late = _late.RemoveAt(0) }).DeliverBatch(_epoch, _late[0], isAwaited: false),
+        Refuse when !_inFlight.IsEmpty && _refusals > 0 =>
+            this with { _inFlight = _inFlight.RemoveAt(0), _refusals = _refusals - 1 },
+        Copy when _copied < _log.Length => CopyBatch(),
+        Break when _breaks > 0 && _next > 0 => this with
+        {
+            _breaks = _breaks - 1,
+            _late = _inFlight,
+            _inFlight = UnacknowledgedBelow(_next),
+            _uncommitted = [],
+        },
+        FailOver when _failovers > 0 => PromoteFollower(),
         Restart when _restarts > 0 && !_log.IsEmpty =>
-            this with { _restarts = _restarts - 1, _known = _setup.Rules.Of(_log), Reached = Reached | ReadAnew },
-        Renew when _renewals > 0 && _next > 0 => Renews(),
-        OfFormer when !_former.IsEmpty =>
-            (this with { _former = _former.RemoveAt(0) }).Takes((short)(_epoch - 1), _former[0], isHeard: false),
+            this with { _restarts = _restarts - 1, _known = _setup.Rules.Of(_log), Reached = Reached | Reloaded },
+        Renew when _renewals > 0 && _next > 0 => ReplaceProducer(),
+        DeliverFormer when !_former.IsEmpty => (this with { _former = _former.RemoveAt(0) })
+            .DeliverBatch((short)(_epoch - 1), _former[0], isAwaited: false),
         _ => null,
     };
 
@@ -133,13 +140,13 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
             f.Add(state.Batches.Length);
         }
         f.Add(_known.States.Count);
-        Add(ref f, _flight);
+        Add(ref f, _inFlight);
         Add(ref f, _late);
         Add(ref f, _former);
-        Add(ref f, _taken);
+        Add(ref f, _uncommitted);
         Add(ref f, _acknowledged);
-        foreach (var (epoch, first) in _told) f.Add(((long)epoch << 32) | (uint)first);
-        f.Add(_told.Length);
+        foreach (var (epoch, first) in _formerAcked) f.Add(((long)epoch << 32) | (uint)first);
+        f.Add(_formerAcked.Length);
         f.Add(_epoch);
         f.Add(_renewals);
         f.Add(_next);
@@ -158,11 +165,11 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
         f.Add(numbers.Length);
     }
 
-    private bool CanSend => _next < _setup.Records && _flight.Length + _taken.Length < _setup.InFlight;
+    private bool CanSend => _next < _setup.Records && _inFlight.Length + _uncommitted.Length < _setup.InFlight;
 
     /// <summary>All acknowledged batches, from the current producer epoch and from earlier epochs.</summary>
-    private ImmutableArray<(short Epoch, int First)> AllAcknowledged => _told.AddRange(
-        ImmutableArray.CreateRange(_acknowledged, (number, epoch) => (epoch, FirstOf(number)), _epoch));
+    private ImmutableArray<(short Epoch, int First)> AllAcknowledged => _formerAcked.AddRange(
+        ImmutableArray.CreateRange(_acknowledged, (number, epoch) => (epoch, FirstSequenceOf(number)), _epoch));
 
     private ImmutableArray<int> UnacknowledgedBelow(int end)
     {
@@ -176,113 +183,114 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 
     /// <summary>Returns the first sequence number of one of the simulated producer's batches. The numbers are chosen so
     /// that they wrap around to 0 in the producer's second batch.</summary>
-    /// <remarks>Batch 0 uses nearly all numbers. All batches after batch 1 have one record.</remarks>
-    private static int FirstOf(int number) => number switch { 0 => 0, 1 => int.MaxValue, _ => number - 1 };
+    /// <remarks>Batch 0 uses all sequence numbers but the last. Batch 1 has two records, and each later batch has
+    /// one.</remarks>
+    private static int FirstSequenceOf(int number) => number switch { 0 => 0, 1 => int.MaxValue, _ => number - 1 };
 
     private static int RecordsOf(int number) => number switch { 0 => int.MaxValue, 1 => 2, _ => 1 };
 
     private ProducerBatch BatchOf(short epoch, int number) =>
-        new(ProducerId, epoch, FirstOf(number), RecordsOf(number), _log.Length);
+        new(ProducerId, epoch, FirstSequenceOf(number), RecordsOf(number), _log.Length);
 
     private static int NumberOf(ProducerBatch batch) =>
         batch.Records switch { int.MaxValue => 0, 2 => 1, _ => batch.FirstSequence + 1 };
 
     /// <summary>A batch reaches the leader. The leader compares the batch with what it knows of the producer, and
     /// accepts or refuses the batch.</summary>
-    private ProducerWorld Takes(short epoch, int number, bool isHeard)
+    private ProducerWorld DeliverBatch(short epoch, int number, bool isAwaited)
     {
         var batch = BatchOf(epoch, number);
-        var verdict = _setup.Rules.Judge(_known, batch, isWhole: true);
+        var verdict = _setup.Rules.Check(_known, batch, isWholeLog: true);
         var after = verdict switch
         {
-            { Error: ReplicaError.InvalidProducerEpoch } => this with { Reached = Reached | TurnedAway | Fenced },
-            { Error: not ReplicaError.None } => this with { Reached = Reached | TurnedAway },
-            { Duplicate: { } original } => Repeats(number, (int)original.BaseOffset, isHeard),
-            _ => Appends(batch, number, isHeard),
+            { Error: ReplicaError.InvalidProducerEpoch } => this with { Reached = Reached | Refused | Fenced },
+            { Error: not ReplicaError.None } => this with { Reached = Reached | Refused },
+            { Duplicate: { } original } => AnswerDuplicate(number, (int)original.BaseOffset, isAwaited),
+            _ => AppendBatch(batch, number, isAwaited),
         };
         // A damaged log explains more than a difference from the model, so the model is asked last.
         return after.With(after.Breach ?? CompareWithModel(new(epoch, number), verdict));
     }
 
-    private ProducerWorld Appends(ProducerBatch batch, int number, bool isHeard) => (this with
+    private ProducerWorld AppendBatch(ProducerBatch batch, int number, bool isAwaited) => (this with
     {
         _log = _log.Add(batch),
         _known = _known.With(batch),
-        _taken = isHeard ? Including(_taken, number) : _taken,
+        _uncommitted = isAwaited ? Including(_uncommitted, number) : _uncommitted,
         Reached = Reached
-            | (number == 1 ? WentRound : 0)
+            | (number == 1 ? WrappedAround : 0)
             | (batch.Epoch > 0 ? Renewed : 0)
             | (batch.Epoch < _epoch ? FormerWrote : 0),
-    }).Judged();
+    }).CheckInvariants();
 
-    private ProducerWorld Repeats(int number, int at, bool isHeard) => (this with
+    private ProducerWorld AnswerDuplicate(int number, int at, bool isAwaited) => (this with
     {
-        _acknowledged = isHeard && at < _copied ? Including(_acknowledged, number) : _acknowledged,
-        _taken = isHeard && at >= _copied ? Including(_taken, number) : _taken,
+        _acknowledged = isAwaited && at < _copied ? Including(_acknowledged, number) : _acknowledged,
+        _uncommitted = isAwaited && at >= _copied ? Including(_uncommitted, number) : _uncommitted,
         Reached = Reached | Repeated,
-    }).Judged();
+    }).CheckInvariants();
 
-    private ProducerWorld Copies()
+    private ProducerWorld CopyBatch()
     {
         var (epoch, number) = NameOf(_log[_copied]);
-        var isTold = epoch == _epoch && _taken.Contains(number);
+        var isAcked = epoch == _epoch && _uncommitted.Contains(number);
         return (this with
         {
             _copied = _copied + 1,
-            _acknowledged = isTold ? Including(_acknowledged, number) : _acknowledged,
-            _taken = isTold ? _taken.Remove(number) : _taken,
+            _acknowledged = isAcked ? Including(_acknowledged, number) : _acknowledged,
+            _uncommitted = isAcked ? _uncommitted.Remove(number) : _uncommitted,
             Reached = Reached | Committed,
-        }).Judged();
+        }).CheckInvariants();
     }
 
     /// <summary>A new producer replaces the present producer. Unacknowledged batches of the old producer may still
     /// arrive.</summary>
     /// <remarks>The next batch that the old producer would send may also arrive.</remarks>
-    private ProducerWorld Renews() => this with
+    private ProducerWorld ReplaceProducer() => this with
     {
         _renewals = _renewals - 1,
         _epoch = (short)(_epoch + 1),
-        _told = AllAcknowledged,
+        _formerAcked = AllAcknowledged,
         _former = UnacknowledgedBelow(Math.Min(_next + 1, _setup.Records)),
         _next = 0,
-        _flight = [],
+        _inFlight = [],
         _late = [],
-        _taken = [],
+        _uncommitted = [],
         _acknowledged = [],
     };
 
     /// <summary>Simulates a failover to the follower. The new leader rebuilds the state of the idempotent producers
     /// from its own log. Batches in flight to the old leader are lost.</summary>
-    private ProducerWorld FailsOver() => (this with
+    private ProducerWorld PromoteFollower() => (this with
     {
         _failovers = _failovers - 1,
         _log = _log[.._copied],
         _known = _setup.Rules.Of(_log[.._copied]),
-        _flight = UnacknowledgedBelow(_next),
+        _inFlight = UnacknowledgedBelow(_next),
         _late = [],
-        _taken = [],
+        _uncommitted = [],
         Reached = Reached | (_acknowledged.Length < _next ? FailedOver : 0),
-    }).Judged();
+    }).CheckInvariants();
 
-    private ProducerWorld Judged() => With(
-        Judge(ProducerInvariants.FencedProducersStayOut, _log)
-        ?? Judge(ProducerInvariants.RecordsAreAppendedOnceInOrder, _log)
-        ?? Judge(ProducerInvariants.AcknowledgedRecordsAreInTheLog, (_log, AllAcknowledged)));
+    private ProducerWorld CheckInvariants() => With(
+        Check(ProducerInvariants.FencedProducersStayOut, _log)
+        ?? Check(ProducerInvariants.RecordsAreAppendedOnceInOrder, _log)
+        ?? Check(ProducerInvariants.AcknowledgedRecordsAreInTheLog, (_log, AllAcknowledged)));
 
     private ProducerWorld With(Breach? breach) => breach == Breach ? this : this with { Breach = breach };
 
-    private Breach? Judge<T>(Invariant<T> invariant, T seen) =>
+    private Breach? Check<T>(Invariant<T> invariant, T seen) =>
         IsBroken(invariant, seen) ? new(invariant.Rule, invariant.Claim, Explanations.Of(invariant.Rule)) : null;
 
     private Breach? CompareWithModel(BatchName batch, ProducerVerdict actual)
     {
         var (invariant, expected) = (ProducerInvariants.VerdictsFollowFromTheLog, VerdictModel.Predict(_log, batch));
         if (!IsBroken(invariant, (expected, actual))) return null;
-        return new(invariant.Rule, invariant.Claim, Explanations.Misjudged(batch, expected, actual));
+        return new(invariant.Rule, invariant.Claim, Explanations.WrongResponse(batch, expected, actual));
     }
 
     private bool IsBroken<T>(Invariant<T> invariant, T seen) =>
-        (_setup.Judged.IsEmpty || _setup.Judged.Contains(invariant.Rule)) && !invariant.Holds(seen);
+        (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(invariant.Rule)) && !invariant.Holds(seen);
 
     private ProducerVerdicts Explanations => new(Leader, Producer, Logged, Saved);
 }

@@ -45,7 +45,7 @@ internal static class ReplicaVerdicts
         _ => ("A producer waits for the wrong offset.",
             $"Broker {broker} has committed {state.HighWatermark} of {Words.Count(state.Log.End, "record")}.",
             "Yet producers wait for the high watermark to reach "
-            + $"{Words.List(state.Lead.ForCommit.Select(waiter => waiter.RequiredOffset))}."),
+            + $"{Words.List(state.Lead.CommitWaiters.Select(waiter => waiter.RequiredOffset))}."),
     };
 
     private static string Range(ReplicaLog log) => $"from offset {log.Start} to offset {log.End}";

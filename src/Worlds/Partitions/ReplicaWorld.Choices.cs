@@ -8,38 +8,38 @@ public sealed partial record ReplicaWorld : IPlayable<ReplicaWorld>, IComparable
 {
     private static readonly ImmutableArray<int> OfferedOrder =
     [
-        Order, Deliver, Store, Stored_, Connect, Restart, Register, FlushDone, Produce, Consume, Elect, Unreachable,
-        Expire, Ring, Arrive, Kill, PowerLoss, Lag, Break, Renew,
+        Order, Deliver, Store, StoreAnswer, Connect, Restart, Register, FlushDone, Produce, Consume, Elect, Unreachable,
+        Expire, Fire, BatchArrival, Kill, PowerLoss, Lag, Break, Renew,
     ];
 
     /// <inheritdoc/>
     public IEnumerable<Move> Offer() =>
-        Unlimited(Produce).Listed().Union(MovesByHand()).OrderBy(move => OfferedOrder.IndexOf(move.Kind));
+        WithRaisedLimits(Produce).ListMoves().Union(ManualMoves()).OrderBy(move => OfferedOrder.IndexOf(move.Kind));
 
     /// <inheritdoc/>
-    public ReplicaWorld? Play(Move move) => Offer().Contains(move) ? Compared.Force(move) : null;
+    public ReplicaWorld? Play(Move move) => Offer().Contains(move) ? Comparable.Force(move) : null;
 
     /// <inheritdoc/>
-    public Choice Describe(Move move) => Compared.CauseOf(move).Choice;
+    public Choice Describe(Move move) => Comparable.CauseOf(move).Choice;
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(ReplicaWorld before, Move move, int number) =>
-        StepComparison.Tell(before, move, this, number);
+        StepComparison.Describe(before, move, this, number);
 
     /// <inheritdoc/>
     public Verdict? Explain() => Breach?.Verdict;
 
-    internal IComparableWorld<ReplicaWorld> Compared => this;
+    internal IComparableWorld<ReplicaWorld> Comparable => this;
 
-    ulong IComparableWorld<ReplicaWorld>.Outcome => Fingerprint(0);
+    ulong IComparableWorld<ReplicaWorld>.StateHash => Fingerprint(0);
 
-    ReplicaWorld IComparableWorld<ReplicaWorld>.Corrected() =>
-        this with { Setup = Setup with { Replicas = ReplicaSetup.Corrected(Setup.Replicas) } };
+    ReplicaWorld IComparableWorld<ReplicaWorld>.WithoutBugs() =>
+        this with { Setup = Setup with { Replicas = ReplicaSetup.WithoutBugs(Setup.Replicas) } };
 
     ReplicaWorld? IComparableWorld<ReplicaWorld>.Force(Move move)
     {
-        if ((Unlimited(move.Kind) with { Breach = null }).After(move) is not { } after) return null;
-        return (Breach is null ? after : after.Judged(this)) with
+        if ((WithRaisedLimits(move.Kind) with { Breach = null }).After(move) is not { } after) return null;
+        return (Breach is null ? after : after.CheckInvariants(this)) with
         {
             Kills = Math.Min(Kills, after.Kills),
             Expiries = Math.Min(Expiries, after.Expiries),
@@ -50,13 +50,13 @@ public sealed partial record ReplicaWorld : IPlayable<ReplicaWorld>, IComparable
 
     /// <summary>Returns a copy of the simulation that allows an event of the given kind. The copy has higher limits,
     /// for example on the number of crashes.</summary>
-    private ReplicaWorld Unlimited(int kind)
+    private ReplicaWorld WithRaisedLimits(int kind)
     {
-        var more = kind == Produce && Records == 0 && Setup.Records < PartitionWords.Letters ? 1 : 0;
+        var extra = kind == Produce && Records == 0 && Setup.Records < PartitionText.MaxRecords ? 1 : 0;
         return this with
         {
-            Setup = Setup with { Records = Setup.Records + more },
-            Records = Records + more,
+            Setup = Setup with { Records = Setup.Records + extra },
+            Records = Records + extra,
             Kills = Math.Max(1, Kills),
             Expiries = Math.Max(1, Expiries),
             Elections = Math.Max(1, Elections),
@@ -65,13 +65,14 @@ public sealed partial record ReplicaWorld : IPlayable<ReplicaWorld>, IComparable
         };
     }
 
-    private IEnumerable<Move> MovesByHand()
+    private IEnumerable<Move> ManualMoves()
     {
-        var toleratesLoss = PowerLosses == 0 && Brokers.All(broker => broker.KeptTail) && Observed().IsComplete();
+        var toleratesLoss =
+            PowerLosses == 0 && Brokers.All(broker => broker.KeptTail) && Observed().IsFullyReplicated();
         foreach (var (i, broker) in Brokers.Index().Where(broker => broker.Item.IsUp))
         {
             if (broker.State.Lead is not null) yield return new(Consume, i);
-            if (toleratesLoss) yield return new(PowerLoss, i, 0, broker.State.MustKeep());
+            if (toleratesLoss) yield return new(PowerLoss, i, 0, broker.State.MinRecordsKept());
         }
     }
 }

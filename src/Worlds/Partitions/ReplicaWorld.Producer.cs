@@ -6,12 +6,12 @@ namespace Reference.Worlds.Partitions;
 /// <summary>Simulates the partition's idempotent producer, and checks the invariants about its batches.</summary>
 public sealed partial record ReplicaWorld
 {
-    private ReplicaWorld Reaches(int producerGoal) =>
+    private ReplicaWorld WithGoal(int producerGoal) =>
         this with { Reached = Reached | 1ul << (Goals.Count - SimulatedProducer.Goals.Length + producerGoal) };
 
     /// <summary>Delivers a batch of the idempotent producer to a leader. The leader may already have another copy of
     /// this batch.</summary>
-    private ReplicaWorld ArriveAt(int i, int value)
+    private ReplicaWorld DeliverBatch(int i, int value)
     {
         var batch = SimulatedProducer.BatchOf(value);
         return (this with { Producer = Producer with { Arrivals = Producer.Arrivals - 1 } })
@@ -20,7 +20,7 @@ public sealed partial record ReplicaWorld
     }
 
     /// <summary>A new process takes over the producer's id, and numbers its batches from 0 again.</summary>
-    private ReplicaWorld Renewed() => this with
+    private ReplicaWorld ReplaceProducer() => this with
     {
         Producer = Producer with { Epoch = (short)(Producer.Epoch + 1), Renewals = Producer.Renewals - 1 },
         Trail = [$"another process takes over the producer id, with producer epoch {Producer.Epoch + 1}"],
@@ -39,8 +39,8 @@ public sealed partial record ReplicaWorld
     private ReplicaWorld NoteRepetition(int leader, HistoryRecord record)
     {
         if (!Leaders.GetValueOrDefault(record.Epoch, BrokerSet.Empty).Contains(Id(leader)))
-            return Reaches(SimulatedProducer.RepeatedElsewhere);
-        return IsAcknowledged(record.Value) ? Reaches(SimulatedProducer.Repeated) : this;
+            return WithGoal(SimulatedProducer.RepeatedElsewhere);
+        return IsAcknowledged(record.Value) ? WithGoal(SimulatedProducer.Repeated) : this;
     }
 
     /// <summary>Marks a coverage goal as reached if the partition's leader changes while some log contains an
@@ -49,11 +49,11 @@ public sealed partial record ReplicaWorld
         !Leaders.IsEmpty && !Leaders.Values.Last().Contains(Id(leader))
             && Brokers.SelectMany(b => SimulatedProducer.BatchesIn(b.Records))
                 .Any(batch => !IsAcknowledged(SimulatedProducer.ValueOf(batch.Epoch, batch.FirstSequence)))
-            ? Reaches(SimulatedProducer.OpenAtFailover) : this;
+            ? WithGoal(SimulatedProducer.UnackedAtFailover) : this;
 
     /// <summary>Checks the invariants of the idempotent producer against each broker's log. Skips logs that the last
     /// event can't have affected.</summary>
-    private Breach? JudgeProducer(ReplicaWorld before)
+    private Breach? CheckProducer(ReplicaWorld before)
     {
         for (var i = 0; i < Brokers.Length; i++)
         {
@@ -62,28 +62,29 @@ public sealed partial record ReplicaWorld
                 && Acknowledged == before.Acknowledged && before.Breach is null) continue;
 
             var log = SimulatedProducer.BatchesIn(broker.Records).ToArray();
-            if ((Judge(ProducerInvariants.RecordsAreAppendedOnceInOrder, log, i)
-                ?? Judge(ProducerInvariants.FencedProducersStayOut, log, i)
-                ?? Judge(ProducerInvariants.AcknowledgedRecordsAreInTheLog, (log, DueIn(broker)), i)) is { } broken)
-                return broken;
+            var broken = Check(ProducerInvariants.RecordsAreAppendedOnceInOrder, log, i)
+                ?? Check(ProducerInvariants.FencedProducersStayOut, log, i)
+                ?? Check(ProducerInvariants.AcknowledgedRecordsAreInTheLog, (log, RequiredIn(broker)), i);
+            if (broken is not null) return broken;
         }
         return null;
     }
 
     /// <summary>Returns the batches that a broker's log must contain. For a leader, these are all batches acknowledged
     /// up to and including its leader epoch. For a follower, the result is empty.</summary>
-    private ImmutableArray<(short Epoch, int FirstSequence)> DueIn(ReplicaBroker broker) =>
-        !broker.IsUp || broker.State.Lead is null ? []
-            : [.. SimulatedProducer.BatchesIn(Acknowledged
-                .Where(promise => promise.Epoch <= broker.State.Partition!.LeaderEpoch)
-                    .Select(promise => promise.Record))
-                .Select(batch => (batch.Epoch, batch.FirstSequence))];
+    private ImmutableArray<(short Epoch, int FirstSequence)> RequiredIn(ReplicaBroker broker)
+    {
+        if (!broker.IsUp || broker.State.Lead is null) return [];
+        var records = Acknowledged.Where(promise => promise.Epoch <= broker.State.Partition!.LeaderEpoch)
+            .Select(promise => promise.Record);
+        return [.. SimulatedProducer.BatchesIn(records).Select(batch => (batch.Epoch, batch.FirstSequence))];
+    }
 
-    private Breach? Judge<T>(Invariant<T> invariant, T of, int i) =>
-        !Setup.Judges(invariant.Rule) || invariant.Holds(of) ? null
+    private Breach? Check<T>(Invariant<T> invariant, T of, int i) =>
+        !Setup.Checks(invariant.Rule) || invariant.Holds(of) ? null
             : new(invariant.Rule, invariant.Claim, VerdictsAbout(i).Of(invariant.Rule));
 
-    private ProducerVerdicts VerdictsAbout(int i) => new(i + 1, Cast.Client,
+    private ProducerVerdicts VerdictsAbout(int i) => new(i + 1, Diagram.Client,
         [.. SimulatedProducer.BatchesIn(Brokers[i].Records).Select(b => new BatchName(b.Epoch, b.FirstSequence))],
-        [.. DueIn(Brokers[i]).Select(b => new BatchName(b.Epoch, b.FirstSequence))]);
+        [.. RequiredIn(Brokers[i]).Select(b => new BatchName(b.Epoch, b.FirstSequence))]);
 }

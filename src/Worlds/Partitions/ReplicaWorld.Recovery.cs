@@ -18,7 +18,7 @@ public sealed partial record ReplicaWorld
 
     /// <summary>The state of the replica that ZooKeeper lists as the partition's leader. Null if that replica is down
     /// or hasn't begun to lead.</summary>
-    private ReplicaState? PresentLeader => Brokers.FirstOrDefault(
+    private ReplicaState? CurrentLeader => Brokers.FirstOrDefault(
         b => b is { IsUp: true, State.Lead: not null } && b.State.Partition!.LeaderEpoch == Stored.LeaderEpoch)?.State;
 
     /// <summary>Returns a simulation that also checks that the partition recovers after faults. First, all replicas
@@ -41,11 +41,15 @@ public sealed partial record ReplicaWorld
     {
         run.Change(w => w with
         {
-            Elections = 0, Expiries = 0, Breaks = 0, Kills = 1, Records = 1,
+            Elections = 0,
+            Expiries = 0,
+            Breaks = 0,
+            Kills = 1,
+            Records = 1,
             Setup = w.Setup with { Records = w.Setup.Records + 1 },
         });
         var caughtUp = ReplicaProgress.ReplicasCatchUp
-            .Of<ReplicaWorld>(w => (w.PresentLeader, [.. w.Brokers.Select(b => b.State)]));
+            .Of<ReplicaWorld>(w => (w.CurrentLeader, [.. w.Brokers.Select(b => b.State)]));
         // Let time pass first: just after the faults, the leader may still shrink the ISR and then refuse records.
         run.Repeat(2 * (int)ReplicaSetup.LagMs, () => RecoveryRound(run, down: Nobody));
         run.Await(caughtUp, RecoveryRounds, () => RecoveryRound(run, down: Nobody), DescribeReplicas);
@@ -78,7 +82,7 @@ public sealed partial record ReplicaWorld
 
     private static void RoundWithProducer(RecoveryRun<ReplicaWorld> run, int down)
     {
-        if (run.World.PresentLeader is not null) run.Do(new(Produce, run.World.Stored.Leader.Value - 1));
+        if (run.World.CurrentLeader is not null) run.Do(new(Produce, run.World.Stored.Leader.Value - 1));
         RecoveryRound(run, down);
     }
 
@@ -89,9 +93,10 @@ public sealed partial record ReplicaWorld
             run.Change(w => w.WithLostRequestTimedOut(i));
         run.DoAll(move => move.Kind switch
         {
-            Deliver or Order or Store or Stored_ or Connect or FlushDone or Register or Elect or Unreachable => true,
+            Deliver or Order or Store or StoreAnswer or Connect => true,
+            FlushDone or Register or Elect or Unreachable => true,
             Restart => move.Owner != down,
-            Ring => run.IsTimerDue(move.Owner),
+            Fire => run.IsTimerDue(move.Owner),
             _ => false,
         });
     }
@@ -99,8 +104,8 @@ public sealed partial record ReplicaWorld
     /// <summary>Simulates a timeout of a follower's request to its leader, if neither the request nor a response is
     /// still in flight.</summary>
     private ReplicaWorld WithLostRequestTimedOut(int i) =>
-        Brokers[i].Asking is var (leader, epoch) && Links.Between(i, leader.Value - 1) is { To0: [], To1: [] }
-            ? Heard(i, epoch).Step(i, new LeaderUnreachable(epoch), $"the request of {i + 1} times out") : this;
+        Brokers[i].Awaiting is var (leader, epoch) && Links.Between(i, leader.Value - 1) is { To0: [], To1: [] }
+            ? StopAwaiting(i, epoch).Step(i, new LeaderUnreachable(epoch), $"the request of {i + 1} times out") : this;
 
     private static string DescribeReplicas(ReplicaWorld w) => $"the ISR is {w.Stored.Isr}; " + string.Join("; ",
         w.Brokers.Select((b, i) => !b.IsUp ? $"broker {i + 1} is down"

@@ -17,68 +17,71 @@ public sealed partial record ReplicaWorld
             var producers = Setup.Replicas[i].ProducersIn(SimulatedProducer.BatchesIn(Brokers[i].Records));
             return Step(i, new ProducersRead(producers, read.Waiting), line);
         }
-        var world = With(i, Brokers[i] with { State = step.State })
-            with { Trail = [step.Ignored is null ? line : $"{line} (ignored: {step.Ignored})"] };
-        foreach (var effect in step.Effects) world = world.Do(i, effect, input, fetched);
+        var world = With(i, Brokers[i] with { State = step.State }) with
+        {
+            Trail = [step.Ignored is null ? line : $"{line} (ignored: {step.Ignored})"],
+        };
+        foreach (var effect in step.Effects) world = world.RunEffect(i, effect, input, fetched);
 
         if (before.Lead is null && step.State is { Lead: not null, Partition: { } partition }
             || before.Partition?.LeaderEpoch != step.State.Partition?.LeaderEpoch && step.State.Lead is not null)
-            world = world.NoteFailover(i)
-                with { Leaders = world.Leaders.SetItem(step.State.Partition!.LeaderEpoch,
-                    world.Leaders.GetValueOrDefault(step.State.Partition.LeaderEpoch, BrokerSet.Empty).Add(Id(i))) };
+        {
+            var epoch = step.State.Partition!.LeaderEpoch;
+            var leaders = world.Leaders.GetValueOrDefault(epoch, BrokerSet.Empty).Add(Id(i));
+            world = world.NoteFailover(i) with { Leaders = world.Leaders.SetItem(epoch, leaders) };
+        }
 
         var broken = world.Breach;
         foreach (var invariant in ReplicaInvariants.OfState)
-            if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds(step.State))
+            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds(step.State))
                 broken = new(invariant.Rule, invariant.Claim,
                     ReplicaVerdicts.Of(invariant.Rule, i + 1, before, step.State));
         foreach (var invariant in ReplicaInvariants.OfStep)
-            if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds((before, step.State)))
+            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds((before, step.State)))
                 broken = new(invariant.Rule, invariant.Claim,
                     ReplicaVerdicts.Of(invariant.Rule, i + 1, before, step.State));
         return world with { Breach = broken };
     }
 
-    private ReplicaWorld Do(int i, ReplicaEffect effect, ReplicaInput input, Sequence<HistoryRecord>? fetched)
+    private ReplicaWorld RunEffect(int i, ReplicaEffect effect, ReplicaInput input, Sequence<HistoryRecord>? fetched)
     {
         var broker = Brokers[i];
         switch (effect)
         {
             case Append append:
-                return With(i, broker
-                    with { Records = broker.Records.Add(new(append.Batch.Epoch, (int)append.Token)) });
+                return With(i,
+                    broker with { Records = broker.Records.Add(new(append.Batch.Epoch, (int)append.Token)) });
             case AppendFetched appended:
                 var records = broker.Records;
                 for (var r = 0; r < appended.End - appended.From; r++) records = records.Add(fetched![r]);
                 return With(i, broker with { Records = records });
             case Truncate truncate:
-                return With(i, broker
-                    with { Records = broker.Records.RemoveLast(
-                        broker.Records.Count - (int)(truncate.End - broker.State.Log.Start)), FlushTo = -1 });
+                var removed = broker.Records.Count - (int)(truncate.End - broker.State.Log.Start);
+                return With(i, broker with { Records = broker.Records.RemoveLast(removed), FlushTo = -1 });
             case TruncateFully:
                 return With(i, broker with { Records = [], FlushTo = -1 });
             case Flush flush:
                 return With(i, broker with { FlushTo = flush.End });
             case AnswerProduce { Error: ReplicaError.None } answer:
-                return Promised(i, answer);
+                return Acknowledge(i, answer);
             case AnswerProduce { Error: ReplicaError.OutOfOrderSequence }:
-                return Reaches(SimulatedProducer.GapRefused);
+                return WithGoal(SimulatedProducer.GapRefused);
             case AnswerProduce { Error: ReplicaError.InvalidProducerEpoch }:
-                return Reaches(SimulatedProducer.FormerRefused);
+                return WithGoal(SimulatedProducer.FormerRefused);
             case AnswerFetch answer:
-                return this with { Links = Links.Send(i, answer.Replica.Value - 1, Given(i, answer)) };
+                return this with { Links = Links.Send(i, answer.Replica.Value - 1, ResponseOf(i, answer)) };
             case Fetch fetch:
-                return Asked(i, fetch.Leader, fetch.LeaderEpoch,
-                    new FetchAsked(fetch.LeaderEpoch, fetch.From, new(broker.Life)));
+                return SendRequest(i, fetch.Leader, fetch.LeaderEpoch,
+                    new FollowerFetch(fetch.LeaderEpoch, fetch.From, new(broker.BrokerEpoch)));
             case AskEpochEnd ask:
-                return Asked(i, ask.Leader, ask.LeaderEpoch, new EpochEndAsked(ask.LeaderEpoch, ask.Epoch));
+                return SendRequest(i, ask.Leader, ask.LeaderEpoch, new EpochEndQuery(ask.LeaderEpoch, ask.Epoch));
             case StopFetching:
-                return With(i, broker with { Asking = null });
+                return With(i, broker with { Awaiting = null });
             case WriteIsr write:
                 // Like a real leader, this one checks the joining broker's registration before it sends the write. The
                 // write itself arrives later, and succeeds only on the expected version.
                 var stale = write.Joiner != BrokerId.None && Brokers[write.Joiner.Value - 1] is var joiner
-                    && !(joiner.IsRegistered && joiner.Life == write.JoinerEpoch.Value);
+                    && !(joiner.IsRegistered && joiner.BrokerEpoch == write.JoinerEpoch.Value);
                 return With(i, stale
                     ? broker with { FromStore = broker.FromStore.Add(new IsrWriteFailed(write.LeaderEpoch)) }
                     : broker with { ToStore = broker.ToStore.Add(write) });
@@ -92,12 +95,15 @@ public sealed partial record ReplicaWorld
         }
     }
 
-    private ReplicaWorld Asked(int i, BrokerId leader, LeaderEpoch epoch, ReplicaMessage request) =>
-        With(i, Brokers[i] with { Asking = (leader, epoch) }) with { Links = Links.Send(i, leader.Value - 1, request) };
+    private ReplicaWorld SendRequest(int i, BrokerId leader, LeaderEpoch epoch, ReplicaMessage request) =>
+        With(i, Brokers[i] with { Awaiting = (leader, epoch) }) with
+        {
+            Links = Links.Send(i, leader.Value - 1, request),
+        };
 
     /// <summary>Creates a leader's response to a fetch request. The response has a separate batch for each leader
     /// epoch, like a real response.</summary>
-    private FetchGiven Given(int i, AnswerFetch answer)
+    private FetchReply ResponseOf(int i, AnswerFetch answer)
     {
         var records = Sequence<HistoryRecord>.Empty;
         var batches = ImmutableArray.CreateBuilder<Batch>();
@@ -110,11 +116,12 @@ public sealed partial record ReplicaWorld
                     batches[^1] = batches[^1] with { LastOffset = offset };
                 else batches.Add(new(record.Epoch, offset, offset));
             }
-        return new(new(answer.LeaderEpoch, answer.From, answer.Error, answer.HighWatermark, answer.LogStart,
-            batches.ToImmutable()), records);
+        var answered = new FetchAnswered(answer.LeaderEpoch, answer.From, answer.Error, answer.HighWatermark,
+            answer.LogStart, batches.ToImmutable());
+        return new(answered, records);
     }
 
-    private ReplicaWorld Delivered(int i, int other)
+    private ReplicaWorld DeliverPacket(int i, int other)
     {
         var (links, packet) = Links.Take(other, i);
         var news = packet is Packet.Up ? "link up" : "link gone";
@@ -124,64 +131,67 @@ public sealed partial record ReplicaWorld
         var broker = Brokers[i];
         switch (message)
         {
-            case FetchAsked fetch:
-                return world.Step(i, new FetchReceived(Id(other), fetch.Life, fetch.Epoch, fetch.From, NowMs), line);
-            case EpochEndAsked ask:
+            case FollowerFetch fetch:
+                var received = new FetchReceived(Id(other), fetch.BrokerEpoch, fetch.Epoch, fetch.From, NowMs);
+                return world.Step(i, received, line);
+            case EpochEndQuery ask:
                 var answer = Setup.Replicas[i].EpochEndOffset(broker.State, ask.Epoch, ask.Asked);
-                return world
-                    with { Links = links.Send(i, other,
-                        new EpochEndGiven(new(ask.Epoch, ask.Asked, answer.Error, answer.End))), Trail = [line] };
-            case FetchGiven given:
-                return world.Heard(i, given.Answer.LeaderEpoch).Step(i, given.Answer, line, given.Records);
-            case EpochEndGiven given:
-                return world.Heard(i, given.Answer.LeaderEpoch).Step(i, given.Answer, line);
+                var reply = new EpochEndReply(new(ask.Epoch, ask.Asked, answer.Error, answer.End));
+                return world with { Links = links.Send(i, other, reply), Trail = [line] };
+            case FetchReply given:
+                return world.StopAwaiting(i, given.Answer.LeaderEpoch).Step(i, given.Answer, line, given.Records);
+            case EpochEndReply given:
+                return world.StopAwaiting(i, given.Answer.LeaderEpoch).Step(i, given.Answer, line);
             default:
                 throw new InvalidOperationException($"a broker can't handle {message}");
         }
     }
 
-    private ReplicaWorld Heard(int i, LeaderEpoch epoch) =>
-        Brokers[i].Asking?.Epoch == epoch ? With(i, Brokers[i] with { Asking = null }) : this;
+    private ReplicaWorld StopAwaiting(int i, LeaderEpoch epoch) =>
+        Brokers[i].Awaiting?.Epoch == epoch ? With(i, Brokers[i] with { Awaiting = null }) : this;
 
-    /// <summary>Adds an acknowledged record to the history of the run. Such a record must never be lost.</summary>
-    private ReplicaWorld Promised(int i, AnswerProduce answer)
+    /// <summary>Adds an acknowledged record to the history of the run, if it was sent with acks=all. Such a record must
+    /// never be lost.</summary>
+    private ReplicaWorld Acknowledge(int i, AnswerProduce answer)
     {
         var broker = Brokers[i];
-        // The producer believes that its own record is at this offset, in whatever epoch.
-        var record = broker.Records[(int)(answer.BaseOffset - broker.State.Log.Start)]
-            with { Value = (int)answer.Token };
+        // Use the value that the producer sent, so that acknowledging a different record violates an invariant.
+        var record =
+            broker.Records[(int)(answer.BaseOffset - broker.State.Log.Start)] with { Value = (int)answer.Token };
         if (!WaitsForAll(record.Value)) return this;
-        var copies = Brokers.Count(b => b.Held(answer.BaseOffset, record));
-        return NoteRepetition(i, record)
-            with { Acknowledged = Acknowledged.Add(new(answer.BaseOffset, record, broker.State.Partition!.LeaderEpoch,
-                copies, Math.Min(Setup.MinInSync, Setup.Brokers))) };
+        var copies = Brokers.Count(b => b.HasOrLost(answer.BaseOffset, record));
+        var wanted = Math.Min(Setup.MinInSync, Setup.Brokers);
+        var promise = new Promise(answer.BaseOffset, record, broker.State.Partition!.LeaderEpoch, copies, wanted);
+        return NoteRepetition(i, record) with { Acknowledged = Acknowledged.Add(promise) };
     }
 
     /// <summary>A consumer reads the next records from a leader, and asks for the end of the leader's log.</summary>
     private ReplicaWorld ConsumeFrom(int i, ReplicaState state)
     {
-        var world = this
-            with { Trail = [$"consumer reads from {i + 1} up to {Setup.Replicas[i].ReadableUpTo(state)}"] };
+        var world =
+            this with { Trail = [$"consumer reads from {i + 1} up to {Setup.Replicas[i].ReadableUpTo(state)}"] };
         for (var offset = (long)Consumed.Count; offset < Setup.Replicas[i].ReadableUpTo(state); offset++)
-            world = world
-                with { Consumed = world.Consumed.Add(new(offset, Brokers[i].Records[(int)(offset - state.Log.Start)],
-                    state.Partition!.LeaderEpoch, 1, 1)) };
-        if (!CanTellEnd(i)) return world;
+        {
+            var record = Brokers[i].Records[(int)(offset - state.Log.Start)];
+            var promise = new Promise(offset, record, state.Partition!.LeaderEpoch, 1, 1);
+            world = world with { Consumed = world.Consumed.Add(promise) };
+        }
+        if (!HasNewEndOffset(i)) return world;
         var end = Setup.Replicas[i].LatestOffset(state, LeaderEpoch.None).Offset;
-        return world with { LastEndTold = end, FarthestEndTold = Math.Max(FarthestEndTold, end) };
+        return world with { LastReportedEnd = end, MaxReportedEnd = Math.Max(MaxReportedEnd, end) };
     }
 
     /// <summary>Returns whether a broker can give a consumer an end offset that differs from the last one reported.
     /// Returns false unless ZooKeeper lists the broker as the partition's current leader.</summary>
-    private bool CanTellEnd(int i) =>
+    private bool HasNewEndOffset(int i) =>
         Brokers[i].State is { Lead: not null, Partition: { } partition } state
-            && partition.LeaderEpoch == Stored.LeaderEpoch
+        && partition.LeaderEpoch == Stored.LeaderEpoch
         && Setup.Replicas[i].LatestOffset(state, LeaderEpoch.None) is { Error: ReplicaError.None } answer
-            && answer.Offset != LastEndTold;
+        && answer.Offset != LastReportedEnd;
 
     /// <summary>Makes the simulated ensemble carry out a broker's oldest pending request. If <c>loseAnswer</c> is true,
-    /// the broker doesn't learn whether the request succeeded.</summary>
-    private ReplicaWorld StoreTakes(int i, ReplicaBroker broker, bool loseAnswer)
+    /// a write is reported as failed even if it succeeded.</summary>
+    private ReplicaWorld ServeStoreRequest(int i, ReplicaBroker broker, bool loseAnswer)
     {
         var asked = broker.ToStore[0];
         var stored = Stored;
@@ -190,9 +200,14 @@ public sealed partial record ReplicaWorld
         {
             // version −1 replaces any version
             case WriteIsr write when write.ExpectedVersion == Stored.Version || write.ExpectedVersion == -1:
-                stored = Stored
-                    with { Isr = write.Isr, Elr = write.Elr, ControllerEpoch = write.ControllerEpoch,
-                        LeaderEpoch = write.LeaderEpoch, Version = Stored.Version + 1 };
+                stored = Stored with
+                {
+                    Isr = write.Isr,
+                    Elr = write.Elr,
+                    ControllerEpoch = write.ControllerEpoch,
+                    LeaderEpoch = write.LeaderEpoch,
+                    Version = Stored.Version + 1,
+                };
                 answer = new IsrWritten(write.LeaderEpoch, stored.Version);
                 break;
             case WriteIsr write:
@@ -205,11 +220,15 @@ public sealed partial record ReplicaWorld
                 throw new InvalidOperationException($"the ensemble can't handle {asked}");
         }
         if (loseAnswer) answer = asked is WriteIsr w ? new IsrWriteFailed(w.LeaderEpoch) : answer;
-        var next = broker with { ToStore = broker.ToStore.RemoveFirst(1), FromStore = broker.IsUp
-            ? broker.FromStore.Add(answer) : broker.FromStore };
+        var next = broker with
+        {
+            ToStore = broker.ToStore.RemoveFirst(1),
+            FromStore = broker.IsUp ? broker.FromStore.Add(answer) : broker.FromStore,
+        };
         return With(i, next) with
         {
-            Stored = stored, Breaks = loseAnswer ? Breaks - 1 : Breaks,
+            Stored = stored,
+            Breaks = loseAnswer ? Breaks - 1 : Breaks,
             Trail = [$"store: {asked} of {i + 1}: {(loseAnswer ? "response lost; " : "")}{stored}"],
         };
     }
@@ -234,25 +253,27 @@ public sealed partial record ReplicaWorld
         var forced = Stored.Leader == BrokerId.None || !Brokers[Stored.Leader.Value - 1].IsRegistered
             || Stored.Leader == Id(i);
         return (this with { Elections = forced ? Elections : Elections - 1 })
-            .Written(new(Id(i), Stored.LeaderEpoch.Next, isr, elr, 1, Stored.Version + 1), "elects");
+            .PublishState(new(Id(i), Stored.LeaderEpoch.Next, isr, elr, 1, Stored.Version + 1), "elects");
     }
 
-    /// <summary>The controller writes a new partition state to the ensemble, and sends this state to every registered
-    /// broker.</summary>
-    private ReplicaWorld Written(PartitionState state, string what) => this with
+    /// <summary>Writes the controller's new partition state to the ensemble, and sends the state to every broker that
+    /// is registered and running.</summary>
+    private ReplicaWorld PublishState(PartitionState state, string what) => this with
     {
         Stored = state,
         Brokers = [.. Brokers.Select(b => b.IsRegistered && b.IsUp ? b with { Orders = b.Orders.Add(state) } : b)],
         Trail = [$"controller {what}: {state}"],
     };
 
-    /// <summary>Registers a restarted broker. If the broker may have lost records, it is first removed from the ISR,
-    /// unless no other broker is eligible to lead.</summary>
-    /// <remarks>Such a broker leaves the ISR and the ELR. A returning leader needs a new epoch.</remarks>
-    private ReplicaWorld RegisterOf(int i, ReplicaBroker broker)
+    /// <summary>Registers a broker that has restarted or lost its session. If the broker may have lost records, it is
+    /// removed from the ISR, unless no other broker is eligible to lead.</summary>
+    /// <remarks>A broker that may have lost records also leaves the eligible leader replicas. A new leader epoch begins
+    /// if the broker may have lost records or was the leader.</remarks>
+    private ReplicaWorld RegisterBroker(int i, ReplicaBroker broker)
     {
-        var world = With(i, broker with { IsRegistered = true, Life = LastLife + 1, KeptTail = true, Orders = [] })
-            with { LastLife = LastLife + 1 };
+        var epoch = LastBrokerEpoch + 1;
+        var registered = broker with { IsRegistered = true, BrokerEpoch = epoch, KeptTail = true, Orders = [] };
+        var world = With(i, registered) with { LastBrokerEpoch = epoch };
         var isr = Stored.Isr;
         var elr = Stored.Elr;
         if (!broker.KeptTail && isr.Union(elr).Count > 1)
@@ -261,47 +282,58 @@ public sealed partial record ReplicaWorld
             if (isr.Count > 1 || !elr.IsEmpty) isr = isr.Remove(Id(i));
         }
         var changes = !broker.KeptTail || Stored.Leader == Id(i);
-        if (!changes) return (world with { Trail = [$"{i + 1} registers with broker epoch {world.LastLife}"] }).Tell(i);
+        if (!changes) return (world with { Trail = [$"{i + 1} registers with broker epoch {epoch}"] }).SendState(i);
         if (isr.IsEmpty) (isr, elr) = (elr, BrokerSet.Empty);
         var state = Stored.Leader == Id(i)
             ? new PartitionState(BrokerId.None, Stored.LeaderEpoch.Next, isr, elr, 1, Stored.Version + 1)
             : Stored with { LeaderEpoch = Stored.LeaderEpoch.Next, Isr = isr, Elr = elr, Version = Stored.Version + 1 };
-        return world.Written(state, $"takes {i + 1} back{(broker.KeptTail ? "" : ", which may lack records")}");
+        return world.PublishState(state, $"takes {i + 1} back{(broker.KeptTail ? "" : ", which may lack records")}");
     }
 
-    private ReplicaWorld Tell(int i) => With(i, Brokers[i] with { Orders = Brokers[i].Orders.Add(Stored) });
+    private ReplicaWorld SendState(int i) => With(i, Brokers[i] with { Orders = Brokers[i].Orders.Add(Stored) });
 
-    private ReplicaWorld RestartOf(int i, ReplicaBroker broker)
+    private ReplicaWorld RestartBroker(int i, ReplicaBroker broker)
     {
         var log = broker.State.Log;
         var state = Setup.Replicas[i].Recover(log, broker.State.Settings, broker.KeptTail);
         var doubt = broker.KeptTail ? "" : ", and may have lost records";
-        return With(i, broker with { State = state, IsUp = true, IsRegistered = false })
-            with { Trail = [$"{i + 1} starts with {state.Log}{doubt}"] };
+        return With(i, broker with { State = state, IsUp = true, IsRegistered = false }) with
+        {
+            Trail = [$"{i + 1} starts with {state.Log}{doubt}"],
+        };
     }
 
-    private ReplicaWorld Down(int i, ReplicaBroker broker, int kept, bool keepSent, bool power)
+    private ReplicaWorld CrashBroker(int i, ReplicaBroker broker, int kept, bool keepSent, bool losesPower)
     {
         var log = broker.State.Log;
-        var state = broker.State
-            with { Log = log
-                with { End = kept, CheckpointedHighWatermark = Math.Min(kept, log.CheckpointedHighWatermark) },
-                HighWatermark = Math.Min(kept, broker.State.HighWatermark) };
+        var state = broker.State with
+        {
+            Log = log with { End = kept, CheckpointedHighWatermark = Math.Min(kept, log.CheckpointedHighWatermark) },
+            HighWatermark = Math.Min(kept, broker.State.HighWatermark),
+        };
         var records = broker.Records.RemoveLast((int)(log.End - kept));
         // A flush in flight is lost, but the leader epochs on disk stay.
-        var down = broker
-            with { State = state with { Log = state.Log with { Epochs = log.Epochs } }, Records = records, IsUp = false,
-                KeptTail = !power && broker.KeptTail, Orders = [], FromStore = [], Alarms = 0, FlushTo = -1,
-                Asking = null };
+        var down = broker with
+        {
+            State = state with { Log = state.Log with { Epochs = log.Epochs } },
+            Records = records,
+            IsUp = false,
+            KeptTail = !losesPower && broker.KeptTail,
+            Orders = [],
+            FromStore = [],
+            Alarms = 0,
+            FlushTo = -1,
+            Awaiting = null,
+        };
         if (kept < log.End)
             down = down with { Lost = (kept - log.Start, [.. broker.Records.Skip((int)(kept - log.Start))]) };
         return With(i, down) with
         {
             Links = Links.Crash(i, keepSent),
-            Kills = power ? Kills : Kills - 1,
-            PowerLosses = power ? PowerLosses - 1 : PowerLosses,
+            Kills = losesPower ? Kills : Kills - 1,
+            PowerLosses = losesPower ? PowerLosses - 1 : PowerLosses,
             Reached = Reached | (kept < log.End ? 1ul << PartitionHistory.Goals.Length : 0),
-            Trail = [$"{i + 1} {(power ? $"loses power, and keeps {kept} of {log.End} records" : "is killed")}"],
+            Trail = [$"{i + 1} {(losesPower ? $"loses power, and keeps {kept} of {log.End} records" : "is killed")}"],
         };
     }
 }

@@ -8,20 +8,20 @@ namespace Reference.Worlds.Partitions;
 
 /// <summary>The settings for random simulations of a partition. They limit the number of records, elections and faults
 /// in one run.</summary>
-/// <remarks><paramref name="Rules"/> creates the state machine of a broker's replica. This may be a version with one
-/// wrong rule.</remarks>
+/// <remarks><paramref name="Rules"/> creates the state machine of a broker's replica, possibly with an injected
+/// bug.</remarks>
 public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int PowerLosses, int Expiries, int Elections,
     int Breaks, int Records, Func<BrokerId, Replica> Rules)
 {
     /// <summary>The numbers of the invariants to evaluate, such as REPL-INV-10. If the list is empty, all invariants
     /// are evaluated.</summary>
-    public ImmutableArray<string> Judged { get; init; } = [];
+    public ImmutableArray<string> CheckedIds { get; init; } = [];
 
     /// <summary>The idempotent producer at the start of a run.</summary>
     public SimulatedProducer Producer { get; init; } = new(Epoch: 0, Arrivals: 30, Renewals: 1);
 
     /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
-    public bool Judges(string invariant) => Judged.IsEmpty || Judged.Contains(invariant);
+    public bool Checks(string invariant) => CheckedIds.IsEmpty || CheckedIds.Contains(invariant);
 
     /// <summary>The value of the setting <c>replica.lag.time.max.ms</c> in this simulation.</summary>
     public const long LagMs = 10;
@@ -31,10 +31,10 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
         [.. Enumerable.Range(1, Brokers).Select(id => Rules(new(id)))];
 
     /// <summary>The set of all brokers. Each broker has a replica of the partition.</summary>
-    public BrokerSet All { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
+    public BrokerSet AllBrokers { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
 
     /// <summary>Returns new replicas that have the same broker ids as the given ones, but no injected bugs.</summary>
-    internal static ImmutableArray<Replica> Corrected(ImmutableArray<Replica> replicas) =>
+    internal static ImmutableArray<Replica> WithoutBugs(ImmutableArray<Replica> replicas) =>
         [.. replicas.Select(replica => new Replica(replica.Me, replica.LagTimeMaxMs))];
 }
 
@@ -43,7 +43,7 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
 /// <param name="State">The state of the broker's replica. While the broker is down, this is its last state.</param>
 /// <param name="Records">The records in the broker's log.</param>
 /// <param name="IsUp">Whether the broker is running.</param>
-/// <param name="Life">The broker epoch of the last registration.</param>
+/// <param name="BrokerEpoch">The broker epoch of the last registration.</param>
 /// <param name="IsRegistered">Whether the broker is registered in the ensemble.</param>
 /// <param name="KeptTail">Whether the broker certainly has every record that it had before it went down.</param>
 /// <param name="Orders">The controller's commands that are in flight to this broker, in the order of their
@@ -52,23 +52,23 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
 /// arrival.</param>
 /// <param name="FromStore">The ensemble's responses that are in flight to this broker, in the order of their
 /// arrival.</param>
-/// <param name="Alarms">The alarms that are set. Bit a stands for alarm a.</param>
+/// <param name="Alarms">A bit mask of the timers that are set, indexed by <see cref="ReplicaAlarm"/>.</param>
 /// <param name="FlushTo">The offset up to which the broker is writing its log to disk, or −1.</param>
-/// <param name="Asking">The leader that hasn't responded to the last request yet, and the leader epoch of this
+/// <param name="Awaiting">The leader that hasn't responded to the last request yet, and the leader epoch of this
 /// request.</param>
 public sealed record ReplicaBroker(
-    ReplicaState State, Sequence<HistoryRecord> Records, bool IsUp, long Life, bool IsRegistered, bool KeptTail,
-        Sequence<PartitionState> Orders, Sequence<ReplicaEffect> ToStore,
-    Sequence<ReplicaInput> FromStore, int Alarms, long FlushTo, (BrokerId Leader, LeaderEpoch Epoch)? Asking)
+    ReplicaState State, Sequence<HistoryRecord> Records, bool IsUp, long BrokerEpoch, bool IsRegistered, bool KeptTail,
+    Sequence<PartitionState> Orders, Sequence<ReplicaEffect> ToStore, Sequence<ReplicaInput> FromStore,
+    int Alarms, long FlushTo, (BrokerId Leader, LeaderEpoch Epoch)? Awaiting)
 {
     /// <summary>The records that the last loss of power removed, and the offset of the first of these
     /// records.</summary>
-    /// <remarks>A leader may still count these copies.</remarks>
+    /// <remarks>The leader may still believe that this broker has the lost records.</remarks>
     public (long From, Sequence<HistoryRecord> Records) Lost { get; init; } = (0, []);
 
     /// <summary>Returns whether the broker has the given record at the given offset, or had it there before the last
     /// loss of power.</summary>
-    public bool Held(long offset, HistoryRecord record) =>
+    public bool HasOrLost(long offset, HistoryRecord record) =>
         At(Records, offset) == record || At(Lost.Records, offset - Lost.From) == record;
 
     private static HistoryRecord? At(Sequence<HistoryRecord> records, long at) =>
@@ -79,28 +79,28 @@ public sealed record ReplicaBroker(
 public abstract partial record ReplicaMessage : IFingerprinted;
 
 /// <summary>A follower's request for records.</summary>
-public sealed partial record FetchAsked(LeaderEpoch Epoch, long From, BrokerEpoch Life) : ReplicaMessage
+public sealed partial record FollowerFetch(LeaderEpoch Epoch, long From, BrokerEpoch BrokerEpoch) : ReplicaMessage
 {
     /// <inheritdoc/>
     public override string ToString() => $"FETCH epoch {Epoch} from {From}";
 }
 
 /// <summary>A leader's response to a fetch request, together with the records.</summary>
-public sealed partial record FetchGiven(FetchAnswered Answer, Sequence<HistoryRecord> Records) : ReplicaMessage
+public sealed partial record FetchReply(FetchAnswered Answer, Sequence<HistoryRecord> Records) : ReplicaMessage
 {
     /// <inheritdoc/>
     public override string ToString() => Answer.ToString();
 }
 
 /// <summary>A follower's question to its leader: where does a leader epoch end in the leader's log?</summary>
-public sealed partial record EpochEndAsked(LeaderEpoch Epoch, LeaderEpoch Asked) : ReplicaMessage
+public sealed partial record EpochEndQuery(LeaderEpoch Epoch, LeaderEpoch Asked) : ReplicaMessage
 {
     /// <inheritdoc/>
     public override string ToString() => $"EPOCHEND of {Asked} in epoch {Epoch}?";
 }
 
 /// <summary>A leader's answer to a follower. It says where a leader epoch ends in the leader's log.</summary>
-public sealed partial record EpochEndGiven(EpochEndAnswered Answer) : ReplicaMessage
+public sealed partial record EpochEndReply(EpochEndAnswered Answer) : ReplicaMessage
 {
     /// <inheritdoc/>
     public override string ToString() => Answer.ToString();
@@ -114,14 +114,14 @@ public sealed partial record EpochEndGiven(EpochEndAnswered Answer) : ReplicaMes
 /// producer (<see cref="SimulatedProducer"/>).</remarks>
 public sealed partial record ReplicaWorld(
     [NotInFingerprint("the same in every state of a run")] ReplicaSetup Setup,
-    ImmutableArray<ReplicaBroker> Brokers, Links Links, PartitionState Stored, long NowMs, long LastLife,
+    ImmutableArray<ReplicaBroker> Brokers, Links Links, PartitionState Stored, long NowMs, long LastBrokerEpoch,
     int Kills, int PowerLosses, int Expiries, int Elections, int Breaks, int Records, SimulatedProducer Producer,
     ImmutableSortedDictionary<LeaderEpoch, BrokerSet> Leaders, Sequence<Promise> Acknowledged,
-        Sequence<Promise> Consumed, long FarthestEndTold, long LastEndTold) : IWorld<ReplicaWorld>
+    Sequence<Promise> Consumed, long MaxReportedEnd, long LastReportedEnd) : IWorld<ReplicaWorld>
 {
-    private const int Deliver = 0, Order = 1, Store = 2, Stored_ = 3, Connect = 4, Produce = 5, Consume = 6, Ring = 7,
-        FlushDone = 8, Restart = 9, Register = 10, Elect = 11, Unreachable = 12,
-        Lag = 13, Kill = 14, PowerLoss = 15, Expire = 16, Break = 17, Arrive = 18, Renew = 19;
+    private const int Deliver = 0, Order = 1, Store = 2, StoreAnswer = 3, Connect = 4, Produce = 5, Consume = 6,
+        Fire = 7, FlushDone = 8, Restart = 9, Register = 10, Elect = 11, Unreachable = 12,
+        Lag = 13, Kill = 14, PowerLoss = 15, Expire = 16, Break = 17, BatchArrival = 18, Renew = 19;
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
@@ -149,11 +149,10 @@ public sealed partial record ReplicaWorld(
     /// chosen as the leader.</summary>
     public static ReplicaWorld Start(ReplicaSetup setup)
     {
-        var stored = new PartitionState(new(1), LeaderEpoch.First, setup.All, BrokerSet.Empty, 1, 0);
-        var brokers =
-            setup.Replicas.Select((r, i) =>
-                new ReplicaBroker(r.Recover(ReplicaLog.Empty, new(setup.MinInSync), cleanly: true), [], true, i + 1,
-                    true, true, [stored], [], [], 0, -1, null));
+        var stored = new PartitionState(new(1), LeaderEpoch.First, setup.AllBrokers, BrokerSet.Empty, 1, 0);
+        var brokers = setup.Replicas.Select((r, i) => new ReplicaBroker(
+            r.Recover(ReplicaLog.Empty, new(setup.MinInSync), cleanly: true), [],
+            true, i + 1, true, true, [stored], [], [], 0, -1, null));
         return new(setup, [.. brokers], Links.None(setup.Brokers), stored, 0, setup.Brokers, setup.Kills,
             setup.PowerLosses, setup.Expiries, setup.Elections, setup.Breaks, setup.Records, setup.Producer,
             ImmutableSortedDictionary<LeaderEpoch, BrokerSet>.Empty, [], [], 0, 0);
@@ -181,7 +180,7 @@ public sealed partial record ReplicaWorld(
             }
             if (!broker.IsRegistered) moves.Add(new(Register, i));
             if (!broker.Orders.IsEmpty) moves.Add(new(Order, i));
-            if (!broker.FromStore.IsEmpty) moves.Add(new(Stored_, i));
+            if (!broker.FromStore.IsEmpty) moves.Add(new(StoreAnswer, i));
             for (var j = 0; j < n; j++)
             {
                 if (j == i) continue;
@@ -191,7 +190,7 @@ public sealed partial record ReplicaWorld(
                 else if (Breaks > 0 && Links.CanBreak(i, j))
                     for (var keep = 0; keep < 4; keep++) moves.Add(new(Break, i, j, keep));
             }
-            if (broker.Asking is { } asking && !Links.IsOpen(i, asking.Leader.Value - 1))
+            if (broker.Awaiting is { } awaiting && !Links.IsOpen(i, awaiting.Leader.Value - 1))
                 moves.Add(new(Unreachable, i));
             if (Records > 0 && broker.State.Lead is not null)
             {
@@ -199,11 +198,12 @@ public sealed partial record ReplicaWorld(
                 moves.Add(new(Produce, i, 0, 1));
             }
             if (broker.State.Lead is not null)
-                foreach (var value in Producer.OnTheWay(IsAcknowledged)) moves.Add(new(Arrive, i, 0, value));
-            if (broker.State.Lead is not null && (Consumed.Count < Setup.Replicas[i].ReadableUpTo(broker.State)
-                || CanTellEnd(i))) moves.Add(new(Consume, i));
+                foreach (var value in Producer.Deliverable(IsAcknowledged)) moves.Add(new(BatchArrival, i, 0, value));
+            if (broker.State.Lead is not null
+                && (Consumed.Count < Setup.Replicas[i].ReadableUpTo(broker.State) || HasNewEndOffset(i)))
+                moves.Add(new(Consume, i));
             for (var alarms = broker.Alarms; alarms != 0; alarms &= alarms - 1)
-                moves.Add(new(Ring, i, 0, BitOperations.TrailingZeroCount(alarms)));
+                moves.Add(new(Fire, i, 0, BitOperations.TrailingZeroCount(alarms)));
             if ((broker.Alarms >> (int)ReplicaAlarm.LagCheck & 1) != 0 && broker.State.Lead is not null)
                 moves.Add(new(Lag, i));
             if (broker.FlushTo >= 0) moves.Add(new(FlushDone, i));
@@ -226,68 +226,83 @@ public sealed partial record ReplicaWorld(
         switch (move.Kind)
         {
             case Store when !broker.ToStore.IsEmpty && (move.Detail == 0 || Breaks > 0):
-                return StoreTakes(i, broker, loseAnswer: move.Detail == 1).Judged(this);
+                return ServeStoreRequest(i, broker, loseAnswer: move.Detail == 1).CheckInvariants(this);
             case Expire when broker.IsRegistered && (!broker.IsUp || Expiries > 0):
-                return With(i, broker with { IsRegistered = false }) with { Expiries = broker.IsUp ? Expiries - 1
-                    : Expiries, Trail = [$"store: the session of {i + 1} expires"] };
+                return With(i, broker with { IsRegistered = false }) with
+                {
+                    Expiries = broker.IsUp ? Expiries - 1 : Expiries,
+                    Trail = [$"store: the session of {i + 1} expires"],
+                };
             case Elect when CanElect(i):
-                return ElectLeader(i).Judged(this);
+                return ElectLeader(i).CheckInvariants(this);
             case Restart when !broker.IsUp:
-                return RestartOf(i, broker).Judged(this);
+                return RestartBroker(i, broker).CheckInvariants(this);
             case Renew when Producer.Renewals > 0:
-                return Renewed();
+                return ReplaceProducer();
         }
         if (!broker.IsUp) return null;
         switch (move.Kind)
         {
             case Register when !broker.IsRegistered:
-                return RegisterOf(i, broker).Judged(this);
+                return RegisterBroker(i, broker).CheckInvariants(this);
             case Order when !broker.Orders.IsEmpty:
                 return With(i, broker with { Orders = broker.Orders.RemoveFirst(1) })
-                    .Step(i, new StateTold(broker.Orders[0], Setup.All, NowMs),
-                        $"controller→{i + 1} LEADERANDISR {broker.Orders[0]}").Judged(this);
-            case Stored_ when !broker.FromStore.IsEmpty:
+                    .Step(i, new LeaderAndIsrReceived(broker.Orders[0], Setup.AllBrokers, NowMs),
+                        $"controller→{i + 1} LEADERANDISR {broker.Orders[0]}").CheckInvariants(this);
+            case StoreAnswer when !broker.FromStore.IsEmpty:
                 return With(i, broker with { FromStore = broker.FromStore.RemoveFirst(1) })
-                    .Step(i, broker.FromStore[0], $"store→{i + 1} {broker.FromStore[0]}").Judged(this);
+                    .Step(i, broker.FromStore[0], $"store→{i + 1} {broker.FromStore[0]}").CheckInvariants(this);
             case Deliver when !Links.Queue(move.Other, i).IsEmpty:
-                return Delivered(i, move.Other).Judged(this);
+                return DeliverPacket(i, move.Other).CheckInvariants(this);
             case Connect when Brokers[move.Other].IsUp && Links.CanConnect(i, move.Other):
-                return this
-                    with { Links = Links.Connect(i, move.Other), Trail = [$"{i + 1}—{move.Other + 1} link up"] };
+                return this with
+                {
+                    Links = Links.Connect(i, move.Other),
+                    Trail = [$"{i + 1}—{move.Other + 1} link up"],
+                };
             case Break when Breaks > 0 && Brokers[move.Other].IsUp && Links.CanBreak(i, move.Other):
-                return this
-                    with { Breaks = Breaks - 1, Links = Links.Break(i, move.Other, (move.Detail & 1) != 0,
-                        (move.Detail & 2) != 0), Trail = [$"{i + 1}—{move.Other + 1} link breaks"] };
-            case Unreachable when broker.Asking is { } asking && !Links.IsOpen(i, asking.Leader.Value - 1):
-                return With(i, broker with { Asking = null })
-                    .Step(i, new LeaderUnreachable(asking.Epoch), $"{i + 1} can't reach {asking.Leader}").Judged(this);
+                return this with
+                {
+                    Breaks = Breaks - 1,
+                    Links = Links.Break(i, move.Other, (move.Detail & 1) != 0, (move.Detail & 2) != 0),
+                    Trail = [$"{i + 1}—{move.Other + 1} link breaks"],
+                };
+            case Unreachable when broker.Awaiting is { } awaiting && !Links.IsOpen(i, awaiting.Leader.Value - 1):
+                return With(i, broker with { Awaiting = null })
+                    .Step(i, new LeaderUnreachable(awaiting.Epoch), $"{i + 1} can't reach {awaiting.Leader}")
+                    .CheckInvariants(this);
             case Produce when Records > 0 && broker.State.Lead is not null:
                 var number = Setup.Records - Records + 1;
                 var (acks, name) = move.Detail == 0 ? (Acks.All, "all") : (Acks.Leader, "1");
                 return (this with { Records = Records - 1 })
                     .Step(i, new ProduceReceived(2 * number + move.Detail, 1, acks),
-                        $"producer→{i + 1} record {number} acks={name}").Judged(this);
-            case Arrive when broker.State.Lead is not null && Producer.OnTheWay(IsAcknowledged).Contains(move.Detail):
-                return ArriveAt(i, move.Detail).Judged(this);
+                        $"producer→{i + 1} record {number} acks={name}").CheckInvariants(this);
+            case BatchArrival when broker.State.Lead is not null
+                && Producer.Deliverable(IsAcknowledged).Contains(move.Detail):
+                return DeliverBatch(i, move.Detail).CheckInvariants(this);
             case Consume when broker.State.Lead is not null:
-                return ConsumeFrom(i, broker.State).Judged(this);
-            case Ring when (broker.Alarms >> move.Detail & 1) != 0:
+                return ConsumeFrom(i, broker.State).CheckInvariants(this);
+            case Fire when (broker.Alarms >> move.Detail & 1) != 0:
                 return With(i, broker with { Alarms = broker.Alarms & ~(1 << move.Detail) })
-                    .Step(i, new AlarmRang((ReplicaAlarm)move.Detail, NowMs),
-                        $"{i + 1} alarm {(ReplicaAlarm)move.Detail}").Judged(this);
+                    .Step(i, new AlarmFired((ReplicaAlarm)move.Detail, NowMs),
+                        $"{i + 1} alarm {(ReplicaAlarm)move.Detail}").CheckInvariants(this);
             case Lag when (broker.Alarms >> (int)ReplicaAlarm.LagCheck & 1) != 0 && broker.State.Lead is not null:
-                var late = With(i, broker with { Alarms = broker.Alarms & ~(1 << (int)ReplicaAlarm.LagCheck) })
-                    with { NowMs = NowMs + ReplicaSetup.LagMs + 1 };
-                return late.Step(i, new AlarmRang(ReplicaAlarm.LagCheck, late.NowMs),
-                    $"{i + 1} checks which followers lag, {ReplicaSetup.LagMs + 1} ms later").Judged(this);
+                var late = With(i, broker with { Alarms = broker.Alarms & ~(1 << (int)ReplicaAlarm.LagCheck) }) with
+                {
+                    NowMs = NowMs + ReplicaSetup.LagMs + 1,
+                };
+                return late.Step(i, new AlarmFired(ReplicaAlarm.LagCheck, late.NowMs),
+                    $"{i + 1} checks which followers lag, {ReplicaSetup.LagMs + 1} ms later").CheckInvariants(this);
             case FlushDone when broker.FlushTo >= 0:
                 return With(i, broker with { FlushTo = -1 })
-                    .Step(i, new Flushed(broker.FlushTo), $"{i + 1} disk: flushed to {broker.FlushTo}").Judged(this);
+                    .Step(i, new Flushed(broker.FlushTo), $"{i + 1} disk: flushed to {broker.FlushTo}")
+                    .CheckInvariants(this);
             case Kill when Kills > 0:
-                return Down(i, broker, (int)broker.State.Log.End, keepSent: move.Other == 1, power: false).Judged(this);
+                return CrashBroker(i, broker, (int)broker.State.Log.End, keepSent: move.Other == 1, losesPower: false)
+                    .CheckInvariants(this);
             case PowerLoss when PowerLosses > 0 && move.Detail >= broker.State.Log.Flushed
                 && move.Detail <= broker.State.Log.End:
-                return Down(i, broker, move.Detail, keepSent: false, power: true).Judged(this);
+                return CrashBroker(i, broker, move.Detail, keepSent: false, losesPower: true).CheckInvariants(this);
             default:
                 return null;
         }
@@ -301,7 +316,7 @@ public sealed partial record ReplicaWorld(
         {
             f.Add(broker.Lost.From);
             f.AddAll(broker.Lost.Records);
-            f.Add(broker.Life);
+            f.Add(broker.BrokerEpoch);
             f.Add(broker.IsRegistered);
             f.Add(broker.KeptTail);
             f.AddAll(broker.Orders);
@@ -309,14 +324,18 @@ public sealed partial record ReplicaWorld(
             f.AddAll(broker.FromStore);
             f.Add(broker.Alarms);
             f.Add(broker.FlushTo);
-            f.Add(broker.Asking is null);
+            f.Add(broker.Awaiting is null);
         }
         Links.AddTo(ref f);
         f.Add(Observed());
-        foreach (var left in (ReadOnlySpan<int>)[Kills, PowerLosses, Expiries, Elections, Breaks, Records,
-            Producer.Epoch, Producer.Arrivals, Producer.Renewals]) f.Add(left);
+        ReadOnlySpan<int> counters =
+        [
+            Kills, PowerLosses, Expiries, Elections, Breaks, Records,
+            Producer.Epoch, Producer.Arrivals, Producer.Renewals,
+        ];
+        foreach (var counter in counters) f.Add(counter);
         f.Add(NowMs);
-        f.Add(LastLife);
+        f.Add(LastBrokerEpoch);
         return f.Value;
     }
 
@@ -332,21 +351,23 @@ public sealed partial record ReplicaWorld(
     {
         var replicas = ImmutableArray.CreateBuilder<HistoryReplica>(Brokers.Length);
         foreach (var broker in Brokers) replicas.Add(new(broker.State, broker.Records, broker.IsUp));
-        return new(replicas.MoveToImmutable(), Stored, Leaders, Acknowledged, Consumed, FarthestEndTold, LastEndTold);
+        return new(replicas.MoveToImmutable(), Stored, Leaders,
+            Acknowledged, Consumed, MaxReportedEnd, LastReportedEnd);
     }
 
     /// <summary>Checks all invariants after an event.</summary>
-    private ReplicaWorld Judged(ReplicaWorld before)
+    private ReplicaWorld CheckInvariants(ReplicaWorld before)
     {
         var (then, now) = (before.Observed(), Observed());
         var broken = Breach;
         foreach (var invariant in PartitionHistory.Invariants)
-            if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds(now))
-                broken = new(invariant.Rule, invariant.Claim, new PartitionVerdicts(Cast, now).Of(invariant.Rule));
+            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds(now))
+                broken = new(invariant.Rule, invariant.Claim, new PartitionVerdicts(Diagram, now).Of(invariant.Rule));
         foreach (var invariant in PartitionHistory.StepInvariants)
-            if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds((then, now)))
-                broken = new(invariant.Rule, invariant.Claim, PartitionVerdicts.Overwritten(Cast, then.Stored, Stored));
-        broken ??= JudgeProducer(before);
+            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds((then, now)))
+                broken = new(invariant.Rule, invariant.Claim,
+                    PartitionVerdicts.Overwritten(Diagram, then.Stored, Stored));
+        broken ??= CheckProducer(before);
         var reached = Reached;
         for (var goal = 0; goal < PartitionHistory.Goals.Length; goal++)
             if ((reached >> goal & 1) == 0 && PartitionHistory.Goals[goal].Reached((then, now))) reached |= 1ul << goal;

@@ -9,7 +9,7 @@ namespace Reference.Worlds.Partitions;
 /// any leader, and before or after its neighbours. When a new process takes over the producer id, the former process
 /// doesn't notice this, and continues to send.</remarks>
 /// <param name="Epoch">The producer epoch of the latest process.</param>
-/// <param name="Arrivals">How many batches may still arrive at a leader. Each copy counts.</param>
+/// <param name="Arrivals">How many more batches may arrive at a leader, including duplicates.</param>
 /// <param name="Renewals">How often another process may still take over the producer id.</param>
 public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
 {
@@ -19,7 +19,7 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
         ["a repeated batch acknowledged", "a repeated batch acknowledged by another leader", "a gap refused",
             "a former producer refused", "failed over with an open batch"];
 
-    public const int Repeated = 0, RepeatedElsewhere = 1, GapRefused = 2, FormerRefused = 3, OpenAtFailover = 4;
+    public const int Repeated = 0, RepeatedElsewhere = 1, GapRefused = 2, FormerRefused = 3, UnackedAtFailover = 4;
 
     /// <summary>The maximum number of batches that a producer has in flight at the same time.</summary>
     public const int InFlight = 3;
@@ -44,7 +44,7 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
     /// <summary>Returns the ids of all batches that a leader could now receive from this producer. These are the
     /// batches in flight, and a late duplicate of the last acknowledged batch.</summary>
     /// <param name="isAcknowledged">Returns whether a batch is acknowledged.</param>
-    public IEnumerable<int> OnTheWay(Func<int, bool> isAcknowledged)
+    public IEnumerable<int> Deliverable(Func<int, bool> isAcknowledged)
     {
         for (var epoch = 0; Arrivals > 0 && epoch <= Epoch; epoch++)
         {

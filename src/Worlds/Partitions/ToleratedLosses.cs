@@ -8,11 +8,11 @@ internal static class ToleratedLosses
 {
     /// <summary>Returns true if all replicas are in the ISR and no replica is still recovering from data
     /// loss.</summary>
-    public static bool IsComplete(this PartitionHistory partition) =>
+    public static bool IsFullyReplicated(this PartitionHistory partition) =>
         partition.Stored.Isr.Count == partition.Replicas.Length && !partition.Replicas.Any(r => r.State.MayLackRecords);
 
     /// <summary>Returns how many of a replica's records must survive a power failure: all records if
     /// <c>min.insync.replicas</c> is 1, and otherwise the flushed records.</summary>
-    public static int MustKeep(this ReplicaState state) =>
+    public static int MinRecordsKept(this ReplicaState state) =>
         (int)(state.Settings.MinInSync > 1 ? state.Log.Flushed : state.Log.End);
 }

@@ -23,7 +23,7 @@ public sealed record Condition(string Id, string Text)
     /// <summary>Returns whether the simulation crashes and restarts a server in a single step. In such a simulation, a
     /// search never finds a state in which a server is down.</summary>
     private static bool RestartsAtOnce(WorldEntry world) =>
-        world.Packed?.Invoke(new(Rules.True, [])) is { RestartsAtOnce: true };
+        world.ModelSetup?.Invoke(new(Rules.Correct, [])) is { RestartsAtOnce: true };
 
     private static Condition[] OnPictures(string area) => area switch
     {

@@ -8,8 +8,8 @@ namespace Reference.Worlds.Playground;
 
 /// <summary>The result of a search for a simulated run that meets a user's conditions.</summary>
 /// <param name="Moves">The events of the run, or null if the search found no run.</param>
-/// <param name="Says">Tells the user how the run was found, or how far the search has looked.</param>
-public sealed record SearchResult(ImmutableArray<Move>? Moves, string Says);
+/// <param name="Explanation">Tells the user how the run was found, or how far the search has looked.</param>
+public sealed record SearchResult(ImmutableArray<Move>? Moves, string Explanation);
 
 /// <summary>Searches for a simulated run that meets a user's conditions, and explains how conclusive the search
 /// was.</summary>
@@ -25,22 +25,24 @@ public static class RunSearch
         var wanted = conditionIds.Select(id => Named(scenario, id).Wanted).Aggregate(new Wanted(), Wanted.Both);
         if (!scenario.CanStart()) throw new InvalidDataException("the simulation can't start with these rules");
 
-        var (world, variant) = (scenario.Entry, scenario.Variant with { Tells = false });
+        var (world, variant) = (scenario.Entry, scenario.Variant with { Narrates = false });
         var bug = wanted.IsOnlyBroken ? scenario.Bug : null;
         var given = HeadStart(bug);
         var finder = new RunFinder(wanted, limit ?? TimeSpan.FromMinutes(3), progress)
         {
             Beginning = given,
-            JudgesExceptions = variant.Judged.IsEmpty,
+            ReportsExceptions = variant.Invariants.IsEmpty,
             ExplorerAlone = TimeSpan.FromMilliseconds(bug is null ? 600 : 0),
             RandomShare = world.Proof == Proof.Nothing || bug?.Engine == ZooBug.BySimulation ? 0.8 : 0.3,
-            FasterExplorer = wanted.IsOnlyBroken && given.IsEmpty && world.Packed is not null
+            FasterExplorer = wanted.IsOnlyBroken && given.IsEmpty && world.ModelSetup is not null
                 ? bounds => world.Explore(variant, 0, bounds) : null,
         };
         var outcome = world.Unguarded(variant).Accept(finder);
         if (!given.IsEmpty) return AfterHeadStart(given, outcome);
-        return new(outcome.Moves, outcome.Moves is { } moves ? Found(moves.Length, outcome, world.Proof)
-            : NotFound(outcome, world.Proof, wanted));
+        var explanation = outcome.Moves is { } moves
+            ? Found(moves.Length, outcome, world.Proof)
+            : NotFound(outcome, world.Proof, wanted);
+        return new(outcome.Moves, explanation);
     }
 
     private static ImmutableArray<Move> HeadStart(ZooBug? bug) =>
@@ -53,7 +55,7 @@ public static class RunSearch
             + $"{Words.Count(given.Length, "step")} of a saved run.";
         return outcome.Moves is { } rest
             ? new([.. given, .. rest], $"{start} The search found the other {Words.Count(rest.Length, "step")}.")
-            : new(null, $"{start} The search found no run from there. {outcome.HowFar}");
+            : new(null, $"{start} The search found no run from there. {outcome.ProgressText}");
     }
 
     private static Condition Named(Scenario scenario, string id) => scenario.Conditions.FirstOrDefault(c => c.Id == id)
@@ -73,7 +75,7 @@ public static class RunSearch
 
     private static string NotFound(Outcome outcome, Proof proof, Wanted wanted)
     {
-        if (!outcome.IsFixpoint) return $"The search gave up, so such a run may still exist. {outcome.HowFar}";
+        if (!outcome.IsFixpoint) return $"The search gave up, so such a run may still exist. {outcome.ProgressText}";
         var states = Words.Count(outcome.States, "state");
         if (proof == Proof.Nothing || (proof == Proof.Invariants && !wanted.IsOnlyBroken))
             return $"The explorer found no such run in {states}, and no further state. Such a run may still exist, "

@@ -32,7 +32,7 @@ public static class SavedRuns
     {
         var (scenario, moves) = (new Scenario(run.World, run.Off), MoveText.Read(run.Moves));
         if (!scenario.CanStart()) return null;
-        var (broken, done) = scenario.Stage().Do(moves);
+        var (broken, done) = scenario.Stage().Replay(moves);
         return done.Length == moves.Length ? broken : null;
     }
 

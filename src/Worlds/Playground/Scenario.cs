@@ -18,7 +18,7 @@ public sealed record Scenario(string World, string Off = "")
     /// <summary>All simulations, grouped by protocol. In each group, the general-purpose simulations come first,
     /// followed by the simulations that reproduce a specific bug.</summary>
     public static IEnumerable<(string Area, string Name, string About)> Worlds =>
-        WorldCatalog.All.Concat(ZooBugs.Each.Select(bug => bug.Home)).DistinctBy(world => world.Name)
+        WorldCatalog.All.Concat(ZooBugs.Each.Select(bug => bug.Simulation)).DistinctBy(world => world.Name)
             .GroupBy(world => world.Area, world => (world.Area, world.Name, world.About)).SelectMany(area => area);
 
     /// <summary>A one-line description of the simulation and its limits, with no period at the end.</summary>
@@ -37,10 +37,10 @@ public sealed record Scenario(string World, string Off = "")
 
     /// <summary>The known bug that this scenario reproduces. Null unless exactly one bug is injected and the simulation
     /// was designed for that bug.</summary>
-    public ZooBug? Bug => Versions is [var only] && WrongVersions.BugOf(only) is { } bug && bug.World == World
-        ? bug : null;
+    public ZooBug? Bug =>
+        Versions is [var only] && WrongVersions.BugOf(only) is { } bug && bug.World == World ? bug : null;
 
-    internal WorldEntry Entry => ZooBugs.Each.FirstOrDefault(bug => bug.World == World)?.Home ?? OtherEntry();
+    internal WorldEntry Entry => ZooBugs.Each.FirstOrDefault(bug => bug.World == World)?.Simulation ?? OtherEntry();
 
     /// <summary>The protocol rules to run and the invariants to check. A scenario for a known bug checks only the
     /// invariants listed for that bug, so that unrelated violations don't end the run early.</summary>
@@ -48,13 +48,13 @@ public sealed record Scenario(string World, string Off = "")
 
     private string[] Versions => Off.Split(',', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Selects the simulation that reproduces the known bug with the given id, and injects that bug.</summary>
+    /// <summary>Returns the scenario that reproduces the known bug with the given id.</summary>
     public static Scenario OfBug(string id) => new(WrongVersions.Bug(id).World, id);
 
     public Stage Stage()
     {
         var variant = Variant;
-        return Entry.Make(variant.Rules, variant.Judged, Off is "" ? null : Off);
+        return Entry.Make(variant.Rules, variant.Invariants, Off is "" ? null : Off);
     }
 
     /// <summary>Returns a copy of this scenario with the given protocol rule toggled: off if it was on, and on if it
@@ -62,7 +62,7 @@ public sealed record Scenario(string World, string Off = "")
     /// <remarks>Switching a rule off can conflict with a known bug that is already injected. The method then replaces
     /// the known bug with an automatically generated bug that affects the same rule as the known bug.</remarks>
     /// <exception cref="InvalidDataException">The simulation can't start without the rule.</exception>
-    public Scenario Switch(string rule)
+    public Scenario Toggle(string rule)
     {
         if (RulesOff.Contains(rule)) return With(Versions.Where(version => WrongVersions.RuleOf(version) != rule));
         return Without(rule)
@@ -76,7 +76,7 @@ public sealed record Scenario(string World, string Off = "")
     {
         try
         {
-            return Stage().Do([]).Broken is null;
+            return Stage().Replay([]).Broken is null;
         }
         catch (InvalidDataException)
         {

@@ -45,7 +45,7 @@ internal static class WrongVersions
     /// automatically generated bugs, but at most one hand-written bug.</summary>
     public static Rules Combine(string[] versions, WorldEntry world)
     {
-        var rules = Rules.True;
+        var rules = Rules.Correct;
         foreach (var version in versions)
             if (BugOf(version) is { } bug) rules = WithBug(rules, bug, world);
         foreach (var version in versions)
@@ -74,8 +74,8 @@ internal static class WrongVersions
     {
         if (!RuntimeFeature.IsDynamicCodeSupported)
             throw new InvalidDataException($"a native executable can't compile the wrong rule {version}");
-        var form = NaiveForm.Named(version, world.Cores)
+        var form = NaiveForm.Find(version, world.Cores)
             ?? throw new InvalidDataException($"the simulation {world.Name} has no wrong rule {version}");
-        return rules.With(form.Over(rules.ClassOf(form.Core)));
+        return rules.With(form.SubclassOf(rules.ClassOf(form.Core)));
     }
 }

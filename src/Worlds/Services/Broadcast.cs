@@ -26,13 +26,13 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
 
     private int Servers => Delivered.Length;
 
-    /// <summary>The number of outstanding proposals.</summary>
-    public int Tail => Log.Count - Committed;
+    /// <summary>The number of transactions that are proposed but not yet committed.</summary>
+    public int Outstanding => Log.Count - Committed;
 
     /// <summary>Returns the messages that are in flight from one server to another.</summary>
     public Sequence<Message?> Queue(int from, int to) => Queues[from * Servers + to];
 
-    /// <summary>Adds a new transaction of the present leader to the log.</summary>
+    /// <summary>Adds a new transaction of the current leader to the log.</summary>
     public Broadcast Propose(Transaction transaction) => this with { Log = Log.Add(new(NextZxid, transaction)) };
 
     /// <summary>Commits the next transaction of the log. The leader applies this transaction, and informs the given
@@ -41,9 +41,12 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
     {
         var queues = Queues.ToBuilder();
         foreach (var to in followers) queues[Leader * Servers + to] = queues[Leader * Servers + to].Add(null);
-        return this
-            with { Committed = Committed + 1, Delivered = Delivered.SetItem(Leader, Committed + 1),
-                Queues = queues.MoveToImmutable() };
+        return this with
+        {
+            Committed = Committed + 1,
+            Delivered = Delivered.SetItem(Leader, Committed + 1),
+            Queues = queues.MoveToImmutable(),
+        };
     }
 
     /// <summary>A server applies the next transaction of the log.</summary>
@@ -60,7 +63,7 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
 
     /// <summary>Closes all connections of a server. Messages that are in flight on these connections are
     /// lost.</summary>
-    public Broadcast Cut(int server)
+    public Broadcast Disconnect(int server)
     {
         var queues = Queues.ToBuilder();
         for (var other = 0; other < Servers; other++)
@@ -70,11 +73,15 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
 
     /// <summary>Begins a new epoch. Of the uncommitted transactions, the first <c>kept</c> are committed, and the rest
     /// are discarded.</summary>
-    public Broadcast Begin(int leader, int kept) =>
-        this
-            with { Log = Log.RemoveLast(Tail - kept), Committed = Committed + kept, Epoch = Epoch + 1,
-                Leader = leader };
+    public Broadcast BeginEpoch(int leader, int kept) => this with
+    {
+        Log = Log.RemoveLast(Outstanding - kept),
+        Committed = Committed + kept,
+        Epoch = Epoch + 1,
+        Leader = leader,
+    };
 
     private long NextZxid => !Log.IsEmpty && Log[Log.Count - 1].Zxid >> 32 == Epoch
-        ? Log[Log.Count - 1].Zxid + 1 : ((long)Epoch << 32) + 1;
+        ? Log[Log.Count - 1].Zxid + 1
+        : ((long)Epoch << 32) + 1;
 }

@@ -14,9 +14,9 @@ public enum WatchedAs
 }
 
 /// <summary>A simulated client of the coordination service, which behaves like ZooKeeper's client libraries.</summary>
-/// <remarks>The client keeps its session, its watches and the last zxid that it has seen, and presents them to the next
-/// server. Messages to a client arrive at once. A client that misses a message looks the same as a client that leaves
-/// before the message is sent.</remarks>
+/// <remarks>When the client reconnects, it sends the new server its session, its watches and the last zxid that it has
+/// seen. Messages to a client arrive immediately. Lost messages need no simulation, because the client can disconnect
+/// just before a message is sent.</remarks>
 public sealed partial record ServiceClient : IFingerprinted
 {
     /// <summary>The index of the server to which the client is connected, or was connected last.</summary>
@@ -35,10 +35,10 @@ public sealed partial record ServiceClient : IFingerprinted
     public Blob Password { get; init; }
 
     /// <summary>The greatest transaction number (zxid) that the client has seen in a response.</summary>
-    public long Seen { get; init; }
+    public long SeenZxid { get; init; }
 
     /// <summary>The number of times that the client has connected again since it got its first session.</summary>
-    public int Connects { get; init; }
+    public int Reconnects { get; init; }
 
     /// <summary>The number of the client's last request.</summary>
     public int Xid { get; init; }
@@ -54,33 +54,34 @@ public sealed partial record ServiceClient : IFingerprinted
         ImmutableSortedDictionary.Create<string, WatchedAs>(StringComparer.Ordinal);
 
     /// <summary>The path of the last sequential znode that the client has created.</summary>
-    public string? Given { get; init; }
+    public string? CreatedPath { get; init; }
 
     /// <summary>Returns the client's state after the loss of its connection. Its outstanding requests never get
     /// responses.</summary>
-    public ServiceClient Parted() =>
+    public ServiceClient AfterDisconnect() =>
         this with { Connection = ConnectionId.None, IsOpen = false, MustSetWatches = false, Waiting = [] };
 
     /// <summary>Handles a message from the server, and returns the client's new state.</summary>
-    public ServiceClient Hears(Effect effect) => effect switch
+    public ServiceClient Receive(Effect effect) => effect switch
     {
         AnswerConnect { TimeoutMs: > 0 } e =>
             this with { Session = e.Session, Password = e.Password, IsOpen = true, MustSetWatches = !Watches.IsEmpty },
-        AnswerConnect => Forgotten(),
-        Reply e => Answered(e),
+        AnswerConnect => WithoutSession(),
+        Reply e => AfterReply(e),
         Notify { Type: not WatchEventType.ChildrenChanged } e => this with { Watches = Watches.Remove(e.Path) },
-        Close => Parted(),
+        Close => AfterDisconnect(),
         _ => this,
     };
 
     /// <summary>Returns the request with which the client sets all its watches again.</summary>
-    public SetWatchesRequest Again() =>
-        Requests.SetWatches(Seen, [.. Watches.Where(w => w.Value == WatchedAs.Data).Select(w => w.Key)],
-            [.. Watches.Where(w => w.Value == WatchedAs.Exist).Select(w => w.Key)]);
+    public SetWatchesRequest RestoreWatches() => Requests.SetWatches(
+        SeenZxid,
+        [.. Watches.Where(w => w.Value == WatchedAs.Data).Select(w => w.Key)],
+        [.. Watches.Where(w => w.Value == WatchedAs.Exist).Select(w => w.Key)]);
 
-    private ServiceClient Answered(Reply e)
+    private ServiceClient AfterReply(Reply e)
     {
-        var next = this with { Seen = Math.Max(Seen, e.Zxid) };
+        var next = this with { SeenZxid = Math.Max(SeenZxid, e.Zxid) };
         if (Waiting.IsEmpty || Waiting[0].Xid != e.Xid) return next;
         next = (Waiting[0].Request, e.Result) switch
         {
@@ -91,13 +92,13 @@ public sealed partial record ServiceClient : IFingerprinted
             (ExistsRequest { Watch: true } r, ErrorResult) =>
                 next with { Watches = Watches.SetItem(r.Path, WatchedAs.Exist) },
             (CreateRequest { Mode: CreateMode.PersistentSequential or CreateMode.EphemeralSequential },
-                CreatedResult r) => next with { Given = r.Path },
-            (CloseSessionRequest, DoneResult) => next.Forgotten(),
+                CreatedResult r) => next with { CreatedPath = r.Path },
+            (CloseSessionRequest, DoneResult) => next.WithoutSession(),
             _ => next,
         };
         return next with { Waiting = Waiting.RemoveFirst(1) };
     }
 
-    private ServiceClient Forgotten() =>
-        this with { Session = SessionId.None, Password = Blob.None, Seen = 0, Watches = Watches.Clear() };
+    private ServiceClient WithoutSession() =>
+        this with { Session = SessionId.None, Password = Blob.None, SeenZxid = 0, Watches = Watches.Clear() };
 }

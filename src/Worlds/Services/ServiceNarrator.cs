@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Coordination;
 using static Reference.Checking.Importance;
-using static Reference.Worlds.Services.ServiceWords;
+using static Reference.Worlds.Services.ServiceText;
 
 namespace Reference.Worlds.Services;
 
@@ -34,7 +34,7 @@ internal sealed class ServiceNarrator(StepReport report, ServiceView view, Immut
         Activated i => new(node, "follow", $"server {i.Leader}", Low),
         Restored => new(node, "load", "a snapshot", Normal),
         ConnectionClosed => new(node, "forget", "the connection", Fallback),
-        AlarmRang => new(node, "check", "the sessions", Fallback),
+        AlarmFired => new(node, "check", "the sessions", Fallback),
         _ => null,
     };
 
@@ -68,8 +68,8 @@ internal sealed class ServiceNarrator(StepReport report, ServiceView view, Immut
     private IEnumerable<NodeAction> LeaderChanges(int node, Leadership? before, Leadership? after, long nowMs)
     {
         if (after is null) yield break;
-        foreach (var (session, dueMs) in after.Due)
-            if (before?.Due.GetValueOrDefault(session) != dueMs)
+        foreach (var (session, dueMs) in after.Deadlines)
+            if (before?.Deadlines.GetValueOrDefault(session) != dueMs)
                 yield return new(node, "give", $"{dueMs - nowMs} ms to {view.Name(session)}", Hidden);
         foreach (var znode in Znodes(Specification.Of(after.Proposed)))
             yield return new(node, "assume", $"that {znode} exists", Hidden);

@@ -13,8 +13,9 @@ public static class Requests
 
     public static MultiRequest Multi(params WriteRequest[] operations) => new([.. operations]);
 
-    public static SetWatchesRequest SetWatches(long seen, string[]? data = null, string[]? exist = null,
-        string[]? child = null) => new(seen, [.. data ?? []], [.. exist ?? []], [.. child ?? []], [], []);
+    public static SetWatchesRequest SetWatches(
+        long seen, string[]? data = null, string[]? exist = null, string[]? child = null) =>
+        new(seen, [.. data ?? []], [.. exist ?? []], [.. child ?? []], [], []);
 
     public static Blob Bytes(string text) => Blob.Of(System.Text.Encoding.UTF8.GetBytes(text));
 

@@ -4,68 +4,68 @@ using Reference.Coordination;
 namespace Reference.Worlds.Services;
 
 /// <summary>A kind of request that a simulated client may send.</summary>
-/// <param name="Name">A short name for people.</param>
+/// <param name="Name">A short display name.</param>
 /// <param name="Make">Creates the request, or returns null if it makes no sense now.</param>
-public sealed record Wish(string Name, Func<ServiceClient, Request?> Make)
+public sealed record RequestKind(string Name, Func<ServiceClient, Request?> Make)
 {
     /// <summary>Creates a persistent znode.</summary>
-    public static Wish Create { get; } = new("create", _ => Requests.Create("/b"));
+    public static RequestKind Create { get; } = new("create", _ => Requests.Create("/b"));
 
     /// <summary>Creates an ephemeral sequential znode, whose name ends with a number.</summary>
-    public static Wish Ephemeral { get; } =
+    public static RequestKind Ephemeral { get; } =
         new("create ephemeral", _ => Requests.Create("/e-", CreateMode.EphemeralSequential));
 
     /// <summary>Creates a persistent sequential znode, whose name ends with a number.</summary>
-    public static Wish Sequential { get; } =
+    public static RequestKind Sequential { get; } =
         new("create sequential", _ => Requests.Create("/s-", CreateMode.PersistentSequential));
 
     /// <summary>Deletes the last sequential znode that the client has created.</summary>
-    public static Wish DeleteGiven { get; } = new("delete what was given", c => c.Given is null
-        ? null : new DeleteRequest(c.Given, -1));
+    public static RequestKind DeleteCreated { get; } =
+        new("delete what was given", c => c.CreatedPath is null ? null : new DeleteRequest(c.CreatedPath, -1));
 
     /// <summary>Changes the data of a znode, if its version is still 0.</summary>
-    public static Wish SetFirst { get; } = new("set at version 0", _ => Requests.Set("/a", "x", 0));
+    public static RequestKind SetIfVersion0 { get; } = new("set at version 0", _ => Requests.Set("/a", "x", 0));
 
     /// <summary>Changes the data of a znode, whatever its version is.</summary>
-    public static Wish Set { get; } = new("set", _ => Requests.Set("/a", "y"));
+    public static RequestKind Set { get; } = new("set", _ => Requests.Set("/a", "y"));
 
     /// <summary>Deletes a znode.</summary>
-    public static Wish Delete { get; } = new("delete", _ => new DeleteRequest("/a", -1));
+    public static RequestKind Delete { get; } = new("delete", _ => new DeleteRequest("/a", -1));
 
     /// <summary>Changes the znode <c>/a</c>, but only if the znode <c>/b</c> exists. Both operations are in one
     /// transaction.</summary>
-    public static Wish Both { get; } =
+    public static RequestKind SetAndCheck { get; } =
         new("multi", _ => Requests.Multi(Requests.Set("/a", "m"), new CheckRequest("/b", -1)));
 
     /// <summary>Creates and deletes a znode in the same transaction.</summary>
-    public static Wish Passing { get; } =
+    public static RequestKind CreateAndDelete { get; } =
         new("multi create delete", _ => Requests.Multi(Requests.Create("/t"), new DeleteRequest("/t", -1)));
 
     /// <summary>Reads a znode, and sets a watch on it.</summary>
-    public static Wish Watch { get; } = new("get and watch", _ => new GetDataRequest("/a", true));
+    public static RequestKind Watch { get; } = new("get and watch", _ => new GetDataRequest("/a", true));
 
     /// <summary>Asks whether a znode exists, and sets a watch that reports its creation.</summary>
-    public static Wish Await { get; } = new("exists and watch", _ => new ExistsRequest("/b", true));
+    public static RequestKind WatchExists { get; } = new("exists and watch", _ => new ExistsRequest("/b", true));
 
     /// <summary>Reads a znode.</summary>
-    public static Wish Get { get; } = new("get", _ => new GetDataRequest("/a", false));
+    public static RequestKind Get { get; } = new("get", _ => new GetDataRequest("/a", false));
 
     /// <summary>Waits until the client's server has everything that was committed before this request.</summary>
-    public static Wish Sync { get; } = new("sync", _ => new SyncRequest("/a"));
+    public static RequestKind Sync { get; } = new("sync", _ => new SyncRequest("/a"));
 
     /// <summary>A ping request, which tells the server that the client is still alive.</summary>
-    public static Wish Ping { get; } = new("ping", _ => new PingRequest());
+    public static RequestKind Ping { get; } = new("ping", _ => new PingRequest());
 
     /// <summary>Ends the client's session.</summary>
-    public static Wish CloseSession { get; } = new("close session", _ => new CloseSessionRequest());
+    public static RequestKind CloseSession { get; } = new("close session", _ => new CloseSessionRequest());
 }
 
 /// <summary>The limits of a simulated coordination service. They say how many requests and faults may happen in one
 /// run.</summary>
 /// <param name="Servers">The number of servers.</param>
 /// <param name="Clients">The number of clients. Each client begins with a session.</param>
-/// <param name="Wishes">The requests that clients may send.</param>
-public sealed record ServiceSetup(int Servers, int Clients, ImmutableArray<Wish> Wishes)
+/// <param name="RequestKinds">The requests that clients may send.</param>
+public sealed record ServiceSetup(int Servers, int Clients, ImmutableArray<RequestKind> RequestKinds)
 {
     /// <summary>Creates the state machine of a server, possibly with a deliberate bug.</summary>
     public Func<Settings, Server> Rules { get; init; } = settings => new(settings);
@@ -78,19 +78,19 @@ public sealed record ServiceSetup(int Servers, int Clients, ImmutableArray<Wish>
     public const int HeartbeatMs = 50;
 
     /// <summary>The maximum number of requests that each client sends in one run.</summary>
-    public int Asks { get; init; } = 3;
+    public int MaxRequests { get; init; } = 3;
 
     /// <summary>The maximum number of requests that a client has in flight at the same time.</summary>
-    public int Pipelined { get; init; } = 2;
+    public int MaxInFlight { get; init; } = 2;
 
     /// <summary>The maximum number of times that each client connects again in one run.</summary>
-    public int Connects { get; init; } = 1;
+    public int Reconnects { get; init; } = 1;
 
     /// <summary>The maximum number of new epochs in one run.</summary>
     public int Epochs { get; init; }
 
     /// <summary>The maximum number of times that followers lose their leader in one run.</summary>
-    public int Losses { get; init; }
+    public int LeaderLosses { get; init; }
 
     /// <summary>The maximum number of server restarts in one run.</summary>
     public int Restarts { get; init; }
@@ -100,19 +100,21 @@ public sealed record ServiceSetup(int Servers, int Clients, ImmutableArray<Wish>
 
     /// <summary>Whether the followers' reports about active sessions always reach the leader within one heartbeat
     /// interval.</summary>
-    public bool Timely { get; init; }
+    public bool ReportsInTime { get; init; }
 
-    /// <summary>The numbers of the invariants to evaluate, such as COORD-INV-1. If the list is empty, all invariants
-    /// are evaluated.</summary>
-    public ImmutableArray<string> Judged { get; init; } = [];
+    /// <summary>The ids of the invariants to check, such as COORD-INV-1. If the list is empty, all invariants are
+    /// checked.</summary>
+    public ImmutableArray<string> Invariants { get; init; } = [];
 
     /// <summary>Creates the state machine of each server.</summary>
     public ImmutableArray<Server> Cores() =>
-        [.. Enumerable.Range(1, Servers)
-            .Select(id =>
-                Rules(new(new(id)) { MinSessionTimeoutMs = TimeoutMs, MaxSessionTimeoutMs = TimeoutMs,
-                    HeartbeatMs = HeartbeatMs }))];
+        [.. Enumerable.Range(1, Servers).Select(id => Rules(new(new(id))
+        {
+            MinSessionTimeoutMs = TimeoutMs,
+            MaxSessionTimeoutMs = TimeoutMs,
+            HeartbeatMs = HeartbeatMs,
+        }))];
 
-    /// <summary>Returns whether the invariant with the given number is checked.</summary>
-    public bool Judges(string invariant) => Judged.IsEmpty || Judged.Contains(invariant);
+    /// <summary>Returns whether the invariant with the given id is checked.</summary>
+    public bool Checks(string invariant) => Invariants.IsEmpty || Invariants.Contains(invariant);
 }

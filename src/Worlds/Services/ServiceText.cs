@@ -4,7 +4,7 @@ using Reference.Coordination;
 namespace Reference.Worlds.Services;
 
 /// <summary>Provides display names for the data and messages of the coordination service.</summary>
-internal static class ServiceWords
+internal static class ServiceText
 {
     /// <summary>Returns the letter that identifies a client in diagrams: A for index 0, B for index 1, and so
     /// on.</summary>
@@ -63,8 +63,10 @@ internal static class ServiceWords
     };
 
     /// <summary>Says what a server does in each heartbeat interval.</summary>
-    public static string HeartbeatText(ServerState server) => server.Leadership is null && !server.Heard.IsEmpty
-        ? "reports its active sessions to the leader" : "checks the sessions";
+    public static string HeartbeatText(ServerState server) =>
+        server.Leadership is null && !server.TouchedSessions.IsEmpty
+            ? "reports its active sessions to the leader"
+            : "checks the sessions";
 
     public static string CommitText(Delivered transaction) => $"COMMIT {ZxidText(transaction.Zxid)}";
 
@@ -79,8 +81,9 @@ internal static class ServiceWords
         _ => "OK",
     };
 
-    public static string Text(Outcome outcome) => outcome.Told is "" ? Text(outcome.Error)
-        : Words.List(outcome.Told.Split("; ").Select(part => ShortPath(part.Split(' ')[0])));
+    public static string Text(Outcome outcome) => outcome.Text is ""
+        ? Text(outcome.Error)
+        : Words.List(outcome.Text.Split("; ").Select(part => ShortPath(part.Split(' ')[0])));
 
     public static string Text(ErrorCode error) => error switch
     {

@@ -1,6 +1,6 @@
 using Reference.Checking;
 using Reference.Coordination;
-using static Reference.Worlds.Services.ServiceWords;
+using static Reference.Worlds.Services.ServiceText;
 
 namespace Reference.Worlds.Services;
 
@@ -15,10 +15,10 @@ internal sealed partial class ServiceVerdicts
 
     private Verdict ReadWentBack()
     {
-        var (reply, index) = FirstWrongReply(count => ServiceHistoryAfter(count).WentBack != SessionId.None);
+        var (reply, index) = FirstWrongReply(count => ServiceHistoryAfter(count).StaleReader != SessionId.None);
         var history = ServiceHistoryAfter(index + 1);
         return new("A client sees older data than before.",
-            HasSeen(reply.Connection, history.Sight[history.WentBack].Zxid),
+            HasSeen(reply.Connection, history.LastSeen[history.StaleReader].Zxid),
             AtLastZxid($"Yet server {Server} responds with the state after transaction {ZxidText(reply.Zxid)}.",
                 "For the client, time runs backwards."));
     }
@@ -47,7 +47,7 @@ internal sealed partial class ServiceVerdicts
         return new("A client's watch doesn't survive a new connection.",
             AtClient(input.Connection, $"asks to {Text(input.Request)}.",
                 "The client must learn of changes after transaction "
-                + $"{ZxidText(((SetWatchesRequest)input.Request).SeenZxid)}."),
+                    + $"{ZxidText(((SetWatchesRequest)input.Request).SeenZxid)}."),
             AtLastZxid($"Yet server {Server} won't report the first such change.",
                 $"The server's last transaction is {LastZxid}."));
     }
@@ -60,7 +60,7 @@ internal sealed partial class ServiceVerdicts
     private Verdict MissedChange(string invariant)
     {
         var (reply, history) = FirstWrongReply(invariant);
-        var (session, data) = (history.Connections[reply.Connection], history.Places[reply.Zxid]);
+        var (session, data) = (history.Connections[reply.Connection], history.ModelByZxid[reply.Zxid]);
         var path = history.Watched
             .First(watch => watch.Key.Session == session && data.ChangedAt(watch.Key.Path) != watch.Value).Key.Path;
         return new("A client misses a change that it watches.",
@@ -91,7 +91,7 @@ internal sealed partial class ServiceVerdicts
         {
             SyncRequest => $"has asked for a sync, and must now see transaction {ZxidText(asked.Floor)}.",
             WriteRequest write => $"has asked to {Purpose(write)}, but no transaction has done this.",
-            var read when history.Places.TryGetValue(reply.Zxid, out var data) =>
+            var read when history.ModelByZxid.TryGetValue(reply.Zxid, out var data) =>
                 $"has asked to {Purpose(read)}, and should get “{Text(data.Read(read))}”.",
             _ => $"can't see transaction {ZxidText(reply.Zxid)}, because this transaction doesn't exist.",
         };
@@ -107,7 +107,7 @@ internal sealed partial class ServiceVerdicts
     /// before that response.</summary>
     private (Reply Reply, ClientHistory Before) FirstWrongReply(string invariant)
     {
-        var (reply, index) = FirstWrongReply(count => ClientHistoryAfter(count).Wrong.ContainsKey(invariant));
+        var (reply, index) = FirstWrongReply(count => ClientHistoryAfter(count).Violations.ContainsKey(invariant));
         return (reply, ClientHistoryAfter(index));
     }
 

@@ -1,13 +1,13 @@
 using Reference.Checking;
 using Reference.Coordination;
-using static Reference.Worlds.Services.ServiceWords;
+using static Reference.Worlds.Services.ServiceText;
 
 namespace Reference.Worlds.Services;
 
 /// <summary>Explains why a server's step breaks an invariant of the coordination service.</summary>
 /// <param name="world">The simulation just before the server's step.</param>
 /// <param name="seen">The server's step.</param>
-internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
+internal sealed partial class ServiceVerdicts(ServiceWorld world, ObservedStep seen)
 {
     /// <summary>The number of the server that took the step, counted from 1.</summary>
     public int Server => seen.Server.Value;
@@ -34,13 +34,13 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
         "COORD-INV-12" => ReadWentBack(),
         "COORD-INV-13" => ResponseOutOfOrder(),
         "COORD-INV-14" =>
-            EarlyExpiry(session => ServiceHistoryAfter().HeardMs.GetValueOrDefault((seen.Server, session))),
+            EarlyExpiry(session => ServiceHistoryAfter().LastHeardMs.GetValueOrDefault((seen.Server, session))),
         "COORD-INV-15" => WatchNotRestored(),
         "COORD-INV-16" => LateWatchEvent(),
         "COORD-INV-17" => WrongTransaction(),
         "COORD-INV-18" or "COORD-INV-19" => WrongResponse(broken.Invariant),
         "COORD-INV-20" => MissedChange(broken.Invariant),
-        "COORD-INV-22" => EarlyExpiry(session => world.ClientHistory.Heard.GetValueOrDefault(session).LastMs),
+        "COORD-INV-22" => EarlyExpiry(session => world.ClientHistory.LastHeard.GetValueOrDefault(session).LastMs),
         _ => ImpossibleInput(),
     };
 
@@ -62,8 +62,9 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
         new("Each open connection must have its own session.", "A watch must end together with its connection."),
         new($"Yet the lists of server {Server} don't match.",
             $"The server has {Words.Count(After.Connections.Count, "connection")}, "
-            + $"{Words.Count(After.Attached.Count, "connected session")}, "
-            + $"and watches of {Words.Count(After.Watches.ByConnection.Count, "connection")}.", Server));
+                + $"{Words.Count(After.Attached.Count, "connected session")}, "
+                + $"and watches of {Words.Count(After.Watches.ByConnection.Count, "connection")}.",
+            Server));
 
     private Verdict WrongProposedState()
     {
@@ -101,10 +102,11 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
 
     private Verdict UnequalServers()
     {
-        var zxid = ServiceHistoryAfter().Parted;
+        var zxid = ServiceHistoryAfter().DivergedAtZxid;
         var other = world.Servers.Select(s => s.Committed.Hash).ToList().IndexOf(world.ServiceHistory.States[zxid]);
         var now = Specification.Of(After.Committed);
-        var first = other < 0 ? world.ClientHistory.Places.GetValueOrDefault(zxid, now)
+        var first = other < 0
+            ? world.ClientHistory.ModelByZxid.GetValueOrDefault(zxid, now)
             : Specification.Of(world.Servers[other].Committed);
         var block = Blocks(now).Except(Blocks(first)).Concat(Blocks(first).Except(Blocks(now))).FirstOrDefault();
         var firstServer = other < 0 ? "a server" : $"server {other + 1}";
@@ -117,7 +119,7 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
 
     private Verdict RepeatedName()
     {
-        var path = ServiceHistoryAfter().Repeated!;
+        var path = ServiceHistoryAfter().RepeatedPath!;
         var first = world.ServiceHistory.CreatedAt.First(created => created.Key.Path == path).Value;
         return new("Two znodes get the same number.",
             new($"Transaction {ZxidText(first)} created {ShortPath(path)}.",
@@ -141,11 +143,11 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
     {
         const string headline = "A write has the wrong result.";
         var (zxid, transaction) = (Delivered)seen.Input;
-        var (header, before) = (transaction.Header, world.ClientHistory.Places.Values.Last());
-        if (world.ClientHistory.Open.GetValueOrDefault((header.Connection, header.Xid))?.Request
-            is WriteRequest request and not MultiRequest)
+        var (header, before) = (transaction.Header, world.ClientHistory.ModelByZxid.Values.Last());
+        var open = world.ClientHistory.Open.GetValueOrDefault((header.Connection, header.Xid));
+        if (open?.Request is WriteRequest request and not MultiRequest)
         {
-            var correct = before.Do(header.Session, request, zxid).Outcome.Error;
+            var correct = before.Apply(header.Session, request, zxid).Outcome.Error;
             var error = (transaction.Operation as Fail)?.Error ?? ErrorCode.Ok;
             if (error != correct)
                 return new(headline,
@@ -154,7 +156,7 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
                         View.NodeOf(header.Connection)),
                     AtLastZxid($"Yet transaction {ZxidText(zxid)} has the result “{Text(error)}”."));
         }
-        var (expected, actual) = (ClientHistoryAfter(0).Places[zxid], Specification.Of(After.Committed));
+        var (expected, actual) = (ClientHistoryAfter(0).ModelByZxid[zxid], Specification.Of(After.Committed));
         return new(headline,
             new($"After transaction {ZxidText(zxid)}, the service should have {Contrast(expected, actual)}.",
                 "This follows from the clients' requests, in the order of the log."),
@@ -183,6 +185,7 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, Seen seen)
 
     /// <summary>Describes the znodes and sessions in which <c>data</c> differs from <c>other</c>, for example "/a v2"
     /// or "no session 1".</summary>
-    private string Contrast(Specification data, Specification other) => Words.List(Facts(data).Except(Facts(other)),
+    private string Contrast(Specification data, Specification other) => Words.List(
+        Facts(data).Except(Facts(other)),
         Words.List(Facts(other).Except(Facts(data)).Select(fact => $"no {fact}"), Words.List(Blocks(data))));
 }

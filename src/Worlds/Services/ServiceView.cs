@@ -1,6 +1,6 @@
 using Reference.Checking;
 using Reference.Coordination;
-using static Reference.Worlds.Services.ServiceWords;
+using static Reference.Worlds.Services.ServiceText;
 
 namespace Reference.Worlds.Services;
 
@@ -67,13 +67,13 @@ internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<
             Memory = session == SessionId.None ? [] : [new(BlockKind.Other, Name(session))],
         };
 
-    /// <summary>Returns the time left until a session expires, divided by <c>longestMs</c>. The result is between 0 and
-    /// 1. Sessions don't expire while the ensemble has no leader.</summary>
+    /// <summary>Returns the time left until a session expires, as a fraction of <c>longestMs</c> between 0 and 1.
+    /// Returns null for <c>SessionId.None</c>. Sessions don't expire while the ensemble has no leader.</summary>
     public static double? SessionLeft(SessionId session, ServerState leader, long nowMs, int longestMs)
     {
         if (session == SessionId.None) return null;
         if (leader.Leadership is not { } leadership) return leader.Committed.Sessions.ContainsKey(session) ? 1 : 0;
-        return Math.Clamp((double)(leadership.Due.GetValueOrDefault(session, nowMs) - nowMs) / longestMs, 0, 1);
+        return Math.Clamp((double)(leadership.Deadlines.GetValueOrDefault(session, nowMs) - nowMs) / longestMs, 0, 1);
     }
 
     /// <summary>Returns the diagram label for a server's last applied transaction.</summary>
@@ -89,8 +89,8 @@ internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<
         $"  data: {Specification.Of(state.Committed)}",
         .. state.Connections.Values.Select(connection => $"  connection {connection}"),
         .. state.Watches.All.Select(watch => $"  {watch.Connection} watches {watch.Path}"),
-        .. state.Heard.Select(session => $"  session {session} was active since the last report"),
+        .. state.TouchedSessions.Select(session => $"  session {session} was active since the last report"),
         .. state.Leadership?.Outstanding.Select(proposal => $"  proposed: {proposal.Transaction}") ?? [],
-        .. state.Leadership?.Due.Select(due => $"  session {due.Key} expires at {due.Value} ms") ?? [],
+        .. state.Leadership?.Deadlines.Select(due => $"  session {due.Key} expires at {due.Value} ms") ?? [],
     ];
 }

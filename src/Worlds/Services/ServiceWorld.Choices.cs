@@ -1,7 +1,7 @@
 using System.Numerics;
 using Reference.Checking;
 using Reference.Coordination;
-using static Reference.Worlds.Services.ServiceWords;
+using static Reference.Worlds.Services.ServiceText;
 
 namespace Reference.Worlds.Services;
 
@@ -18,8 +18,12 @@ public sealed partial record ServiceWorld
     {
         Setup = Setup with
         {
-            Asks = int.MaxValue, Connects = int.MaxValue, Epochs = int.MaxValue, Losses = int.MaxValue,
-            Restarts = int.MaxValue, Ticks = int.MaxValue,
+            MaxRequests = int.MaxValue,
+            Reconnects = int.MaxValue,
+            Epochs = int.MaxValue,
+            LeaderLosses = int.MaxValue,
+            Restarts = int.MaxValue,
+            Ticks = int.MaxValue,
         },
     };
 
@@ -46,13 +50,14 @@ public sealed partial record ServiceWorld
         var (i, world) = (move.Owner, WithoutViolations().WithoutLimits());
         var next = move.Kind switch
         {
-            Drop => world.Lost(ServerThatLeaves(move)),
-            Stop or CutPower => world.Restarted(i, replayed: 0) with { Down = Down | 1u << i },
+            Drop => world.AfterLeaderLoss(ServerThatLeaves(move)),
+            Stop or CutPower => world.AfterRestart(i, replayed: 0) with { Down = Down | 1u << i },
             StartAgain => world with { Down = Down & ~(1u << i) },
             _ => world.After(move)!,
         };
         return next.Broken is null && IsStillBrokenIn(next)
-            ? next with { Setup = Setup, Broken = Broken, Verdicts = Verdicts } : next with { Setup = Setup };
+            ? next with { Setup = Setup, Broken = Broken, Verdicts = Verdicts }
+            : next with { Setup = Setup };
     }
 
     /// <inheritdoc/>
@@ -61,23 +66,30 @@ public sealed partial record ServiceWorld
         var (node, from) = (move.Owner + 1, move.Other + 1);
         return move.Kind switch
         {
-            Ask or Connect or SetWatches => Act(DescribeRequest(move.Owner - Servers.Length, move)),
-            Deliver => new(ChoiceKind.Deliver, node, $"“{Oldest(move)}” from server {from} reaches server {node}", from)
-            {
-                IsRoutine = Broadcast.Queue(move.Other, move.Owner)[0] is not Forward,
-            },
-            Drop => new(ChoiceKind.Drop, node, $"“{Oldest(move)}” from server {from} to server {node} is lost", from),
+            SendRequest or Connect or SetWatches => Act(DescribeRequest(move.Owner - Servers.Length, move)),
+            Deliver =>
+                new(ChoiceKind.Deliver, node, $"“{OldestText(move)}” from server {from} reaches server {node}", from)
+                {
+                    IsRoutine = Broadcast.Queue(move.Other, move.Owner)[0] is not Forward,
+                },
+            Drop =>
+                new(ChoiceKind.Drop, node, $"“{OldestText(move)}” from server {from} to server {node} is lost", from),
             Commit => Act($"Server {node} commits and applies {ZxidText(Broadcast.Log[Broadcast.Committed].Zxid)}"),
-            Join => Act($"Server {node} {(move.Detail == 1 ? "loads a snapshot, and " : "")}follows server "
-                + $"{Broadcast.Leader + 1}", isRoutine: true),
-            Notice => Act($"Server {node} notices that connection {NumberOf(new(move.Detail)) + 1} of "
-                + $"{View.ClientName(new(move.Detail))} is closed", isRoutine: true),
-            Ring => Act($"Server {node} {HeartbeatText(Servers[move.Owner])}"),
+            Join => Act(
+                $"Server {node} {(move.Detail == 1 ? "loads a snapshot, and " : "")}follows server "
+                    + $"{Broadcast.Leader + 1}",
+                isRoutine: true),
+            NoticeClose => Act(
+                $"Server {node} notices that connection {NumberOf(new(move.Detail)) + 1} of "
+                    + $"{View.ClientName(new(move.Detail))} is closed",
+                isRoutine: true),
+            Fire => Act($"Server {node} {HeartbeatText(Servers[move.Owner])}"),
             Tick => Act($"The clock runs for {ServiceSetup.HeartbeatMs} ms", isRoutine: true),
             Elect =>
                 new(Leads(Broadcast.Leader) ? ChoiceKind.OtherFault : ChoiceKind.Act, node, DescribeElection(move)),
-            Lose => new(ChoiceKind.OtherFault, node, $"Server {node} leaves epoch {Servers[move.Owner].Epoch}"),
-            RestartServer => new(ChoiceKind.OtherFault, node, $"Server {node} restarts from a snapshot"
+            LoseLeader => new(ChoiceKind.OtherFault, node, $"Server {node} leaves epoch {Servers[move.Owner].Epoch}"),
+            RestartServer => new(ChoiceKind.OtherFault, node,
+                $"Server {node} restarts from a snapshot"
                 + (move.Detail == 0 ? "" : $", and finds {move.Detail} of the snapshot's transactions in its log")),
             Stop => new(ChoiceKind.Stop, node, $"Server {node} stops running"),
             CutPower => new(ChoiceKind.CutPower, node, $"Server {node} loses power"),
@@ -90,7 +102,9 @@ public sealed partial record ServiceWorld
     private string DescribeRequest(int c, Move move)
     {
         if (move.Kind == Connect) return $"Client {Letter(c)} opens a new connection to server {move.Other + 1}";
-        var request = move.Kind == Ask ? Setup.Wishes[move.Detail].Make(Clients[c])! : Clients[c].Again();
+        var request = move.Kind == SendRequest
+            ? Setup.RequestKinds[move.Detail].Make(Clients[c])!
+            : Clients[c].RestoreWatches();
         return $"Client {Letter(c)} asks server {Clients[c].Server + 1} to {Purpose(request)}";
     }
 
@@ -122,10 +136,12 @@ public sealed partial record ServiceWorld
     {
         Broken = null,
         Verdicts = null,
-        ClientHistory = ClientHistory with { Wrong = ClientHistory.Wrong.Clear() },
+        ClientHistory = ClientHistory with { Violations = ClientHistory.Violations.Clear() },
         ServiceHistory = ServiceHistory with
         {
-            Parted = 0, Repeated = null, WentBack = SessionId.None,
+            DivergedAtZxid = 0,
+            RepeatedPath = null,
+            StaleReader = SessionId.None,
             Conversations = ServiceHistory.Conversations
                 .ToImmutableSortedDictionary(c => c.Key, c => c.Value with { InOrder = true }),
         },

@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Coordination;
 using static Reference.Checking.Importance;
-using static Reference.Worlds.Services.ServiceWords;
+using static Reference.Worlds.Services.ServiceText;
 
 namespace Reference.Worlds.Services;
 
@@ -34,7 +34,7 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
     /// <inheritdoc/>
     public string Dump() => string.Join('\n', Servers.SelectMany(ServiceView.Dump)
         .Concat(Clients.Select((client, c) => $"client {Letter(c)}: session {client.Session}, "
-            + $"connection {client.Connection}, has seen {ZxidText(client.Seen)}, "
+            + $"connection {client.Connection}, has seen {ZxidText(client.SeenZxid)}, "
             + $"waits for {Words.List(client.Waiting)}, watches {Words.List(client.Watches.Keys)}"))
         .Concat(Broadcast.Log.Select(entry => $"log: {ZxidText(entry.Zxid)} {entry.Transaction}")));
 
@@ -57,7 +57,7 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         {
             Deliver when Broadcast.Queue(move.Other, move.Owner)[0] is null => [Arrow()],
             Drop => [Arrow(), Leaves(ServerThatLeaves(move))],
-            Lose => [Leaves(move.Owner)],
+            LoseLeader => [Leaves(move.Owner)],
             RestartServer => [new(node, "restart", "from a snapshot", High)],
             Stop => [new(node, "stop", "running", High)],
             CutPower => [new(node, "lose", "power", High)],
@@ -65,14 +65,14 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
             _ => [],
         };
 
-        NodeAction Arrow() => NodeAction.Message(move.Other + 1, node, Oldest(move), High);
+        NodeAction Arrow() => NodeAction.Message(move.Other + 1, node, OldestText(move), High);
 
         NodeAction Leaves(int i) => new(i + 1, "leave", $"epoch {Servers[i].Epoch}", High);
     }
 
     /// <summary>Returns the display text of the oldest message on a connection. The given event delivers or drops this
     /// message.</summary>
-    private string Oldest(Move move) => InFlight(move.Other, move.Owner).First().Text;
+    private string OldestText(Move move) => InFlight(move.Other, move.Owner).First().Text;
 
     private IEnumerable<MessageInFlight> InFlight(int from, int to)
     {
@@ -86,7 +86,7 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         var node = view.DrawClient(c, client.Session, client.Connection == ConnectionId.None ? null : client.Server,
             isWaiting: !client.IsOpen || !client.Waiting.IsEmpty);
         var texts = client.Watches.Keys.Select(path => $"watches {path}");
-        if (client.Seen > 0) texts = texts.Prepend($"has seen {ZxidText(client.Seen)}");
+        if (client.SeenZxid > 0) texts = texts.Prepend($"has seen {ZxidText(client.SeenZxid)}");
         return node with
         {
             Memory = [.. node.Memory, .. ServiceView.Blocks(BlockKind.Other, texts)],

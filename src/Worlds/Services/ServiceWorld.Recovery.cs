@@ -24,7 +24,13 @@ public sealed partial record ServiceWorld
         {
             Setup = w.Setup with
             {
-                Wishes = [Wish.Set], Asks = Any, Connects = Any, Ticks = Any, Epochs = Any, Losses = 0, Timely = false,
+                RequestKinds = [RequestKind.Set],
+                MaxRequests = Any,
+                Reconnects = Any,
+                Ticks = Any,
+                Epochs = Any,
+                LeaderLosses = 0,
+                ReportsInTime = false,
             },
         });
         if (!run.World.Leads(run.World.Broadcast.Leader)) run.Do(new(Elect, run.Variant % run.World.Servers.Length));
@@ -42,23 +48,27 @@ public sealed partial record ServiceWorld
         {
             AwaitSession(run, c, server);
             run.Do(new(SetWatches, node));
-            run.Do(new(Ask, node));
+            run.Do(new(SendRequest, node));
             AwaitResponses(run, c);
         }
     }
 
     private static void AwaitSession(RecoveryRun<ServiceWorld> run, int c, int server)
     {
-        var isIn = ServiceProgress.ClientsGetIn.Of<ServiceWorld>(w => (w.Servers[server],
+        var isIn = ServiceProgress.ClientsGetIn.Of<ServiceWorld>(w => (
+            w.Servers[server],
             w.Clients[c].IsOpen && w.Clients[c].Server == server ? w.Clients[c].Session : SessionId.None));
-        run.Await(isIn, RecoveryRounds, () =>
-        {
-            var (client, node) = (run.World.Clients[c], run.World.Servers.Length + c);
-            if (client.Server != server || (client.Connection == ConnectionId.None && run.IsTimerDue(node)))
-                run.Do(new(Connect, node, server));
-            RecoveryRound(run);
-        }, w => $"server {server + 1} hasn't let client {c + 1} in; the client has seen zxid 0x{w.Clients[c].Seen:x}, "
-            + $"and the server has zxid 0x{w.Servers[server].Committed.LastZxid:x}");
+        run.Await(isIn, RecoveryRounds,
+            () =>
+            {
+                var (client, node) = (run.World.Clients[c], run.World.Servers.Length + c);
+                if (client.Server != server || (client.Connection == ConnectionId.None && run.IsTimerDue(node)))
+                    run.Do(new(Connect, node, server));
+                RecoveryRound(run);
+            },
+            w => $"server {server + 1} hasn't let client {c + 1} in; "
+                + $"the client has seen zxid 0x{w.Clients[c].SeenZxid:x}, "
+                + $"and the server has zxid 0x{w.Servers[server].Committed.LastZxid:x}");
     }
 
     private static void AwaitResponses(RecoveryRun<ServiceWorld> run, int c) =>
@@ -68,14 +78,17 @@ public sealed partial record ServiceWorld
     private static void AwaitEndOfSessions(RecoveryRun<ServiceWorld> run)
     {
         run.Note(run.World.Servers.Length, "all clients fall silent");
-        run.Await(ServiceProgress.SilentSessionsEnd.Of<ServiceWorld>(w => w.Servers), RecoveryRounds, () =>
-        {
-            run.Change(w => w with { NowMs = w.NowMs + ServiceSetup.HeartbeatMs });
-            RecoveryRound(run);
-        }, w => Words.List(w.Servers.Select(
-            (s, i) => $"server {i + 1} has {Words.Count(s.Committed.Sessions.Count, "session")}")));
+        run.Await(ServiceProgress.SilentSessionsEnd.Of<ServiceWorld>(w => w.Servers), RecoveryRounds,
+            () =>
+            {
+                run.Change(w => w with { NowMs = w.NowMs + ServiceSetup.HeartbeatMs });
+                RecoveryRound(run);
+            },
+            w => Words.List(w.Servers.Select((s, i) =>
+                $"server {i + 1} has {Words.Count(s.Committed.Sessions.Count, "session")}")));
     }
 
     private static void RecoveryRound(RecoveryRun<ServiceWorld> run) => run.DoAll(move =>
-        move.Kind is Deliver or Commit or Join or Notice or Lose || (move.Kind == Ring && run.IsTimerDue(move.Owner)));
+        move.Kind is Deliver or Commit or Join or NoticeClose or LoseLeader
+        || (move.Kind == Fire && run.IsTimerDue(move.Owner)));
 }

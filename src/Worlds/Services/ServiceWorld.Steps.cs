@@ -9,7 +9,7 @@ public sealed partial record ServiceWorld
 
     private ServiceWorld With(ulong goals) => this with { Reached = Reached | goals };
 
-    private static ulong Goal(int own) => 1ul << (WitnessGoals.Length + own);
+    private static ulong Goal(int own) => 1ul << (HistoryGoals.Length + own);
 
     /// <summary>Builds a connection id from a client's index and the client's connection counter. The methods
     /// <c>ClientOf</c> and <c>NumberOf</c> extract these two values again.</summary>
@@ -19,57 +19,64 @@ public sealed partial record ServiceWorld
 
     private static long NumberOf(ConnectionId connection) => connection.Value / 256 * 16 + connection.Value % 16;
 
-    /// <summary>A client sends a request on its connection.</summary>
-    private ServiceWorld Asked(int c, Request request)
+    private ServiceWorld AfterRequest(int c, Request request)
     {
         var client = Clients[c];
         var xid = request is PingRequest ? -2 : client.Xid + 1;
-        var world = this with { Asks = Asks.SetItem(c, Asks[c] + 1), LastAsked = request };
-        return world.With(c, client with { Xid = Math.Max(client.Xid, xid) }).Requested(c, xid, request);
+        var world = this with { RequestCounts = RequestCounts.SetItem(c, RequestCounts[c] + 1), LastRequest = request };
+        return world.With(c, client with { Xid = Math.Max(client.Xid, xid) }).Send(c, xid, request);
     }
 
-    private ServiceWorld Requested(int c, int xid, Request request)
+    private ServiceWorld Send(int c, int xid, Request request)
     {
         var client = Clients[c];
-        return (With(c, client with { Waiting = client.Waiting.Add(new(xid, request)) })
-            with { Trail = [$"client {c + 1} at {client.Server + 1} sends request {xid} {request}"] })
-            .Step(client.Server, new Requested(client.Connection, xid, request, Now));
+        var world = With(c, client with { Waiting = client.Waiting.Add(new(xid, request)) }) with
+        {
+            Trail = [$"client {c + 1} at {client.Server + 1} sends request {xid} {request}"],
+        };
+        return world.Step(client.Server, new Requested(client.Connection, xid, request, Now));
     }
 
     /// <summary>A client connects to a server. From now on, the client ignores its old connection.</summary>
-    private ServiceWorld Connected(int c, int server)
+    private ServiceWorld AfterConnect(int c, int server)
     {
-        var left = Clients[c];
-        var number = left.Connects + 1;
+        var old = Clients[c];
+        var number = old.Reconnects + 1;
         var connection = ConnectionOf(c, number);
-        var client = left.Parted() with { Server = server, Connection = connection, Connects = number };
-        var world = this
-            with { ClientHistory = ClientHistory.Parts(left.Connection),
-                ServiceHistory = ServiceHistory.Parts(left.Connection), Trail =
-                [$"client {c + 1} connects to {server + 1}, session {left.Session}, last zxid 0x{left.Seen:x}"] };
-        return world.With(c, client)
-            .Step(server, new ConnectRequested(connection, "127.0.0.1", left.Seen, ServiceSetup.TimeoutMs, left.Session,
-                left.Password, (ulong)connection.Value, (ulong)c + 1, Now));
+        var client = old.AfterDisconnect() with { Server = server, Connection = connection, Reconnects = number };
+        var world = this with
+        {
+            ClientHistory = ClientHistory.WithoutConnection(old.Connection),
+            ServiceHistory = ServiceHistory.WithoutConnection(old.Connection),
+            Trail = [$"client {c + 1} connects to {server + 1}, session {old.Session}, last zxid 0x{old.SeenZxid:x}"],
+        };
+        return world.With(c, client).Step(server, new ConnectRequested(
+            connection, "127.0.0.1", old.SeenZxid, ServiceSetup.TimeoutMs,
+            old.Session, old.Password, (ulong)connection.Value, (ulong)c + 1, Now));
     }
 
     /// <summary>Delivers the next message from one server to another.</summary>
-    private ServiceWorld Arrived(int from, int to)
+    private ServiceWorld AfterDelivery(int from, int to)
     {
         var message = Broadcast.Queue(from, to)[0];
         var world = this with { Broadcast = Broadcast.Take(from, to), Trail = [] };
-        return message is null ? world.DeliverNext(to) : (world with { Trail = [$"{from + 1}→{to + 1} {message}"] })
+        if (message is null) return world.DeliverNext(to);
+        return (world with { Trail = [$"{from + 1}→{to + 1} {message}"] })
             .Step(to, new Received(new(from + 1), message, Now));
     }
 
     /// <summary>Commits the next transaction, because a quorum has it. The leader applies the transaction, and informs
     /// its followers.</summary>
-    private ServiceWorld Committed()
+    private ServiceWorld AfterCommit()
     {
         var followers = Enumerable.Range(0, Servers.Length).Where(Follows);
         var next = Broadcast.Log[Broadcast.Committed];
-        return (this
-            with { Broadcast = Broadcast.Commit(followers), Trail = [$"{Broadcast.Leader + 1} commits {next}"] })
-            .Step(Broadcast.Leader, next);
+        var world = this with
+        {
+            Broadcast = Broadcast.Commit(followers),
+            Trail = [$"{Broadcast.Leader + 1} commits {next}"],
+        };
+        return world.Step(Broadcast.Leader, next);
     }
 
     private ServiceWorld DeliverNext(int i)
@@ -81,20 +88,20 @@ public sealed partial record ServiceWorld
 
     /// <summary>Lets server <c>i</c> join the current leader. The server catches up on missed transactions before it
     /// accepts clients.</summary>
-    private ServiceWorld Joined(int i, bool bySnapshot)
+    private ServiceWorld AfterJoin(int i, bool bySnapshot)
     {
         var way = bySnapshot ? " with a snapshot" : "";
         var world = this with { Trail = [$"{i + 1} joins epoch {Broadcast.Epoch} of {Broadcast.Leader + 1}{way}"] };
         if (bySnapshot)
-            world =
-                (world
-                    with { Broadcast = world.Broadcast
-                        with { Delivered = world.Broadcast.Delivered.SetItem(i, world.Broadcast.Committed) } })
-                    .Step(i, new Restored(Read(Servers[Broadcast.Leader].Committed))).With(Goal(4));
-        return world.CaughtUp(i).Step(i, new Activated(Broadcast.Epoch, new(Broadcast.Leader + 1), Now));
+        {
+            var delivered = world.Broadcast.Delivered.SetItem(i, world.Broadcast.Committed);
+            world = world with { Broadcast = world.Broadcast with { Delivered = delivered } };
+            world = world.Step(i, new Restored(Reload(Servers[Broadcast.Leader].Committed))).With(Goal(4));
+        }
+        return world.CatchUp(i).Step(i, new Activated(Broadcast.Epoch, new(Broadcast.Leader + 1), Now));
     }
 
-    private ServiceWorld CaughtUp(int i)
+    private ServiceWorld CatchUp(int i)
     {
         var world = this;
         while (world.Broadcast.Delivered[i] < world.Broadcast.Committed) world = world.DeliverNext(i);
@@ -103,53 +110,62 @@ public sealed partial record ServiceWorld
 
     /// <summary>Begins a new epoch with a new leader. One server can miss the change of leader, and continue in the old
     /// epoch.</summary>
-    /// <remarks>The new leader has all proposals that survive.</remarks>
-    private ServiceWorld Elected(int leader, int left, int kept)
+    /// <remarks>The first <paramref name="kept"/> uncommitted proposals survive. <paramref name="leftOut"/> is the
+    /// index of the server that misses the change, or −1.</remarks>
+    private ServiceWorld AfterElection(int leader, int leftOut, int kept)
     {
-        var lost = Broadcast.Tail - kept;
-        var without = left < 0 ? "" : $" without {left + 1}";
-        var world = this
-            with { Trail = [$"{leader + 1} is elected{without}; {kept} of {Broadcast.Tail} proposals survive"] };
+        var lost = Broadcast.Outstanding - kept;
+        var without = leftOut < 0 ? "" : $" without {leftOut + 1}";
+        var world = this with
+        {
+            Trail = [$"{leader + 1} is elected{without}; {kept} of {Broadcast.Outstanding} proposals survive"],
+        };
         for (var i = 0; i < Servers.Length; i++)
         {
-            if (i == left) continue;
+            if (i == leftOut) continue;
             if (world.Servers[i].Role != Role.Inactive) world = world.Step(i, new Deposed());
             var queues = world.Broadcast.Queues;
-            world = world with { Broadcast = world.Broadcast.Cut(i) };
-            // Messages that the old leader has sent to the remaining server may still arrive.
-            if (left >= 0)
-                world = world
-                    with { Broadcast = world.Broadcast
-                        with { Queues = world.Broadcast.Queues.SetItem(i * Servers.Length + left,
-                            queues[i * Servers.Length + left]) } };
+            world = world with { Broadcast = world.Broadcast.Disconnect(i) };
+            // Messages that are in flight to the server that misses the election may still arrive.
+            if (leftOut >= 0)
+            {
+                var pair = i * Servers.Length + leftOut;
+                var restored = world.Broadcast.Queues.SetItem(pair, queues[pair]);
+                world = world with { Broadcast = world.Broadcast with { Queues = restored } };
+            }
         }
-        world = world with { Broadcast = world.Broadcast.Begin(leader, kept) };
-        world = world.CaughtUp(leader).Step(leader, new Activated(world.Broadcast.Epoch, new(leader + 1), Now));
-        return world.With((lost > 0 ? Goal(0) : 0) | (kept > 0 ? Goal(1) : 0) | (left >= 0 ? Goal(2) : 0));
+        world = world with { Broadcast = world.Broadcast.BeginEpoch(leader, kept) };
+        world = world.CatchUp(leader).Step(leader, new Activated(world.Broadcast.Epoch, new(leader + 1), Now));
+        return world.With((lost > 0 ? Goal(0) : 0) | (kept > 0 ? Goal(1) : 0) | (leftOut >= 0 ? Goal(2) : 0));
     }
 
-    /// <summary>A server stops following its leader.</summary>
-    private ServiceWorld Lost(int i)
+    /// <summary>Makes server <c>i</c>, a follower or a replaced leader, leave its epoch.</summary>
+    private ServiceWorld AfterLeaderLoss(int i)
     {
         var spent = IsStale(i) ? Spent : Spent with { Losses = Spent.Losses + 1 };
-        return (this with { Broadcast = Broadcast.Cut(i), Spent = spent, Trail = [$"{i + 1} loses its leader"] })
+        return (this with { Broadcast = Broadcast.Disconnect(i), Spent = spent, Trail = [$"{i + 1} loses its leader"] })
             .Step(i, new Deposed());
     }
 
     /// <summary>A server restarts from a snapshot and a log. The log also contains some transactions that are already
     /// in the snapshot.</summary>
-    private ServiceWorld Restarted(int i, int replayed)
+    private ServiceWorld AfterRestart(int i, int replayed)
     {
-        var world = this
-            with { Broadcast = Broadcast.Cut(i), Spent = Spent with { Restarts = Spent.Restarts + 1 },
-                Trail = [$"{i + 1} restarts with {Servers[i].Committed}, and delivers {replayed} transactions again"] };
+        var world = this with
+        {
+            Broadcast = Broadcast.Disconnect(i),
+            Spent = Spent with { Restarts = Spent.Restarts + 1 },
+            Trail = [$"{i + 1} restarts with {Servers[i].Committed}, and delivers {replayed} transactions again"],
+        };
         if (Servers[i].Role != Role.Inactive) world = world.Step(i, new Deposed());
-        var snapshot = Read(world.Servers[i].Committed);
+        var snapshot = Reload(world.Servers[i].Committed);
         world = world with
         {
-            Servers = world.Servers.SetItem(i, Cores[i].Begin(snapshot)),
-            Broadcast = world.Broadcast
-                with { Delivered = world.Broadcast.Delivered.SetItem(i, world.Broadcast.Delivered[i] - replayed) },
+            Servers = world.Servers.SetItem(i, Cores[i].InitialState(snapshot)),
+            Broadcast = world.Broadcast with
+            {
+                Delivered = world.Broadcast.Delivered.SetItem(i, world.Broadcast.Delivered[i] - replayed),
+            },
         };
         for (var r = 0; r < replayed; r++) world = world.DeliverNext(i);
         return replayed > 0 ? world.With(Goal(3)) : world;
@@ -157,7 +173,7 @@ public sealed partial record ServiceWorld
 
     /// <summary>Rebuilds the state of the ZooKeeper service in the same way as a restarted server that loads the state
     /// from disk.</summary>
-    private static ServiceState Read(ServiceState written) =>
+    private static ServiceState Reload(ServiceState written) =>
         ServiceState.Restore(written.Tree.Nodes, written.Sessions, written.LastZxid);
 
     /// <summary>Passes an input to a server's state machine, carries out the effects, and checks all
@@ -192,59 +208,64 @@ public sealed partial record ServiceWorld
         };
         foreach (var effect in step.Effects) world = world.Run(i, effect);
         if (Broken is not null) return world;
-        world = world.Judge(i, before, input);
+        world = world.CheckInvariants(i, before, input);
         return world.Broken is null ? world : world with { Verdicts = new(this, world.ServiceHistory.Latest!) };
     }
 
     private ServiceWorld Run(int i, Effect effect) => effect switch
     {
-        Propose e =>
-            Leads(i)
-                ? this
-                with { Broadcast = Broadcast.Propose(e.Transaction),
-                    Trail = [.. Trail, $"{i + 1} proposes {e.Transaction}"] } : this,
-        SendServer e => Leads(i) && Follows(e.To.Value - 1) || Follows(i) && Leads(e.To.Value - 1)
-            ? this with { Broadcast = Broadcast.Send(i, e.To.Value - 1, e.Message) } : this,
-        AnswerConnect e => Told(i, e.Connection, e),
-        Reply e => Told(i, e.Connection, e),
-        Notify e => Told(i, e.Connection, e),
-        Close e => Told(i, e.Connection, e),
+        Propose e when Leads(i) => this with
+        {
+            Broadcast = Broadcast.Propose(e.Transaction),
+            Trail = [.. Trail, $"{i + 1} proposes {e.Transaction}"],
+        },
+        SendServer e when Leads(i) && Follows(e.To.Value - 1) || Follows(i) && Leads(e.To.Value - 1) =>
+            this with { Broadcast = Broadcast.Send(i, e.To.Value - 1, e.Message) },
+        AnswerConnect e => SendToClient(i, e.Connection, e),
+        Reply e => SendToClient(i, e.Connection, e),
+        Notify e => SendToClient(i, e.Connection, e),
+        Close e => SendToClient(i, e.Connection, e),
         _ => this,
     };
 
-    private ServiceWorld Told(int i, ConnectionId connection, Effect effect)
+    private ServiceWorld SendToClient(int i, ConnectionId connection, Effect effect)
     {
         for (var c = 0; c < Clients.Length; c++)
-            if (Clients[c].Connection == connection)
-                return (With(c, Clients[c].Hears(effect))
-                    with { Heard = Heard.Add((c, effect)), Trail = [.. Trail, $"{i + 1}→client {c + 1} {effect}"] })
-                    .With(effect is Reply { Result: SyncResult } ? Goal(5) : 0);
+        {
+            if (Clients[c].Connection != connection) continue;
+            var world = With(c, Clients[c].Receive(effect)) with
+            {
+                ToClients = ToClients.Add((c, effect)),
+                Trail = [.. Trail, $"{i + 1}→client {c + 1} {effect}"],
+            };
+            return world.With(effect is Reply { Result: SyncResult } ? Goal(5) : 0);
+        }
         return this;
     }
 
-    private ServiceWorld Judge(int i, ServerState before, Input input)
+    private ServiceWorld CheckInvariants(int i, ServerState before, Input input)
     {
         var after = Servers[i];
         Broken? broken = null;
         foreach (var invariant in Invariants.OfServers)
-            if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds(after))
+            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds(after))
                 broken = new(invariant.Rule, invariant.Claim, $"server {i + 1}, after {input}: {after}");
         foreach (var invariant in Invariants.OfSteps)
-            if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds((before, after)))
+            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds((before, after)))
                 broken = new(invariant.Rule, invariant.Claim, $"server {i + 1}, by {input}: {before} became {after}");
         foreach (var invariant in ServiceHistory.Invariants)
-            if (broken is null && Setup.Judges(invariant.Rule) && !invariant.Holds(ServiceHistory))
+            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds(ServiceHistory))
                 broken = new(invariant.Rule, invariant.Claim, $"server {i + 1}, after {input}: {after}");
         foreach (var invariant in ClientHistory.Invariants)
-            if (broken is null && IsDue(invariant.Rule) && !invariant.Holds(ClientHistory))
-                broken = new(invariant.Rule, invariant.Claim, ClientHistory.Wrong[invariant.Rule]);
+            if (broken is null && IsChecked(invariant.Rule) && !invariant.Holds(ClientHistory))
+                broken = new(invariant.Rule, invariant.Claim, ClientHistory.Violations[invariant.Rule]);
         var reached = Reached;
-        for (var goal = 0; goal < WitnessGoals.Length; goal++)
-            if ((reached >> goal & 1) == 0 && WitnessGoals[goal].Reached(ServiceHistory)) reached |= 1ul << goal;
+        for (var goal = 0; goal < HistoryGoals.Length; goal++)
+            if ((reached >> goal & 1) == 0 && HistoryGoals[goal].Reached(ServiceHistory)) reached |= 1ul << goal;
         return this with { Broken = broken, Reached = reached };
     }
 
     /// <summary>Returns whether this simulation checks the given invariant. COORD-INV-22 (no session expires early) is
     /// checked only if followers always report active sessions to the leader in time.</summary>
-    private bool IsDue(string claim) => Setup.Judges(claim) && (claim != "COORD-INV-22" || Setup.Timely);
+    private bool IsChecked(string id) => Setup.Checks(id) && (id != "COORD-INV-22" || Setup.ReportsInTime);
 }

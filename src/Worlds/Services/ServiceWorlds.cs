@@ -10,53 +10,104 @@ public static class ServiceWorlds
 {
     /// <summary>A simulation with one server and one client that pipelines its requests. It tests uncommitted writes,
     /// sequential znodes and restarts.</summary>
-    public static ServiceSetup One { get; } =
-        new(1, 1, [Wish.SetFirst, Wish.Both, Wish.Create, Wish.Sequential, Wish.DeleteGiven, Wish.Passing,
-            Wish.Get]) { Asks = 3, Pipelined = 2, Connects = 1, Epochs = 1, Restarts = 1 };
+    public static ServiceSetup One { get; } = new(1, 1,
+        [
+            RequestKind.SetIfVersion0, RequestKind.SetAndCheck, RequestKind.Create, RequestKind.Sequential,
+            RequestKind.DeleteCreated, RequestKind.CreateAndDelete, RequestKind.Get,
+        ])
+    {
+        MaxRequests = 3,
+        MaxInFlight = 2,
+        Reconnects = 1,
+        Epochs = 1,
+        Restarts = 1,
+    };
 
     /// <summary>The settings of a simulation in which a single server restarts from a snapshot. Some transactions are
     /// both in the snapshot and in the server's log.</summary>
     public static ServiceSetup OneRestarted { get; } =
-        new(1, 1, [Wish.Passing, Wish.Set, Wish.Get]) { Asks = 3, Pipelined = 2, Connects = 2, Epochs = 2,
-            Restarts = 2 };
+        new(1, 1, [RequestKind.CreateAndDelete, RequestKind.Set, RequestKind.Get])
+        {
+            MaxRequests = 3,
+            MaxInFlight = 2,
+            Reconnects = 2,
+            Epochs = 2,
+            Restarts = 2,
+        };
 
     /// <summary>Two servers, and a client that moves between them. This simulation tests watches and ephemeral znodes.
     /// It also tests that a client never reads older data than before.</summary>
     public static ServiceSetup Two { get; } =
-        new(2, 1, [Wish.Watch, Wish.Set, Wish.Ephemeral, Wish.CloseSession]) { Asks = 2, Pipelined = 2, Connects = 2,
-            Epochs = 1, Losses = 1 };
+        new(2, 1, [RequestKind.Watch, RequestKind.Set, RequestKind.Ephemeral, RequestKind.CloseSession])
+        {
+            MaxRequests = 2,
+            MaxInFlight = 2,
+            Reconnects = 2,
+            Epochs = 1,
+            LeaderLosses = 1,
+        };
 
     /// <summary>The settings of a simulation with two servers, one client and a clock. The simulation checks that the
     /// session of an active client doesn't expire.</summary>
     public static ServiceSetup TwoTimed { get; } =
-        new(2, 1, [Wish.Ping, Wish.Ephemeral]) { Asks = 2, Pipelined = 1, Connects = 1, Epochs = 1, Ticks = 4,
-            Timely = true };
+        new(2, 1, [RequestKind.Ping, RequestKind.Ephemeral])
+        {
+            MaxRequests = 2,
+            MaxInFlight = 1,
+            Reconnects = 1,
+            Epochs = 1,
+            Ticks = 4,
+            ReportsInTime = true,
+        };
 
     /// <summary>A simulation with three servers and two clients. One server may miss a change of leader. After a
     /// <c>sync</c> request, a client must see the earlier writes of the other client.</summary>
     /// <remarks>Only one of two conflicting writes may succeed.</remarks>
     public static ServiceSetup Three { get; } =
-        new(3, 2, [Wish.SetFirst, Wish.Sync, Wish.Get]) { Asks = 2, Pipelined = 1, Connects = 0, Epochs = 1 };
+        new(3, 2, [RequestKind.SetIfVersion0, RequestKind.Sync, RequestKind.Get])
+        {
+            MaxRequests = 2,
+            MaxInFlight = 1,
+            Reconnects = 0,
+            Epochs = 1,
+        };
 
     /// <summary>The settings for simulating three servers and a client that moves between them. One server may fail to
     /// notice that the leader has changed.</summary>
     public static ServiceSetup ThreeMoved { get; } =
-        new(3, 1, [Wish.Set, Wish.Get]) { Asks = 2, Pipelined = 1, Connects = 2, Epochs = 1 };
+        new(3, 1, [RequestKind.Set, RequestKind.Get]) { MaxRequests = 2, MaxInFlight = 1, Reconnects = 2, Epochs = 1 };
 
     /// <summary>The settings for simulating three servers and three clients, with all kinds of requests and faults. The
     /// simulation has too many states for an exhaustive search.</summary>
     public static ServiceSetup Large { get; } = new(3, 3,
-        [Wish.Watch, Wish.Await, Wish.Get, Wish.Set, Wish.SetFirst, Wish.Delete, Wish.Create, Wish.Ephemeral,
-            Wish.Sequential, Wish.DeleteGiven, Wish.Both, Wish.Passing, Wish.Sync, Wish.Ping, Wish.CloseSession])
-    { Asks = 20, Pipelined = 4, Connects = 6, Epochs = 3, Losses = 3, Restarts = 2, Ticks = 8 };
+        [
+            RequestKind.Watch, RequestKind.WatchExists, RequestKind.Get, RequestKind.Set, RequestKind.SetIfVersion0,
+            RequestKind.Delete, RequestKind.Create, RequestKind.Ephemeral, RequestKind.Sequential,
+            RequestKind.DeleteCreated, RequestKind.SetAndCheck, RequestKind.CreateAndDelete, RequestKind.Sync,
+            RequestKind.Ping, RequestKind.CloseSession,
+        ])
+    {
+        MaxRequests = 20,
+        MaxInFlight = 4,
+        Reconnects = 6,
+        Epochs = 3,
+        LeaderLosses = 3,
+        Restarts = 2,
+        Ticks = 8,
+    };
 
     /// <summary>All simulations of the coordination service, by name.</summary>
     public static ImmutableSortedDictionary<string, ServiceSetup> All { get; } =
         ImmutableSortedDictionary.CreateRange(StringComparer.Ordinal, new KeyValuePair<string, ServiceSetup>[]
-    {
-        new("service1", One), new("service1r", OneRestarted), new("service2", Two), new("service2t", TwoTimed),
-            new("service3", Three), new("service3m", ThreeMoved), new("service", Large),
-    });
+        {
+            new("service1", One),
+            new("service1r", OneRestarted),
+            new("service2", Two),
+            new("service2t", TwoTimed),
+            new("service3", Three),
+            new("service3m", ThreeMoved),
+            new("service", Large),
+        });
 
     /// <summary>The names of the simulations whose states the explorer can visit.</summary>
     public static ImmutableArray<string> Explored { get; } = [.. All.Keys.Where(name => name != "service")];
@@ -74,7 +125,10 @@ public static class ServiceWorlds
     };
 
     /// <summary>Creates a simulation of the coordination service at the start of a run.</summary>
-    public static ServiceWorld Start(ServiceSetup setup, Rules rules, ImmutableArray<string> judged = default) =>
-        ServiceWorld.Start(setup
-            with { Rules = settings => rules.New<Server>(settings), Judged = judged.IsDefault ? [] : judged });
+    public static ServiceWorld Start(ServiceSetup setup, Rules rules, ImmutableArray<string> invariants = default) =>
+        ServiceWorld.Start(setup with
+        {
+            Rules = settings => rules.New<Server>(settings),
+            Invariants = invariants.IsDefault ? [] : invariants,
+        });
 }

@@ -1,5 +1,5 @@
 using Reference.Checking;
-using static Reference.Worlds.Services.ServiceWords;
+using static Reference.Worlds.Services.ServiceText;
 
 namespace Reference.Worlds.Services;
 
@@ -11,14 +11,17 @@ public sealed partial record TimedSessions
     public IEnumerable<Move> Offer()
     {
         var moves = new List<Move>();
-        WithLimits(moreFaults: 1, horizon: int.MaxValue).Moves(moves);
+        WithLimits(moreFaults: 1, maxTicks: int.MaxValue).Moves(moves);
         return moves.OrderBy(move => move.Kind == Ping ? Connect + 1 : move.Kind);
     }
 
     /// <inheritdoc/>
-    public TimedSessions? Play(Move move) => !Offer().Contains(move) ? null
-        : (this with { Broken = null }).WithLimits(moreFaults: 1, horizon: int.MaxValue).After(move)
-            ?.WithLimits(moreFaults: -1, Setup.Horizon);
+    public TimedSessions? Play(Move move)
+    {
+        if (!Offer().Contains(move)) return null;
+        var allowed = (this with { Broken = null }).WithLimits(moreFaults: 1, maxTicks: int.MaxValue);
+        return allowed.After(move)?.WithLimits(moreFaults: -1, Setup.MaxTicks);
+    }
 
     /// <inheritdoc/>
     public Choice Describe(Move move)
@@ -31,7 +34,7 @@ public sealed partial record TimedSessions
             Deliver when from == server => new(ChoiceKind.Act, server, $"Server {server} commits its oldest proposal"),
             Deliver => new(ChoiceKind.Deliver, server,
                 $"“{Label(Oldest(move))}” from server {from} reaches server {server}", from),
-            Beat => new(ChoiceKind.Act, server, $"Server {server} {HeartbeatText(Servers[move.Owner])}"),
+            Heartbeat => new(ChoiceKind.Act, server, $"Server {server} {HeartbeatText(Servers[move.Owner])}"),
             Ping => new(ChoiceKind.Act, client, $"{name} pings server {server}"),
             Connect => new(ChoiceKind.Act, client, $"{name} opens a new connection to server {server}"),
             Elect => new(ChoiceKind.OtherFault, server, $"Server {server} is elected, and leads epoch {Epoch + 1}"),
@@ -41,9 +44,9 @@ public sealed partial record TimedSessions
         return choice with { IsRoutine = move.Kind <= Ping };
     }
 
-    private TimedSessions WithLimits(int moreFaults, int horizon) => this with
+    private TimedSessions WithLimits(int moreFaults, int maxTicks) => this with
     {
-        Setup = Setup with { Horizon = horizon },
+        Setup = Setup with { MaxTicks = maxTicks },
         Elections = Math.Max(0, Elections + moreFaults),
         Deaths = Math.Max(0, Deaths + moreFaults),
     };

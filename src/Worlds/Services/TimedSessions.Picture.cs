@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Coordination;
 using static Reference.Checking.Importance;
-using static Reference.Worlds.Services.ServiceWords;
+using static Reference.Worlds.Services.ServiceText;
 
 namespace Reference.Worlds.Services;
 
@@ -89,7 +89,7 @@ public sealed partial record TimedSessions : IPlayable<TimedSessions>
 
     private Verdict LateExpiry(int c) => new("The session of a dead client doesn't expire.",
         new($"Client {Letter(c)} has been down for {Clients[c].SilentTicks * SessionSetup.TickMs} ms or longer.",
-            $"The client's session must end within {Setup.Period * SessionSetup.TickMs} ms.", ClientNode(c)),
+            $"The client's session must end within {Setup.ExpiryLimit * SessionSetup.TickMs} ms.", ClientNode(c)),
         new($"Yet server {Leader + 1} hasn't proposed to end the session.", "So the dead client keeps its locks.",
             Leader + 1, View.Name(Clients[c].Session)));
 }

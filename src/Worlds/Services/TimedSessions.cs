@@ -10,28 +10,28 @@ namespace Reference.Worlds.Services;
 /// <param name="Clients">The number of clients.</param>
 /// <param name="TimeoutTicks">The timeout of each session, in ticks. An active client sends a request in each third of
 /// this time.</param>
-/// <param name="MessageTicks">The delay of messages. A message arrives before its receiver's clock has ticked this many
-/// times plus one.</param>
+/// <param name="MessageTicks">The maximum number of times that the receiver's clock ticks while a message is in
+/// flight.</param>
 /// <param name="Elections">The total number of times that the leader may change.</param>
 /// <param name="Deaths">The number of clients that may die.</param>
-/// <param name="Horizon">The number of ticks after which a run ends.</param>
-/// <param name="Rules">Creates the state machine of a server. This may be a version with one wrong rule.</param>
+/// <param name="MaxTicks">The number of ticks after which a run ends.</param>
+/// <param name="Rules">Creates the state machine of a server. The state machine may contain an injected bug.</param>
 public sealed record SessionSetup(int Servers, int Clients, int TimeoutTicks, int MessageTicks, int Elections,
-    int Deaths, int Horizon, Func<Settings, Server> Rules)
+    int Deaths, int MaxTicks, Func<Settings, Server> Rules)
 {
     /// <summary>The length of a clock tick, in milliseconds.</summary>
     public const int TickMs = 100;
 
-    /// <summary>The numbers of the invariants to evaluate, such as COORD-TIME-2. If the list is empty, all invariants
-    /// are evaluated.</summary>
-    public ImmutableArray<string> Judged { get; init; } = [];
+    /// <summary>The ids of the invariants to check, such as COORD-TIME-2. If the list is empty, all invariants are
+    /// checked.</summary>
+    public ImmutableArray<string> Invariants { get; init; } = [];
 
     /// <summary>The state machine of each server.</summary>
     public ImmutableArray<Server> Cores { get; } = CoresOf(Servers, Rules);
 
     /// <summary>The number of ticks within which the session of a dead client must expire (COORD-TIME-2).</summary>
     /// <remarks>The page spec/invariants.md explains each part of the sum.</remarks>
-    public int Period => TimeoutTicks + 1 + 1 + MessageTicks + 1 + 1 + 1;
+    public int ExpiryLimit => TimeoutTicks + 1 + 1 + MessageTicks + 1 + 1 + 1;
 
     internal static ImmutableArray<Server> CoresOf(int servers, Func<Settings, Server> rules) =>
         [.. Enumerable.Range(1, servers).Select(id => rules(
@@ -44,19 +44,20 @@ public sealed record SessionSetup(int Servers, int Clients, int TimeoutTicks, in
 /// <param name="Session">The client's session.</param>
 /// <param name="Password">The password of the session.</param>
 /// <param name="IsConfirmed">Whether the server has confirmed the session on this connection.</param>
-/// <param name="Left">The number of ticks, on that server's clock, in which the client must send a request or connect
-/// again.</param>
+/// <param name="TicksLeft">The time left until the client must send a request or reconnect, in ticks of its server's
+/// clock.</param>
 /// <param name="IsDead">Whether the client is dead.</param>
-/// <param name="IsClosed">Whether the session has ended.</param>
-/// <param name="SilentTicks">The number of ticks since the client died.</param>
+/// <param name="IsClosed">Whether the leader has proposed to end the session.</param>
+/// <param name="SilentTicks">The number of ticks since the client died. The count restarts when the leader
+/// changes.</param>
 public sealed record TimedClient(int Server, ConnectionId Connection, SessionId Session, Blob Password,
-    bool IsConfirmed, int Left, bool IsDead, bool IsClosed, int SilentTicks);
+    bool IsConfirmed, int TicksLeft, bool IsDead, bool IsClosed, int SilentTicks);
 
 /// <summary>A simulated coordination service in which every server has a clock. Sessions of active clients must never
 /// expire, and sessions of dead clients must expire within a time limit.</summary>
-/// <remarks>No two clocks differ by more than a tick, but they show different times. So no server may use another
-/// server's deadlines. Transactions are committed at once. The simulation names new leaders itself. A new leader takes
-/// over at once, and all connections close.</remarks>
+/// <remarks>All clocks advance together, at most one tick apart, but each starts at a different time. So a deadline
+/// from one server is meaningless on another. Transactions are committed immediately. The simulation appoints each new
+/// leader, which takes over immediately and causes all connections to close.</remarks>
 /// <param name="Setup">The limits of this simulation.</param>
 /// <param name="Servers">The state of each server's state machine.</param>
 /// <param name="Queues">The messages in flight between each pair of servers, and the ticks that each may still take on
@@ -65,8 +66,8 @@ public sealed record TimedClient(int Server, ConnectionId Connection, SessionId 
 /// <param name="Heartbeats">The number of ticks until each server's heartbeat.</param>
 /// <param name="Clients">The clients.</param>
 /// <param name="Log">The committed transactions.</param>
-/// <param name="Leader">The present leader.</param>
-/// <param name="Epoch">The present epoch.</param>
+/// <param name="Leader">The current leader.</param>
+/// <param name="Epoch">The current epoch.</param>
 /// <param name="Connections">The number of connections so far.</param>
 /// <param name="Elections">The number of times that the leader may still change.</param>
 /// <param name="Deaths">The number of clients that may still die.</param>
@@ -75,9 +76,9 @@ public sealed partial record TimedSessions(
     ImmutableArray<ServerState> Servers, ImmutableArray<ImmutableArray<(object What, int Left)>> Queues,
     ImmutableArray<int> Ticks, ImmutableArray<int> Heartbeats, ImmutableArray<TimedClient> Clients,
     ImmutableArray<Delivered> Log, int Leader, int Epoch, int Connections, int Elections, int Deaths)
-        : IWorld<TimedSessions>
+    : IWorld<TimedSessions>
 {
-    private const int Tick = 0, Deliver = 1, Beat = 2, Ping = 3, Connect = 4, Elect = 5, Die = 6;
+    private const int Tick = 0, Deliver = 1, Heartbeat = 2, Ping = 3, Connect = 4, Elect = 5, Die = 6;
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
@@ -101,19 +102,18 @@ public sealed partial record TimedSessions(
     public static TimedSessions Start(SessionSetup setup)
     {
         var n = setup.Servers;
-        var world =
-            new TimedSessions(setup, [.. setup.Cores.Select(c => c.Begin(ServiceState.Initial))],
-                [.. Enumerable.Repeat(ImmutableArray<(object, int)>.Empty, n * n)], [.. new int[n]], [.. new int[n]],
-                [], [], 0, 0, 0, setup.Elections, setup.Deaths).LedBy(n - 1);
+        var world = new TimedSessions(setup, [.. setup.Cores.Select(c => c.InitialState(ServiceState.Initial))],
+            [.. Enumerable.Repeat(ImmutableArray<(object, int)>.Empty, n * n)], [.. new int[n]], [.. new int[n]],
+            [], [], 0, 0, 0, setup.Elections, setup.Deaths);
+        world = world.AfterElection(n - 1);
         for (var c = 0; c < setup.Clients; c++)
         {
-            world = world
-                with { Clients = world.Clients.Add(
-                    new(c % n, default, default, Blob.None, false, 0, false, false, 0)) };
-            world = world.Connected(c, c % n);
+            var client = new TimedClient(c % n, default, default, Blob.None, false, 0, false, false, 0);
+            world = world with { Clients = world.Clients.Add(client) };
+            world = world.AfterConnect(c, c % n);
             while (world.Queues.Any(q => !q.IsEmpty))
                 for (var pair = 0; pair < n * n; pair++)
-                    if (!world.Queues[pair].IsEmpty) world = world.Arrived(pair / n, pair % n);
+                    if (!world.Queues[pair].IsEmpty) world = world.AfterDelivery(pair / n, pair % n);
         }
         return world with { Reached = 0, Trail = [] };
     }
@@ -125,7 +125,7 @@ public sealed partial record TimedSessions(
         for (var i = 0; i < n; i++)
         {
             if (MayTick(i)) moves.Add(new(Tick, i));
-            if (Heartbeats[i] == 0) moves.Add(new(Beat, i));
+            if (Heartbeats[i] == 0) moves.Add(new(Heartbeat, i));
             for (var j = 0; j < n; j++)
                 if (!Queues[j * n + i].IsEmpty) moves.Add(new(Deliver, i, j));
             if (Elections > 0 && i != Leader) moves.Add(new(Elect, i));
@@ -150,29 +150,35 @@ public sealed partial record TimedSessions(
         switch (move.Kind)
         {
             case Tick when MayTick(i):
-                return Ticked(i);
+                return AfterTick(i);
             case Deliver when !Queues[c * Servers.Length + i].IsEmpty:
-                return Arrived(c, i).Judged();
-            case Beat when Heartbeats[i] == 0:
+                return AfterDelivery(c, i).CheckInvariants();
+            case Heartbeat when Heartbeats[i] == 0:
                 return (this with { Heartbeats = Heartbeats.SetItem(i, int.MaxValue), Trail = [$"{i + 1} heartbeat"] })
-                    .Take(i, new AlarmRang(Alarm.Heartbeat, Now(i))).Judged();
+                    .Take(i, new AlarmFired(Alarm.Heartbeat, Now(i))).CheckInvariants();
             case Ping when Clients[c] is { IsDead: false, IsConfirmed: true } client && client.Server == i:
-                return (With(c, client with { Left = Setup.TimeoutTicks / 3 })
-                    with { Trail = [$"client {c + 1} pings {i + 1}"] })
-                    .Take(i, new Requested(client.Connection, -2, new PingRequest(), Now(i))).Judged();
+                var pinged = With(c, client with { TicksLeft = Setup.TimeoutTicks / 3 });
+                return (pinged with { Trail = [$"client {c + 1} pings {i + 1}"] })
+                    .Take(i, new Requested(client.Connection, -2, new PingRequest(), Now(i))).CheckInvariants();
             case Connect when Clients[c] is { IsDead: false } client && client.Connection == ConnectionId.None:
-                return (this
-                    with { Reached = Reached | (client.Server != i ? 2ul : 0),
-                        Trail = [$"client {c + 1} connects to {i + 1}"] }).Connected(c, i).Judged();
+                var connecting = this with
+                {
+                    Reached = Reached | (client.Server != i ? 2ul : 0),
+                    Trail = [$"client {c + 1} connects to {i + 1}"],
+                };
+                return connecting.AfterConnect(c, i).CheckInvariants();
             case Elect when Elections > 0 && i != Leader:
                 return (this with { Elections = Elections - 1, Reached = Reached | 1, Trail = [$"{i + 1} leads"] })
-                    .LedBy(i).Judged();
+                    .AfterElection(i).CheckInvariants();
             case Die when c > 0 && Deaths > 0 && Clients[c] is { IsDead: false } client && client.Server == i:
                 var how = move.Detail == 0 ? ", but its connection stays open" : "";
-                var without = With(c, client with { IsDead = true })
-                    with { Deaths = Deaths - 1, Trail = [$"client {c + 1} dies{how}"] };
-                return (move.Detail == 0 || client.Connection == ConnectionId.None ? without
-                    : without.Take(i, new ConnectionClosed(client.Connection))).Judged();
+                var without = With(c, client with { IsDead = true }) with
+                {
+                    Deaths = Deaths - 1,
+                    Trail = [$"client {c + 1} dies{how}"],
+                };
+                if (move.Detail == 0 || client.Connection == ConnectionId.None) return without.CheckInvariants();
+                return without.Take(i, new ConnectionClosed(client.Connection)).CheckInvariants();
             default:
                 return null;
         }
@@ -198,7 +204,7 @@ public sealed partial record TimedSessions(
         {
             f.Add(client.Server);
             f.Add(client.Connection);
-            f.Add(client.Left);
+            f.Add(client.TicksLeft);
             f.Add(client.SilentTicks);
             f.Add((client.IsConfirmed ? 1 : 0) | (client.IsDead ? 2 : 0) | (client.IsClosed ? 4 : 0));
         }
@@ -218,17 +224,18 @@ public sealed partial record TimedSessions(
 
     private bool MayTick(int i)
     {
-        if (Ticks[i] > Ticks.Min() || Ticks[i] >= Setup.Horizon || Heartbeats[i] == 0) return false;
+        if (Ticks[i] > Ticks.Min() || Ticks[i] >= Setup.MaxTicks || Heartbeats[i] == 0) return false;
         for (var j = 0; j < Servers.Length; j++)
             if (Queues[j * Servers.Length + i] is [(_, 0), ..]) return false;
-        return !Clients.Any(c => c.Server == i && IsDue(c) && c.Left == 0);
+        return !Clients.Any(c => c.Server == i && HasDeadline(c) && c.TicksLeft == 0);
     }
 
     /// <summary>Returns whether a client must soon send a request or connect again.</summary>
-    /// <remarks>A client that is dead or waits for a response needn't do this.</remarks>
-    private static bool IsDue(TimedClient c) => !c.IsDead && (c.IsConfirmed || c.Connection == ConnectionId.None);
+    /// <remarks>A client has no deadline if it is dead, or if it waits for the response to its connect
+    /// request.</remarks>
+    private static bool HasDeadline(TimedClient c) => !c.IsDead && (c.IsConfirmed || c.Connection == ConnectionId.None);
 
-    private TimedSessions Ticked(int i)
+    private TimedSessions AfterTick(int i)
     {
         var n = Servers.Length;
         var queues = Queues;
@@ -239,46 +246,59 @@ public sealed partial record TimedSessions(
         var clients = Clients;
         for (var c = 0; c < clients.Length; c++)
         {
-            if (clients[c].Server == i && IsDue(clients[c]))
-                clients = clients.SetItem(c, clients[c] with { Left = clients[c].Left - 1 });
+            if (clients[c].Server == i && HasDeadline(clients[c]))
+                clients = clients.SetItem(c, clients[c] with { TicksLeft = clients[c].TicksLeft - 1 });
             if (i == Leader && clients[c] is { IsDead: true, IsClosed: false })
                 clients = clients.SetItem(c, clients[c] with { SilentTicks = clients[c].SilentTicks + 1 });
         }
         var ticks = Ticks.SetItem(i, Ticks[i] + 1);
-        var next = this
-            with { Queues = queues, Clients = clients, Ticks = ticks,
-                Heartbeats = Heartbeats.SetItem(i, Heartbeats[i] - 1), Trail = [$"the clock of {i + 1} ticks"] };
-        return (ticks.Min() >= 8 * Setup.TimeoutTicks ? next with { Reached = next.Reached | 8 } : next).Judged();
+        var next = this with
+        {
+            Queues = queues,
+            Clients = clients,
+            Ticks = ticks,
+            Heartbeats = Heartbeats.SetItem(i, Heartbeats[i] - 1),
+            Trail = [$"the clock of {i + 1} ticks"],
+        };
+        if (ticks.Min() >= 8 * Setup.TimeoutTicks) next = next with { Reached = next.Reached | 8 };
+        return next.CheckInvariants();
     }
 
-    private TimedSessions Connected(int c, int i)
+    private TimedSessions AfterConnect(int c, int i)
     {
         var client = Clients[c];
         var connection = new ConnectionId(Connections + 1);
-        return (With(c, client with { Server = i, Connection = connection, IsConfirmed = false })
-            with { Connections = Connections + 1 })
+        var next = With(c, client with { Server = i, Connection = connection, IsConfirmed = false });
+        return (next with { Connections = Connections + 1 })
             .Take(i, new ConnectRequested(connection, "127.0.0.1", 0, Setup.TimeoutTicks * SessionSetup.TickMs,
                 client.Session, client.Password, (ulong)c + 1, (ulong)c + 1, Now(i)));
     }
 
-    private TimedSessions Arrived(int from, int to)
+    private TimedSessions AfterDelivery(int from, int to)
     {
         var pair = from * Servers.Length + to;
         var what = Queues[pair][0].What;
-        var next = this
-            with { Queues = Queues.SetItem(pair, Queues[pair].RemoveAt(0)), Trail = [$"{from + 1}→{to + 1} {what}"] };
-        return what is Delivered delivered ? next.Take(to, delivered)
+        var next = this with
+        {
+            Queues = Queues.SetItem(pair, Queues[pair].RemoveAt(0)),
+            Trail = [$"{from + 1}→{to + 1} {what}"],
+        };
+        return what is Delivered delivered
+            ? next.Take(to, delivered)
             : next.Take(to, new Received(new(from + 1), (Message)what, next.Now(to)));
     }
 
     /// <summary>Begins a new epoch with the given leader. All servers first apply the committed transactions that they
     /// lack.</summary>
-    private TimedSessions LedBy(int leader)
+    private TimedSessions AfterElection(int leader)
     {
-        var next = this
-            with { Leader = leader, Epoch = Epoch + 1,
-                Queues = [.. Queues.Select(_ => ImmutableArray<(object, int)>.Empty)],
-                Clients = [.. Clients.Select(c => c with { SilentTicks = 0 })] };
+        var next = this with
+        {
+            Leader = leader,
+            Epoch = Epoch + 1,
+            Queues = [.. Queues.Select(_ => ImmutableArray<(object, int)>.Empty)],
+            Clients = [.. Clients.Select(c => c with { SilentTicks = 0 })],
+        };
         for (var i = 0; i < Servers.Length; i++)
             if (next.Servers[i].Role != Role.Inactive) next = next.Take(i, new Deposed());
         for (var i = 0; i < Servers.Length; i++)
@@ -308,20 +328,29 @@ public sealed partial record TimedSessions(
                 var zxid = Math.Max(Log.IsEmpty ? 0 : Log[^1].Zxid, (long)Epoch << 32) + 1;
                 var delivered = new Delivered(zxid, propose.Transaction);
                 var next = this with { Log = Log.Add(delivered) };
-                for (var to = 0; to < Servers.Length; to++) next = next.Sent(i, to, delivered);
-                return propose.Transaction.Operation is CloseSession ? next.Ended(propose.Transaction.Header.Session)
+                for (var to = 0; to < Servers.Length; to++) next = next.Send(i, to, delivered);
+                return propose.Transaction.Operation is CloseSession
+                    ? next.AfterSessionEnd(propose.Transaction.Header.Session)
                     : next;
             case SendServer send:
-                return Sent(i, send.To.Value - 1, send.Message);
+                return Send(i, send.To.Value - 1, send.Message);
             case SetAlarm { Alarm: Alarm.Heartbeat } alarm:
                 return this with { Heartbeats = Heartbeats.SetItem(i, alarm.InMs / SessionSetup.TickMs) };
             case AnswerConnect answer when ClientOf(answer.Connection) is >= 0 and var c && answer.TimeoutMs > 0:
-                return With(c, Clients[c]
-                    with { IsConfirmed = true, Session = answer.Session, Password = answer.Password,
-                        Left = Setup.TimeoutTicks / 3 });
+                return With(c, Clients[c] with
+                {
+                    IsConfirmed = true,
+                    Session = answer.Session,
+                    Password = answer.Password,
+                    TicksLeft = Setup.TimeoutTicks / 3,
+                });
             case Close close when ClientOf(close.Connection) is >= 0 and var c:
-                return With(c, Clients[c]
-                    with { Connection = ConnectionId.None, IsConfirmed = false, Left = Setup.TimeoutTicks / 3 });
+                return With(c, Clients[c] with
+                {
+                    Connection = ConnectionId.None,
+                    IsConfirmed = false,
+                    TicksLeft = Setup.TimeoutTicks / 3,
+                });
             default:
                 return this;
         }
@@ -334,29 +363,32 @@ public sealed partial record TimedSessions(
         return -1;
     }
 
-    private TimedSessions Sent(int from, int to, object what)
+    private TimedSessions Send(int from, int to, object what)
     {
         var pair = from * Servers.Length + to;
         return this with { Queues = Queues.SetItem(pair, Queues[pair].Add((what, Setup.MessageTicks))) };
     }
 
-    private TimedSessions Ended(SessionId session)
+    private TimedSessions AfterSessionEnd(SessionId session)
     {
         for (var c = 0; c < Clients.Length; c++)
             if (Clients[c].Session == session)
-                return With(c, Clients[c] with { IsClosed = true })
-                    with { Reached = Reached | (Clients[c].IsDead ? 4ul : 0) };
+                return With(c, Clients[c] with { IsClosed = true }) with
+                {
+                    Reached = Reached | (Clients[c].IsDead ? 4ul : 0),
+                };
         return this;
     }
 
-    private TimedSessions Judged()
+    private TimedSessions CheckInvariants()
     {
         for (var c = 0; c < Clients.Length; c++)
         {
-            var end = new SessionEnd(Clients[c].IsClosed, !Clients[c].IsDead, Clients[c].SilentTicks, Setup.Period);
-            foreach (var claim in new[] { SessionTime.ActiveSessionsStay, SessionTime.DeadSessionsExpire })
-                if ((Setup.Judged.IsEmpty || Setup.Judged.Contains(claim.Rule)) && !claim.Holds(end))
-                    return this with { Broken = new(claim.Rule, claim.Claim, $"client {c + 1}, {end}") };
+            var client = Clients[c];
+            var end = new SessionEnd(client.IsClosed, !client.IsDead, client.SilentTicks, Setup.ExpiryLimit);
+            foreach (var invariant in new[] { SessionTime.ActiveSessionsStay, SessionTime.DeadSessionsExpire })
+                if ((Setup.Invariants.IsEmpty || Setup.Invariants.Contains(invariant.Rule)) && !invariant.Holds(end))
+                    return this with { Broken = new(invariant.Rule, invariant.Claim, $"client {c + 1}, {end}") };
         }
         return this;
     }

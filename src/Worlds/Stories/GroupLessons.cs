@@ -7,7 +7,8 @@ public static class GroupLessons
     [
         new("alive-but-not-working", "Alive, but not working",
             "A member of a consumer group sends heartbeats, but never asks for records. The member keeps its "
-            + "partition, so nobody reads that partition.", "GROUP-MEMBER-3", "E6")
+            + "partition, so nobody reads that partition.",
+            "GROUP-MEMBER-3", "E6")
         {
             Opening = "Two programs want to share a stream of records that is split into two partitions. They become "
                 + "members of a group. The group's coordinator, C, makes sure that each partition has one reader.",

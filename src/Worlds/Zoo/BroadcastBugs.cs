@@ -5,7 +5,7 @@ namespace Reference.Worlds.Zoo;
 
 /// <summary>Bug C1: when several transactions are committed at once, a server applies only the last of them, and skips
 /// the others.</summary>
-/// <remarks>Source: phase 3 of the paper.</remarks>
+/// <remarks>Source: phase 3 of the ZAB paper.</remarks>
 public class CommitOutOfOrder(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
@@ -26,9 +26,11 @@ public class CommitOldEpochByCount(PeerSettings settings) : Peer(settings)
     {
         var step = base.BeginSynchronization(s);
         if (step.State.Phase != Phase.Synchronization) return step;
-        var copies = s.Leading!.Learners.Where(l => l.Stage == LearnerStage.Promised
-            && l.EpochEnds.Contains(s.LastZxid)).Select(l => l.Id);
-        return HasQuorum([Self, .. copies]) ? step.Then(n => DeliverCommitted(n with { Committed = n.LastZxid }))
+        var copies = s.Leading!.Learners
+            .Where(l => l.Stage == LearnerStage.Promised && l.EpochEnds.Contains(s.LastZxid))
+            .Select(l => l.Id);
+        return HasQuorum([Self, .. copies])
+            ? step.Then(n => DeliverCommitted(n with { Committed = n.LastZxid }))
             : step;
     }
 }
@@ -42,22 +44,24 @@ public class AckBeforeFsync(PeerSettings settings) : Peer(settings)
     protected override Step OnPropose(NodeState s, NodeId from, Propose m)
     {
         var step = base.OnPropose(s, from, m);
-        return step.Ignored is null && step.State.Following is not null ? step.Then(n => AnswerPropose(n, m.Zxid))
+        return step.Ignored is null && step.State.Following is not null
+            ? step.Then(n => AnswerPropose(n, m.Zxid))
             : step;
     }
 }
 
 /// <summary>Bug C4: a leader acknowledges its own proposal before the proposal is on its disk. If the leader then
 /// crashes, a committed transaction can be lost.</summary>
-/// <remarks>Source: section 10.2.1 of Ongaro's thesis, which allows this only if a quorum of other servers has the
-/// proposal.</remarks>
+/// <remarks>Source: section 10.2.1 of Ongaro's thesis. There, a leader may commit before its own write finishes only if
+/// a quorum of other servers has the proposal.</remarks>
 public class LeaderCountsItselfBeforeFsync(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
     protected override Step OnProposed(NodeState s, Payload txn)
     {
         var step = base.OnProposed(s, txn);
-        return step.State.Leading is null || step.Ignored is not null ? step
+        return step.State.Leading is null || step.Ignored is not null
+            ? step
             : step.Then(n => AdvanceCommit(n with { Leading = n.Leading! with { Position = n.LastZxid } }));
     }
 }
@@ -70,9 +74,9 @@ public class ZxidOverflow(PeerSettings settings) : Peer(settings)
     private readonly uint _last = settings.LastCounter;
 
     /// <inheritdoc/>
-    protected override Zxid? NextZxid(NodeState s) =>
-        base.NextZxid(s) ?? (s.LastZxid.Counter < _last ? Zxid.Of(s.LastZxid.Epoch, s.LastZxid.Counter + 1)
-            : Zxid.Of(s.LastZxid.Epoch + 1, 0));
+    protected override Zxid? NextZxid(NodeState s) => base.NextZxid(s) ?? (s.LastZxid.Counter < _last
+        ? Zxid.Of(s.LastZxid.Epoch, s.LastZxid.Counter + 1)
+        : Zxid.Of(s.LastZxid.Epoch + 1, 0));
 }
 
 /// <summary>Bug C17: when a proposal is on disk, a follower also acknowledges later proposals that aren't on disk yet.

@@ -6,10 +6,10 @@ namespace Reference.Worlds.Zoo;
 /// runs check invariants at all.</summary>
 public static class Canaries
 {
-    /// <summary>An invariant that is false on purpose. If a check doesn't report this invariant as broken, the check
-    /// itself is faulty.</summary>
-    /// <remarks>It says that no run ever reaches a situation in <c>Goals</c>.</remarks>
-    public static readonly Broken Dead = new("CANARY", "no goal is ever reached", "a goal was reached, as expected");
+    /// <summary>The violation that every working search must report.</summary>
+    /// <remarks>The deliberately false invariant says that no run reaches a coverage goal.</remarks>
+    public static readonly Broken Violation =
+        new("CANARY", "no goal is ever reached", "a goal was reached, as expected");
 }
 
 /// <summary>A simulation with an invariant that is false on purpose. If a check doesn't report this invariant as
@@ -23,7 +23,7 @@ public sealed record Canary<TWorld>(TWorld World) : IWorld<Canary<TWorld>> where
     public static IReadOnlyList<string> Goals => TWorld.Goals;
 
     /// <inheritdoc/>
-    public Broken? Broken => World.Reached != 0 ? Canaries.Dead : World.Broken;
+    public Broken? Broken => World.Reached != 0 ? Canaries.Violation : World.Broken;
 
     /// <inheritdoc/>
     public ulong Reached => World.Reached;

@@ -16,7 +16,7 @@ public class TwoControllers(ControllerSettings settings) : Controller(settings)
     public class Obeyed : ControllerFence
     {
         /// <inheritdoc/>
-        protected override bool IsOfEarlierController(ControllerSeen seen, int controllerEpoch) => false;
+        protected override bool IsStaleController(ControllerSeen seen, int controllerEpoch) => false;
     }
 }
 
@@ -26,12 +26,12 @@ public class TwoControllers(ControllerSettings settings) : Controller(settings)
 public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(settings)
 {
     /// <inheritdoc/>
-    protected override bool IsSameLife(RegisteredBroker known, RegisteredBroker found) => true;
+    protected override bool IsSameIncarnation(RegisteredBroker known, RegisteredBroker found) => true;
 
     /// <summary>Returns a write that updates a broker's registration, but omits the broker epoch. This deliberately
     /// faulty controller ignores broker epochs.</summary>
     protected override SetEntry ClearReport(RegisteredBroker broker) =>
-        base.ClearReport(broker) with { Value = Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown } };
+        base.ClearReport(broker) with { Value = WithoutLossReport(broker) with { ClearedFor = BrokerEpoch.Unknown } };
 }
 
 /// <summary>Bug E3: a broker obeys a delayed controller request although it has already received newer ones. An old
@@ -40,7 +40,7 @@ public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(se
 public class StopReplicaLate : ControllerFence
 {
     /// <inheritdoc/>
-    protected override bool CameLate(ControllerSeen seen, int controllerEpoch, int correlation) => false;
+    protected override bool IsLate(ControllerSeen seen, int controllerEpoch, int correlation) => false;
 }
 
 /// <summary>Bug E4: a controller first reads a znode, and only then sets its watch. If the znode changes between these
@@ -63,10 +63,10 @@ public class InventedEpochObeyed : ControllerFence
 /// <summary>Bug E15: a broker obeys a controller request even if the request names a broker epoch that this broker
 /// never had. So a client can forge a request that deletes a log.</summary>
 /// <remarks>Source: KIP-380.</remarks>
-public class InventedLifeObeyed : ControllerFence
+public class InventedBrokerEpochObeyed : ControllerFence
 {
     /// <inheritdoc/>
-    protected override bool IsForOtherLife(BrokerEpoch named, BrokerEpoch mine) =>
+    protected override bool IsWrongBrokerEpoch(BrokerEpoch named, BrokerEpoch mine) =>
         mine == BrokerEpoch.Unknown || named < mine;
 }
 

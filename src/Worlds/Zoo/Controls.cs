@@ -5,7 +5,7 @@ namespace Reference.Worlds.Zoo;
 
 /// <summary>A server that answers every ping twice. This change is harmless, so the checks must not report a
 /// bug.</summary>
-public class SaysPongTwice(PeerSettings settings) : Peer(settings)
+public class SendsPongTwice(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
     protected override Step OnPing(NodeState s, NodeId from)
@@ -24,7 +24,8 @@ public class PersistsOnceMore(PeerSettings settings) : Peer(settings)
     {
         var step = base.OnNewEpoch(s, from, m);
         return step.State.Following?.Stage == FollowerStage.Promising
-            ? step.Then(n => Write(n, new AcceptEpoch(m.Epoch))) : step;
+            ? step.Then(n => Write(n, new AcceptEpoch(m.Epoch)))
+            : step;
     }
 }
 

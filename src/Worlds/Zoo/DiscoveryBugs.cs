@@ -5,7 +5,7 @@ namespace Reference.Worlds.Zoo;
 
 /// <summary>Bug A7: a follower acknowledges a leader's new epoch before it has stored the epoch on disk. After a crash,
 /// the follower accepts the same epoch from another leader.</summary>
-/// <remarks>Source: phase 1 of the paper; ZOOKEEPER-335.</remarks>
+/// <remarks>Source: phase 1 of the ZAB paper; ZOOKEEPER-335.</remarks>
 public class AcceptedEpochNotPersisted(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
@@ -13,13 +13,14 @@ public class AcceptedEpochNotPersisted(PeerSettings settings) : Peer(settings)
     {
         var step = base.OnNewEpoch(s, from, m);
         return step.State.Following?.Stage == FollowerStage.Promising
-            ? step.Then(n => AnswerNewEpoch(n, promised: true)) : step;
+            ? step.Then(n => AnswerNewEpoch(n, promised: true))
+            : step;
     }
 }
 
 /// <summary>Bug A8: a follower accepts a new leader's epoch although it has already accepted the same epoch or a later
 /// one. So two leaders can lead in the same epoch, and use the same transaction numbers.</summary>
-/// <remarks>Source: phase 1 of the paper. ZooKeeper checks this in <c>registerWithLeader</c>.</remarks>
+/// <remarks>Source: phase 1 of the ZAB paper. ZooKeeper checks this in <c>registerWithLeader</c>.</remarks>
 public class AcceptsAnOlderEpoch(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
@@ -31,9 +32,9 @@ public class AcceptsAnOlderEpoch(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug A10: a server writes its current epoch to disk before its accepted epoch. After a crash between the two
-/// writes, the server refuses to start.</summary>
-/// <remarks>The current epoch is then above the accepted one. Source: ZOOKEEPER-1653, -2033.</remarks>
+/// <summary>Bug A10: a follower writes its current epoch to disk before its accepted epoch. A crash between the two
+/// writes leaves the current epoch above the accepted one.</summary>
+/// <remarks>Source: ZOOKEEPER-1653, -2033. ZooKeeper refuses to start from such a disk.</remarks>
 public class EpochFilesTear(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
@@ -41,13 +42,14 @@ public class EpochFilesTear(PeerSettings settings) : Peer(settings)
     {
         var step = base.OnNewEpoch(s, from, m);
         return step.State.Following?.Stage == FollowerStage.Promising
-            ? Write(s, new EnterEpoch(m.Epoch)).Then(n => base.OnNewEpoch(n, from, m)) : step;
+            ? Write(s, new EnterEpoch(m.Epoch)).Then(n => base.OnNewEpoch(n, from, m))
+            : step;
     }
 }
 
 /// <summary>Bug A11: a new leader assumes that the longer of two histories is the more recent one. So a server may lead
 /// although a follower has more recent, committed transactions.</summary>
-/// <remarks>Source: phase 1 of the paper; ZooKeeper's <c>waitForEpochAck</c>.</remarks>
+/// <remarks>Source: phase 1 of the ZAB paper; ZooKeeper's <c>waitForEpochAck</c>.</remarks>
 public class InitialHistoryByLength(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>

@@ -9,21 +9,23 @@ namespace Reference.Worlds.Zoo;
 public class HalfIsAQuorum(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override bool HasQuorum(IEnumerable<NodeId> who) => 2 * Members.Intersect(who).Count >= Members.Count;
+    protected override bool HasQuorum(IEnumerable<NodeId> servers) =>
+        2 * Members.Intersect(servers).Count >= Members.Count;
 }
 
 /// <summary>Bug A2: a leader counts acknowledgements instead of servers. If a follower reconnects and acknowledges
 /// again, the leader counts this follower twice, and leads without a quorum.</summary>
-/// <remarks>Source: textbooks, which say that a leader must keep the names of the servers.</remarks>
+/// <remarks>Source: textbooks, which say that a leader must record which servers have acknowledged.</remarks>
 public class RepeatedVoteCounts(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override bool HasQuorum(IEnumerable<NodeId> who) => who.Count(Members.Contains) > Members.Count / 2;
+    protected override bool HasQuorum(IEnumerable<NodeId> servers) =>
+        servers.Count(Members.Contains) > Members.Count / 2;
 }
 
 /// <summary>Bug A3: the server with the greatest id wins the election, even if it lacks transactions. The other servers
 /// then refuse this leader again and again.</summary>
-/// <remarks>Source: the paper, which demands the most recent history of an elected leader.</remarks>
+/// <remarks>Source: the ZAB paper, which demands the most recent history of an elected leader.</remarks>
 public class VoteByIdOnly(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
@@ -68,8 +70,8 @@ public class TrustsVotesFromOutside(PeerSettings settings) : Peer(settings)
 
 /// <summary>Bug A13: an elected server continues to lead after its voters have chosen another candidate. The server
 /// then waits alone for followers until the timeout <c>initLimit</c> ends.</summary>
-/// <remarks>Source: an earlier version of this implementation, at one start in five. ZooKeeper's leader waits as
-/// long.</remarks>
+/// <remarks>Source: an earlier version of this implementation, where one in five ensemble starts hit this bug.
+/// ZooKeeper's leader also waits for <c>initLimit</c>.</remarks>
 public class LeadsOnOldVotes(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
@@ -78,8 +80,8 @@ public class LeadsOnOldVotes(PeerSettings settings) : Peer(settings)
 
 /// <summary>Bug A14: a server follows a candidate that hasn't begun to lead. If this candidate then votes for another
 /// server, the follower waits for a leader that never leads.</summary>
-/// <remarks>Source: an earlier version of this implementation, at one start in five. ZooKeeper's followers try to
-/// connect for some seconds.</remarks>
+/// <remarks>Source: an earlier version of this implementation, where one in five ensemble starts hit this bug.
+/// ZooKeeper's followers try to connect for a few seconds.</remarks>
 public class FollowsACandidate(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>

@@ -11,7 +11,8 @@ namespace Reference.Worlds.Zoo;
 public class HeartbeatFromPoll(ConsumerGroupSettings settings) : GroupConsumer(settings)
 {
     /// <inheritdoc/>
-    protected override bool MustBeat(ConsumerState s, long nowMs) => s.PolledMs == nowMs && base.MustBeat(s, nowMs);
+    protected override bool IsHeartbeatDue(ConsumerState s, long nowMs) =>
+        s.PolledMs == nowMs && base.IsHeartbeatDue(s, nowMs);
 }
 
 /// <summary>Bug E6: a member sends heartbeats even if its application no longer polls. So the member keeps its
@@ -30,8 +31,8 @@ public class OldGenerationHeartbeats(GroupSettings settings) : Coordinator(setti
 {
     /// <inheritdoc/>
     protected override Step OnHeartbeatReceived(CoordinatorState s, HeartbeatReceived i) =>
-        base.OnHeartbeatReceived(s, s.Groups.TryGetValue(i.Group, out var group)
-            ? i with { Generation = group.Generation } : i);
+        base.OnHeartbeatReceived(
+            s, s.Groups.TryGetValue(i.Group, out var group) ? i with { Generation = group.Generation } : i);
 }
 
 /// <summary>Bug E8: the coordinator accepts a committed offset from any member. So a member that no longer owns a
@@ -44,7 +45,7 @@ public class StaleCommitAccepted(GroupSettings settings) : Coordinator(settings)
         base.OnCommitRequested(s, i with { Generation = -1 });
 
     /// <inheritdoc/>
-    protected override GroupError? RefusesCommit(Group? group, CommitRequested i) => null;
+    protected override GroupError? CommitError(Group? group, CommitRequested i) => null;
 }
 
 /// <summary>Bug E9: during a rebalance, the coordinator responds to a member's SyncGroup request with the member's old
@@ -80,7 +81,7 @@ public class RebalanceStuck(GroupSettings settings) : Coordinator(settings)
 public class EvictedByLateAlarm(GroupSettings settings) : Coordinator(settings)
 {
     /// <inheritdoc/>
-    protected override bool IsSilent(Member member, long nowMs) => !member.IsWaiting;
+    protected override bool IsSessionExpired(Member member, long nowMs) => !member.IsWaiting;
 }
 
 /// <summary>Bug E12: a new coordinator responds before it has read its log. So a committed offset seems to be

@@ -22,5 +22,5 @@ public class LeaderWithoutAQuorum(PeerSettings settings) : Peer(settings)
 public class OldLeadersHeartbeatCounts(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override bool HearsLeader(NodeState s, NodeId from) => s.Following?.Stage == FollowerStage.Serving;
+    protected override bool IsServingUnder(NodeState s, NodeId from) => s.Following?.Stage == FollowerStage.Serving;
 }

@@ -22,8 +22,10 @@ public class VotesOnceUpToDate(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
     protected override Step OnUpToDate(NodeState s, NodeId from, UpToDate m) =>
-        base.OnUpToDate(s, from, m).Then(n => n.Durable.HasVote || n.Following is not { Stage: FollowerStage.Serving }
-            ? new(n, []) : Write(n, new GainVote()));
+        base.OnUpToDate(s, from, m).Then(n =>
+            n.Durable.HasVote || n.Following is not { Stage: FollowerStage.Serving }
+            ? new(n, [])
+            : Write(n, new GainVote()));
 }
 
 /// <summary>Bug G3: servers with empty disks assume that the ensemble is new as soon as they form a quorum. Any

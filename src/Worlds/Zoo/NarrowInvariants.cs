@@ -28,7 +28,7 @@ public static class NarrowInvariants
 
     /// <summary>Returns a variant of a known bug's test that uses no bug-specific invariants. This variant must detect
     /// the bug by its consequences, such as lost data or a cluster that never recovers.</summary>
-    public static ZooBug ByHarm(this ZooBug bug) => bug.Id switch
+    public static ZooBug DetectedByHarm(this ZooBug bug) => bug.Id switch
     {
         "A6" => bug.In(FiveServers, BySimulation, "ZAB-LIVE-1"),
         "A10" => bug.In(WorldCatalog.Find("heal")!, BySimulation, "ZAB-LIVE-1"),
@@ -43,15 +43,15 @@ public static class NarrowInvariants
         "E6" => bug.In(Recovery("heal-group-stalled"), BySimulation, "GROUP-LIVE-2"),
         "E7" => bug.In(Recovery("heal-group-outage"), BySimulation, "GROUP-LIVE-2"),
         "E10" => bug.In(Recovery("heal-group"), BySimulation, "GROUP-LIVE-1"),
-        "E13" => bug.In(ZooBugs.Find("E2")!.Home, ByExplorer, "CTRL-INV-13"),
+        "E13" => bug.In(ZooBugs.Find("E2")!.Simulation, ByExplorer, "CTRL-INV-13"),
         "E14" => bug with { Invariants = ["CTRL-INV-12"] },
         _ => bug,
     };
 
     private static WorldEntry FiveServers => WorldEntry.Of("heal-5", Areas.Zab,
         () => "recovery from any state: 5 servers with all kinds of faults, until the faults stop",
-        5, v => LivenessWorlds.Heal(Entries.Peers(v), servers: 5, schedules: 1, v.Judged), typeof(Peer));
+        5, v => LivenessWorlds.Heal(Entries.PeerFactory(v), servers: 5, schedules: 1, v.Invariants), typeof(Peer));
 
     private static ZooBug In(this ZooBug bug, WorldEntry world, string engine, string property) =>
-        bug with { Home = world, Engine = engine, Invariants = [property] };
+        bug with { Simulation = world, Engine = engine, Invariants = [property] };
 }

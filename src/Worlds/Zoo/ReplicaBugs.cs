@@ -12,7 +12,7 @@ namespace Reference.Worlds.Zoo;
 public class TruncateToHighWatermark(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
-    protected override Step BeginTruncation(ReplicaState s) => CutTo(s, s.HighWatermark).Then(Agree);
+    protected override Step BeginTruncation(ReplicaState s) => TruncateTo(s, s.HighWatermark).Then(StartFetching);
 }
 
 /// <summary>Bug D10: a leader acknowledges a record with <c>acks=all</c> as soon as the record is in its own log. If
@@ -37,7 +37,8 @@ public class ReadsAboveHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeM
 public class EpochLookupWithoutTail(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
-    protected override Step TruncateBy(ReplicaState s, EpochEnd leaders) => CutTo(s, leaders.EndOffset).Then(Agree);
+    protected override Step TruncateBy(ReplicaState s, EpochEnd leaderEnd) =>
+        TruncateTo(s, leaderEnd.EndOffset).Then(StartFetching);
 }
 
 /// <summary>Bug D3: a former leader doesn't know that it was replaced, and still tells followers where to truncate
@@ -46,7 +47,7 @@ public class EpochLookupWithoutTail(BrokerId me, long lagTimeMaxMs) : Replica(me
 public class UnfencedTruncation(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
-    protected override ReplicaError QuestionEpochError(ReplicaState s, LeaderEpoch epoch) =>
+    protected override ReplicaError EpochEndRequestError(ReplicaState s, LeaderEpoch epoch) =>
         s.Lead is null ? ReplicaError.NotLeader : ReplicaError.None;
 }
 
@@ -129,7 +130,7 @@ public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, l
     public sealed class RebootedReplicaStaysInIsr : Oracle
     {
         /// <inheritdoc/>
-        public override (BrokerSet Isr, BrokerSet Elr) WithoutDoubtful(PartitionState stored, BrokerId doubtful) =>
+        public override (BrokerSet Isr, BrokerSet Elr) AfterDataLoss(PartitionState stored, BrokerId broker) =>
             (stored.Isr, stored.Elr);
     }
 
@@ -138,8 +139,8 @@ public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, l
     public sealed class LastReplicaStanding : Oracle
     {
         /// <inheritdoc/>
-        public override (BrokerSet Isr, BrokerSet Elr) WithoutDoubtful(PartitionState stored, BrokerId doubtful) =>
-            (stored.Isr.Count > 1 ? stored.Isr.Remove(doubtful) : stored.Isr, stored.Elr.Remove(doubtful));
+        public override (BrokerSet Isr, BrokerSet Elr) AfterDataLoss(PartitionState stored, BrokerId broker) =>
+            (stored.Isr.Count > 1 ? stored.Isr.Remove(broker) : stored.Isr, stored.Elr.Remove(broker));
     }
 }
 
@@ -186,5 +187,5 @@ public class LagByLogEnd(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMa
 public class InventedFollowerCounts(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
-    protected override bool IsFromThatBroker(FetchReceived i) => true;
+    protected override bool HasCurrentBrokerEpoch(FetchReceived i) => true;
 }

@@ -28,13 +28,11 @@ public class EphemeralOutlivesSession(Settings settings) : Server(settings)
     /// <inheritdoc/>
     protected override Step<ServerState, Effect> Expire(ServerState s, SessionId session, Moment at)
     {
-        var committed =
-            Apply(s.Committed, s.Committed.LastZxid,
-                new(new(session, Me, ConnectionId.None, 0, at.WallMs), new CloseSession())).State;
+        var close = new Transaction(new(session, Me, ConnectionId.None, 0, at.WallMs), new CloseSession());
+        var committed = Apply(s.Committed, s.Committed.LastZxid, close).State;
         var l = s.Leadership!;
-        return new(s
-            with { Committed = committed, Leadership = l
-                with { Proposed = committed, Due = l.Due.Remove(session), Owners = l.Owners.Remove(session) } }, []);
+        l = l with { Proposed = committed, Deadlines = l.Deadlines.Remove(session), Owners = l.Owners.Remove(session) };
+        return new(s with { Committed = committed, Leadership = l }, []);
     }
 }
 
@@ -44,7 +42,7 @@ public class EphemeralOutlivesSession(Settings settings) : Server(settings)
 public class WatchLostOnMove(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
-    protected override WatchEventType? MissedOfData(Node? node, long seenZxid) => null;
+    protected override WatchEventType? MissedDataEvent(Node? node, long seenZxid) => null;
 }
 
 /// <summary>Bug C12: a server accepts a client that has already seen more recent data on another server. So the client
@@ -71,7 +69,8 @@ public class SequenceFromChildren(Settings settings) : Server(settings)
 public class MultiHalfApplied(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
-    protected override ServiceState StateAfterFailedMulti(ServiceState before, ServiceState partly) => partly;
+    protected override ServiceState StateAfterFailedMulti(ServiceState before, ServiceState partialState) =>
+        partialState;
 }
 
 /// <summary>Bug C15: a leader checks the expected version of a write only against committed data, and ignores
@@ -80,7 +79,7 @@ public class MultiHalfApplied(Settings settings) : Server(settings)
 public class VersionCheckAtApply(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
-    protected override ServiceState StateToJudgeBy(ServerState s, Leadership l) => s.Committed;
+    protected override ServiceState ValidationState(ServerState s, Leadership l) => s.Committed;
 }
 
 /// <summary>Bug C16: after a restart, a server reapplies transactions that its snapshot already contains. As a result,
@@ -89,5 +88,5 @@ public class VersionCheckAtApply(Settings settings) : Server(settings)
 public class SnapshotReplaysTwice(Settings settings) : Server(settings)
 {
     /// <inheritdoc/>
-    protected override bool IsNews(ServerState s, long zxid) => true;
+    protected override bool IsUnapplied(ServerState s, long zxid) => true;
 }

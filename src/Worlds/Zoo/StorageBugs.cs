@@ -19,7 +19,7 @@ public class SnapshotOfUncommitted(PeerSettings settings) : Peer(settings)
 public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override NodeState Abandon(NodeState s)
+    protected override NodeState AbandonWrites(NodeState s)
     {
         var history = s.Durable.History;
         foreach (var write in s.Outstanding.Writes.OfType<Append>().Reverse())
@@ -28,7 +28,7 @@ public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
                 history = history with { Entries = history.Entries.RemoveLast(1) };
         }
 
-        return base.Abandon(s) with { Durable = s.Durable with { History = history } };
+        return base.AbandonWrites(s) with { Durable = s.Durable with { History = history } };
     }
 }
 
@@ -38,9 +38,9 @@ public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
 public class LastProcessedTooEarly(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override (int CurrentEpoch, Zxid LastZxid) Worth(NodeState s)
+    protected override (int CurrentEpoch, Zxid LastZxid) RecencyOf(NodeState s)
     {
-        var (epoch, last) = base.Worth(s);
+        var (epoch, last) = base.RecencyOf(s);
         var begun = Zxid.Of(s.Durable.AcceptedEpoch, 0);
         return (Math.Max(epoch, s.Durable.AcceptedEpoch), last < begun ? begun : last);
     }

@@ -9,8 +9,8 @@ namespace Reference.Worlds.Zoo;
 public class CurrentEpochBeforeHistory(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override Step Receive(NodeState s) =>
-        base.Receive(s).Then(n => Write(n, new EnterEpoch(n.Following!.Epoch)));
+    protected override Step StartReceiving(NodeState s) =>
+        base.StartReceiving(s).Then(n => Write(n, new EnterEpoch(n.Following!.Epoch)));
 }
 
 /// <summary>Bug B1: a follower applies the transactions of a new leader before a quorum has them. The next leader may
@@ -23,7 +23,8 @@ public class DiffIsCommittedAtOnce(PeerSettings settings) : Peer(settings)
     {
         var step = base.OnNewLeader(s, from, m);
         return step.State.Following?.Stage == FollowerStage.Entering
-            ? step.Then(n => DeliverCommitted(n with { Committed = m.LastZxid })) : step;
+            ? step.Then(n => DeliverCommitted(n with { Committed = m.LastZxid }))
+            : step;
     }
 }
 
@@ -46,7 +47,7 @@ public class AckNewLeaderBeforeDisk(PeerSettings settings) : Peer(settings)
 public class NoTruncate(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override Step Forget(NodeState s, Zxid zxid) => new(s, []);
+    protected override Step TruncateTo(NodeState s, Zxid zxid) => new(s, []);
 }
 
 /// <summary>Bug B4: a follower must remove transactions that its leader doesn't have, but removes one too few. So one
@@ -55,10 +56,10 @@ public class NoTruncate(PeerSettings settings) : Peer(settings)
 public class TruncateTooLittle(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override Step Forget(NodeState s, Zxid zxid)
+    protected override Step TruncateTo(NodeState s, Zxid zxid)
     {
         var history = s.Durable.History;
-        return base.Forget(s, history.Entries[history.IndexAfter(zxid)].Zxid);
+        return base.TruncateTo(s, history.Entries[history.IndexAfter(zxid)].Zxid);
     }
 }
 
@@ -68,11 +69,11 @@ public class TruncateTooLittle(PeerSettings settings) : Peer(settings)
 public class TruncateTooMuch(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override Step Forget(NodeState s, Zxid zxid)
+    protected override Step TruncateTo(NodeState s, Zxid zxid)
     {
         var history = s.Durable.History;
         var index = history.IndexAfter(zxid);
-        return base.Forget(s, index >= 2 ? history.Entries[index - 2].Zxid : history.Base);
+        return base.TruncateTo(s, index >= 2 ? history.Entries[index - 2].Zxid : history.Base);
     }
 }
 
@@ -82,7 +83,7 @@ public class TruncateTooMuch(PeerSettings settings) : Peer(settings)
 public class TruncateForgottenOnCrash(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override Step Forget(NodeState s, Zxid zxid) =>
+    protected override Step TruncateTo(NodeState s, Zxid zxid) =>
         new(s with { Durable = s.Durable with { History = s.Durable.History.TruncatedTo(zxid) } }, []);
 }
 
@@ -98,8 +99,9 @@ public class DiffAfterHalfSnapshot(PeerSettings settings) : Peer(settings)
 
 /// <summary>Bug B11: a new leader counts a follower towards its quorum although the follower has acknowledged only an
 /// earlier epoch. So the leader may lead without a quorum.</summary>
-/// <remarks>Source: phase 2 of the paper, where an acknowledgement names its epoch. The earlier acknowledgement can't
-/// arrive again, because each link carries only one term (ZAB-BEAT-5). See <see cref="CountsAcksOfAnyTerm"/>.</remarks>
+/// <remarks>Source: phase 2 of the ZAB paper, where an acknowledgement names its epoch. The earlier acknowledgement
+/// can't arrive again, because each link carries only one term (ZAB-BEAT-5). See
+/// <see cref="CountsAcksOfAnyTerm"/>.</remarks>
 public class NewLeaderAckFromOldEpoch(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
@@ -108,8 +110,8 @@ public class NewLeaderAckFromOldEpoch(PeerSettings settings) : Peer(settings)
         var step = base.Synchronize(s, learner);
         var term = step.State.Leading!;
         if (learner.Last != s.LastZxid || learner.Last == Zxid.Zero || term.Acks.Contains(learner.Id)) return step;
-        return step
-            with { State = step.State with { Leading = term with { Acks = [.. term.Acks.Add(learner.Id).Order()] } } };
+        term = term with { Acks = [.. term.Acks.Add(learner.Id).Order()] };
+        return step with { State = step.State with { Leading = term } };
     }
 }
 
@@ -141,5 +143,5 @@ public class CurrentEpochAtUptodate(PeerSettings settings) : Peer(settings)
 public class LostInTheGap(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override bool HearsProposals(Learner learner) => learner.Stage >= LearnerStage.Synchronized;
+    protected override bool ReceivesProposals(Learner learner) => learner.Stage >= LearnerStage.Synchronized;
 }

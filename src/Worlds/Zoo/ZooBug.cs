@@ -8,22 +8,22 @@ namespace Reference.Worlds.Zoo;
 /// <param name="Found">The run that breaks an invariant, or null if the search found none.</param>
 /// <param name="Work">The number of simulated runs, or the number of distinct states that were explored.</param>
 /// <param name="Seconds">The duration of the search.</param>
-/// <param name="IsWhole">Whether the search visited every state of the simulation.</param>
-/// <param name="Reached">For each situation in <c>Goals</c>, how often it was reached.</param>
-public sealed record HuntResult(Finding? Found, long Work, double Seconds, bool IsWhole,
+/// <param name="IsExhaustive">Whether the search visited every state of the simulation.</param>
+/// <param name="Reached">How often the search reached each coverage goal.</param>
+public sealed record BugSearchResult(Finding? Found, long Work, double Seconds, bool IsExhaustive,
     ImmutableSortedDictionary<string, long> Reached);
 
-/// <summary>Explores the states of a simulation with an injected bug. Checks the invariants listed in <c>judged</c>, or
-/// all invariants if that list is empty.</summary>
-/// <remarks>If <paramref name="reduced"/> is true, the exploration uses simplifications that save time.</remarks>
-public delegate Exploration ExploreMutant(ImmutableArray<string> judged, bool reduced, Bounds bounds);
+/// <summary>Explores the states of a simulation with an injected bug. Checks the invariants listed in
+/// <paramref name="invariants"/>, or all invariants if that list is empty.</summary>
+/// <remarks>If <paramref name="reduced"/> is true, the search uses state-space reductions.</remarks>
+public delegate Exploration ExploreMutant(ImmutableArray<string> invariants, bool reduced, Bounds bounds);
 
 /// <summary>The limits of a search for a bug: a number of random runs, and a number of explored states.</summary>
 public sealed record Effort(long Runs, long States, int Workers = 0)
 {
     /// <summary>The default limits of the search for a known bug: how many random runs it tries, and how many states it
     /// explores.</summary>
-    public static readonly Effort Usual = new(10_000, 6_000_000);
+    public static readonly Effort Default = new(10_000, 6_000_000);
 
     /// <summary>Returns these limits, multiplied by the given factor.</summary>
     public Effort Times(int factor) => this with { Runs = Runs * factor, States = States * factor };
@@ -34,13 +34,13 @@ public sealed record Effort(long Runs, long States, int Workers = 0)
 /// <param name="Rule">The id of the protocol rule that the bug violates.</param>
 /// <param name="Title">Says in one sentence what a server with this bug does wrong.</param>
 /// <param name="Classes">The subclasses of state machines that contain the bug.</param>
-/// <param name="Home">A simulation in which the bug causes an invariant violation.</param>
+/// <param name="Simulation">A simulation in which the bug causes an invariant violation.</param>
 /// <param name="Engine">The tool that looks for the bug: <c>walk</c> for random runs, or <c>explorer</c> for a shortest
 /// run.</param>
-/// <param name="Invariants">The invariants that the bug must break. The search ignores all other invariants, because
-/// the bug may break them earlier by accident.</param>
-public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray<CoreClass> Classes, WorldEntry Home,
-    string Engine, params ImmutableArray<string> Invariants)
+/// <param name="Invariants">The bug must violate at least one of these invariants. The search ignores all others, which
+/// the bug might violate first by accident. An empty list selects all invariants.</param>
+public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray<CoreClass> Classes,
+    WorldEntry Simulation, string Engine, params ImmutableArray<string> Invariants)
 {
     /// <summary>The value of <c>Engine</c> for bugs that are found by random simulated runs.</summary>
     public const string BySimulation = "walk";
@@ -53,10 +53,10 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     public string Name => Classes[0].Name;
 
     /// <summary>The simulation that reproduces this bug, with the bug injected.</summary>
-    public Stage Stage => Home.Unguarded(Wrong, Id);
+    public Stage Stage => Simulation.Unguarded(WithBug, Id);
 
     /// <summary>The name of the simulation that reproduces this bug.</summary>
-    public string World => Home.Name;
+    public string World => Simulation.Name;
 
     /// <summary>The name that identifies this bug in files. The name consists of the simulation's name and the bug's
     /// id.</summary>
@@ -71,15 +71,17 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     public int HeadStart { get; init; }
 
     /// <summary>A function that searches a simulation's states for this bug, with state-space reductions turned on or
-    /// off. Null if the simulation doesn't support reductions.</summary>
-    public ExploreMutant? Explore => Home.Proof != Proof.Invariants ? null
-        : (judged, reduced, bounds) => Home.Explore(Wrong with { Judged = judged, Reduced = reduced }, 0, bounds);
+    /// off. Null unless the simulation is marked with <see cref="Proof.Invariants"/>.</summary>
+    public ExploreMutant? Explore => Simulation.Proof != Proof.Invariants
+        ? null
+        : (invariants, reduced, bounds) =>
+            Simulation.Explore(WithBug with { Invariants = invariants, Reduced = reduced }, 0, bounds);
 
     private static Effort CanaryEffort => new(200, 1_000_000);
 
-    private static Variant Correct => new(Rules.True, []);
+    private static Variant Correct => new(Rules.Correct, []);
 
-    private Variant Wrong => new(AddTo(Rules.True), Invariants);
+    private Variant WithBug => new(AddTo(Rules.Correct), Invariants);
 
     /// <summary>Returns a copy of the given protocol rules with this bug injected.</summary>
     public Rules AddTo(Rules rules) => Classes.Aggregate(rules, (others, wrong) => others.With(wrong));
@@ -90,55 +92,57 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
 
     /// <summary>Looks for a simulated run in which this bug breaks one of the invariants listed in
     /// <c>Invariants</c>.</summary>
-    public HuntResult Hunt(ulong seed, Effort effort) => Search(Wrong, seed, effort);
+    public BugSearchResult Search(ulong seed, Effort effort) => SearchIn(WithBug, seed, effort);
 
-    /// <summary>Runs the same search as <see cref="Hunt"/>, but without injecting the bug. The search must find no
+    /// <summary>Runs the same search as <see cref="Search"/>, but without injecting the bug. The search must find no
     /// invariant violation.</summary>
-    public HuntResult HuntUnchanged(ulong seed, Effort effort) => Search(new(Rules.True, Invariants), seed, effort);
+    public BugSearchResult SearchWithoutBug(ulong seed, Effort effort) =>
+        SearchIn(new(Rules.Correct, Invariants), seed, effort);
 
     /// <summary>Runs the simulation with the bug switched off, and searches for a violation of any invariant. The
     /// search is expected to find nothing.</summary>
-    public HuntResult HuntAny(ulong seed, Effort effort) =>
-        Search(Correct, seed, effort with { States = effort.States / StateCost });
+    public BugSearchResult CheckCorrectCode(ulong seed, Effort effort) =>
+        SearchIn(Correct, seed, effort with { States = effort.States / StateCost });
 
     /// <summary>Tests whether the search for bugs works at all, by giving it an invariant that is false on purpose. The
     /// search must report this invariant as broken.</summary>
-    public HuntResult Canary()
+    public BugSearchResult RunCanary()
     {
-        if (Engine == BySimulation || Home.Packed is null)
-            return Home.Unguarded(Correct with { Tells = false }).Accept(new CanarySearch(this));
-        var model = new ZabModel(Home.Packed(Correct), 0,
-            world => world.Servers.Any(s => s.State?.Leading is not null) ? Canaries.Dead : null);
+        if (Engine == BySimulation || Simulation.ModelSetup is null)
+            return Simulation.Unguarded(Correct with { Narrates = false }).Accept(new CanarySearch(this));
+        var model = new ZabModel(Simulation.ModelSetup(Correct), 0,
+            world => world.Servers.Any(s => s.State?.Leading is not null) ? Canaries.Violation : null);
         return ResultOf(Explorer.Run(model, BoundsOf(CanaryEffort)), 0);
     }
 
-    private HuntResult Search(Variant variant, ulong seed, Effort effort) => Engine == ByExplorer
-        ? ResultOf(ExploreHome(variant, seed, BoundsOf(effort)), seed)
-        : ResultOf(Home.Unguarded(variant).Simulate(seed, effort.Runs));
+    private BugSearchResult SearchIn(Variant variant, ulong seed, Effort effort) => Engine == ByExplorer
+        ? ResultOf(ExploreWorld(variant, seed, BoundsOf(effort)), seed)
+        : ResultOf(Simulation.Unguarded(variant).Simulate(seed, effort.Runs));
 
     /// <summary>Explores the simulation that reproduces this bug. If the simulation skips elections and all servers
     /// start in the same state, the search tries only one server as the first leader. The other choices are
     /// symmetric.</summary>
-    private Exploration ExploreHome(Variant variant, ulong seed, Bounds bounds) =>
-        Home.Packed?.Invoke(variant) is { Grain: Grain.Oracle, Disks: [], Late: [] } setup
+    private Exploration ExploreWorld(Variant variant, ulong seed, Bounds bounds) =>
+        Simulation.ModelSetup?.Invoke(variant) is { Scope: ZabScope.Oracle, Disks: [], LateServers: [] } setup
             ? Explorer.Run(new ZabModel(setup with { FirstLeaderIsFixed = true }, seed), bounds)
-            : Home.Explore(variant, seed, bounds);
+            : Simulation.Explore(variant, seed, bounds);
 
     private static Bounds BoundsOf(Effort effort) => new(effort.States, MaxBytes: 6L << 30, Workers: effort.Workers);
 
-    private static HuntResult ResultOf(SimulationResult runs) =>
+    private static BugSearchResult ResultOf(SimulationResult runs) =>
         new(runs.Found, runs.Runs, runs.Seconds, false, runs.Reached);
 
-    private HuntResult ResultOf(Exploration found, ulong seed) =>
+    private BugSearchResult ResultOf(Exploration found, ulong seed) =>
         new(found.Violation is { } violation ? new(World, seed, violation.Moves, violation.Broken) : null,
             found.States, found.Seconds, found.Fixpoint, found.Reached);
 
-    private sealed class CanarySearch(ZooBug bug) : IStageVisitor<HuntResult>
+    private sealed class CanarySearch(ZooBug bug) : IStageVisitor<BugSearchResult>
     {
-        public HuntResult Visit<TWorld>(Func<TWorld> make, int nodes) where TWorld : class, IWorld<TWorld>
+        public BugSearchResult Visit<TWorld>(Func<TWorld> make, int nodes) where TWorld : class, IWorld<TWorld>
         {
             var start = () => new Canary<TWorld>(make());
-            return bug.Engine == BySimulation ? ResultOf(SimulatedRuns.Run(bug.World, start, 1, CanaryEffort.Runs))
+            return bug.Engine == BySimulation
+                ? ResultOf(SimulatedRuns.Run(bug.World, start, 1, CanaryEffort.Runs))
                 : bug.ResultOf(Explorer.Run(new WorldModel<Canary<TWorld>>(start, 1), BoundsOf(CanaryEffort)), 1);
         }
     }

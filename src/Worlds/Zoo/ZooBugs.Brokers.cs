@@ -63,37 +63,44 @@ public static partial class ZooBugs
             [typeof(LagByLogEnd)], Named("load"), ByExplorer, "REPL-INV-22"),
     ];
 
-    private static ZooBug[] Control() =>
+    private static ZooBug[] Controllers() =>
     [
         new("E1", "CTRL-FENCE-1", "A former controller can still write to the ensemble.",
             [typeof(TwoControllers), typeof(TwoControllers.Obeyed)],
-            Entries.Cluster("cluster-ousted", rules => Cluster(rules, brokers: 2, crashes: 0, records: 0)
-                with { Ousts = 1 }), ByExplorer, "CTRL-INV-8"),
+            Entries.Cluster("cluster-ousted",
+                rules => Cluster(rules, brokers: 2, crashes: 0, records: 0) with { ControllerRemovals = 1 }),
+            ByExplorer, "CTRL-INV-8"),
         new("E2", "CTRL-BROKER-1", "A controller doesn't notice that a broker has quickly restarted.",
             [typeof(BouncedBrokerUnnoticed)],
             Entries.Cluster("cluster-2-crash", rules => Cluster(rules, brokers: 2, expiries: 0)), ByExplorer,
             "CTRL-INV-13"),
         new("E3", "CTRL-FENCE-2", "A broker obeys a request that arrives after newer requests.",
             [typeof(StopReplicaLate)],
-            Entries.Cluster("topic-again", rules => Cluster(rules, brokers: 2, controllers: 1, minInSync: 1,
-                crashes: 0, expiries: 0, records: 0, breaks: 1) with { Deletions = 1 }), ByExplorer, "CTRL-INV-12"),
+            Entries.Cluster("topic-again", rules => Cluster(
+                rules, brokers: 2, controllers: 1, minInSync: 1, crashes: 0, expiries: 0, records: 0, breaks: 1) with
+            {
+                Deletions = 1,
+            }),
+            ByExplorer, "CTRL-INV-12"),
         new("E4", "CTRL-STORE-1", "A controller reads a znode first, and sets its watch later.",
             [typeof(WatchThenRead)], Entries.Cluster("cluster-expiry", rules => Cluster(rules, crashes: 0, records: 0)),
             ByExplorer, "CTRL-INV-9", "CTRL-INV-10"),
         new("E13", "CTRL-REG-2", "A broker with a new session relies on the registration of its old session.",
             [typeof(OldEphemeralTakenForOwn)],
-            Entries.Cluster("cluster-1", rules => Cluster(rules, brokers: 1, controllers: 1, minInSync: 1, records: 0,
-                onlyKills: true)), ByExplorer, "CTRL-INV-11"),
+            Entries.Cluster("cluster-1",
+                rules => Cluster(rules, brokers: 1, controllers: 1, minInSync: 1, records: 0, onlyKills: true)),
+            ByExplorer, "CTRL-INV-11"),
         new("E14", "CTRL-FENCE-6", "A broker obeys a request with an invented controller epoch.",
             [typeof(InventedEpochObeyed)], ForgedOrders, ByExplorer, "CTRL-INV-12", "CTRL-INV-14"),
         new("E15", "CTRL-FENCE-5", "A broker obeys a request with an invented broker epoch.",
-            [typeof(InventedLifeObeyed)], ForgedOrders, ByExplorer, "CTRL-INV-12"),
+            [typeof(InventedBrokerEpochObeyed)], ForgedOrders, ByExplorer, "CTRL-INV-12"),
         new("D19", "REPL-FENCE-4", "A leader trusts any client that fetches with a follower's id.",
             [typeof(InventedFollowerCounts)], ForgedOrders, ByExplorer, "REPL-INV-15"),
         new("E16", "CTRL-DISK-1", "A broker doesn't report that logs are missing from its disk.",
             [typeof(MissingLogTakenForEmpty)],
-            Entries.Cluster("cluster-disk", rules => Cluster(rules, controllers: 1, expiries: 0, onlyKills: true)
-                with { DiskLosses = 1 }), ByExplorer, "CTRL-INV-13"),
+            Entries.Cluster("cluster-disk",
+                rules => Cluster(rules, controllers: 1, expiries: 0, onlyKills: true) with { DiskLosses = 1 }),
+            ByExplorer, "CTRL-INV-13"),
     ];
 
     private static ZooBug[] Groups() =>
@@ -110,7 +117,7 @@ public static partial class ZooBugs
             ByExplorer, "GROUP-INV-4"),
         new("E9", "GROUP-SYNC-1", "During a rebalance, the coordinator gives a member its old partitions.",
             [typeof(AssignedTwice)],
-            Entries.Group("group-3-joins", Group(generations: 3, crashes: 0, failovers: 0, commits: 0, slow: 0)),
+            Entries.Group("group-3-joins", Group(generations: 3, crashes: 0, failovers: 0, commits: 0, stalls: 0)),
             ByExplorer, "GROUP-INV-6"),
         new("E10", "GROUP-JOIN-6", "The coordinator waits forever for a member that never joins.",
             [typeof(RebalanceStuck)], Named("timed-group"), ByExplorer, "GROUP-INV-10"),

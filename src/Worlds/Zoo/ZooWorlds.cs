@@ -6,32 +6,41 @@ namespace Reference.Worlds.Zoo;
 
 /// <summary>The contents of the servers' disks at the start of a simulated run. The contents are realistic: they can
 /// arise without any bug.</summary>
-public sealed record Beginning(string Name, string About, params ImmutableArray<Durable> Disks);
+public sealed record InitialDisks(string Name, string About, params ImmutableArray<Durable> Disks);
 
 /// <summary>Creates small simulated ensembles for the known bugs of ZAB. Each ensemble is just large enough for its bug
 /// to do harm.</summary>
-/// <remarks>The name of an ensemble contains its kind and its numbers of servers, crashes, broken connections,
-/// proposals, snapshots and rounds. The disks at the start may follow.</remarks>
+/// <remarks>A simulation's name lists its kind and its numbers of servers, crashes, broken connections, proposals,
+/// snapshots and rounds. A suffix may name the initial contents of the disks.</remarks>
 public static class ZooWorlds
 {
     private const string AnyLeader = "a server may also join an outdated leader";
 
-    /// <summary>Creates an ensemble without elections. The simulation may name any server as leader, even if this
+    /// <summary>Creates an ensemble without elections. The simulation may appoint any server as leader, even if this
     /// server lacks transactions.</summary>
     public static WorldEntry Oracle(int crashes, int breaks, int proposals, int rounds = 3, int snapshots = 0,
-        int servers = 3, Beginning? from = null, bool reduced = true, bool anyLeader = false) =>
-        Entries.Ensemble($"oracle-{Budgets(servers, crashes, breaks, proposals, snapshots)}-{rounds}{Suffix(from)}"
-            + (reduced ? "" : "-unreduced") + (anyLeader ? "-any" : ""),
-            EnsembleWorlds.Oracle(null, servers, rounds, crashes, breaks, proposals, snapshots)
-                with { Disks = from?.Disks ?? [], Reduced = reduced, AnyLeader = anyLeader },
+        int servers = 3, InitialDisks? from = null, bool reduced = true, bool anyLeader = false) =>
+        Entries.Ensemble(
+            $"oracle-{Budgets(servers, crashes, breaks, proposals, snapshots)}-{rounds}{Suffix(from)}"
+                + (reduced ? "" : "-unreduced") + (anyLeader ? "-any" : ""),
+            EnsembleWorlds.Oracle(null, servers, rounds, crashes, breaks, proposals, snapshots) with
+            {
+                Disks = from?.Disks ?? [],
+                Reduced = reduced,
+                AnyLeader = anyLeader,
+            },
             anyLeader ? AnyLeader : from?.About);
 
     /// <summary>Creates a simulated ensemble in which one server loses the data on its disk. The simulation appoints
     /// leaders instead of running elections.</summary>
     public static WorldEntry LostDisk(int proposals, int rounds, bool anyLeader = false) =>
         Entries.Ensemble($"lost-disk-{proposals}-{rounds}{(anyLeader ? "-any" : "")}",
-            EnsembleWorlds.Oracle(rounds: rounds, crashes: 0, breaks: 0, proposals: proposals)
-                with { LostDisks = 1, AnyLeader = anyLeader }, anyLeader ? AnyLeader : null);
+            EnsembleWorlds.Oracle(rounds: rounds, crashes: 0, breaks: 0, proposals: proposals) with
+            {
+                LostDisks = 1,
+                AnyLeader = anyLeader,
+            },
+            anyLeader ? AnyLeader : null);
 
     /// <summary>Creates a new ensemble in which one server later loses the data on its disk.</summary>
     public static WorldEntry NewEnsemble() => Entries.Ensemble("new-ensemble",
@@ -47,26 +56,27 @@ public static class ZooWorlds
     /// limit.</summary>
     public static WorldEntry Start() => WorldEntry.Of("start", Areas.Zab,
         () => "the start of an ensemble: 3 servers that must soon serve clients",
-        3, v => LivenessWorlds.Start(Entries.Peers(v), v.Judged), typeof(Peer));
+        3, v => LivenessWorlds.Start(Entries.PeerFactory(v), v.Invariants), typeof(Peer));
 
     /// <summary>Returns a simulation that checks whether an ensemble serves clients again within a time limit after a
     /// crash.</summary>
     public static WorldEntry Restart() => WorldEntry.Of("restart", Areas.Zab,
         () => "the recovery of an ensemble: 3 servers that must soon serve clients again, at most 2 crashes",
-        3, v => LivenessWorlds.Restart(Entries.Peers(v), v.Judged), typeof(Peer));
+        3, v => LivenessWorlds.Restart(Entries.PeerFactory(v), v.Invariants), typeof(Peer));
 
     /// <summary>Creates a simulated ensemble whose servers run every phase of ZAB. Every heartbeat and every alarm is a
     /// separate event.</summary>
-    public static WorldEntry Whole(int crashes, int breaks, int proposals, int snapshots = 0, int servers = 3,
+    public static WorldEntry Detailed(int crashes, int breaks, int proposals, int snapshots = 0, int servers = 3,
         uint lastCounter = uint.MaxValue) =>
-        Entries.Ensemble($"zab-{Budgets(servers, crashes, breaks, proposals, snapshots)}"
-            + (lastCounter == uint.MaxValue ? "" : $"-last{lastCounter}"),
+        Entries.Ensemble(
+            $"zab-{Budgets(servers, crashes, breaks, proposals, snapshots)}"
+                + (lastCounter == uint.MaxValue ? "" : $"-last{lastCounter}"),
             new(servers, crashes, breaks, proposals, snapshots, s => new(s)) { LastCounter = lastCounter },
             lastCounter == uint.MaxValue ? null : $"an epoch has only {lastCounter} transaction numbers");
 
     /// <summary>Creates an ensemble for a single round of an election. Nothing is simulated after the
     /// election.</summary>
-    public static WorldEntry Election(Beginning from) =>
+    public static WorldEntry Election(InitialDisks from) =>
         Entries.Ensemble($"election-{Budgets(from.Disks.Length, 0, 0, 0, 0)}{Suffix(from)}",
             EnsembleWorlds.Election(rounds: 1, crashes: 0, disks: from.Disks, late: []), from.About);
 
@@ -74,7 +84,7 @@ public static class ZooWorlds
         string.Create(System.Globalization.CultureInfo.InvariantCulture,
             $"{servers}.{crashes}.{breaks}.{proposals}{(snapshots > 0 ? $".{snapshots}" : "")}");
 
-    private static string Suffix(Beginning? from) => from is null ? "" : $"-{from.Name}";
+    private static string Suffix(InitialDisks? from) => from is null ? "" : $"-{from.Name}";
 
     /// <summary>Creates the contents of a server's disk. Each transaction is given by its epoch and its number in this
     /// epoch.</summary>

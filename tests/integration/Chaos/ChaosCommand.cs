@@ -71,9 +71,11 @@ public sealed class ChaosCommandTests
     private static async Task<(int ExitCode, string Output)> RunAsync(params string[] options)
     {
         var program = Path.ChangeExtension(typeof(LocalCluster).Assembly.Location, null);
-        using var process =
-            Process.Start(new ProcessStartInfo(program, ["chaos", .. options]) { RedirectStandardOutput = true,
-                RedirectStandardError = true })!;
+        using var process = Process.Start(new ProcessStartInfo(program, ["chaos", .. options])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();

@@ -27,7 +27,7 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
     [InlineData(CompressionType.Zstd)]
     public async Task A_consumer_reads_the_compressed_records_of_each_key_in_order(CompressionType codec)
     {
-        var topic = await Created("codec", Partitions);
+        var topic = await CreateTopic("codec", Partitions);
         var partitionOf = new Dictionary<string, int>();
         using (var producer = Producer(codec))
         {
@@ -36,15 +36,16 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
             foreach (var delivery in await Task.WhenAll(deliveries).WaitAsync(Limit))
             {
                 Assert.Equal(PersistenceStatus.Persisted, delivery.Status);
-                Assert.True(!partitionOf.TryGetValue(delivery.Key, out var before)
-                    || before == delivery.Partition.Value);
+                Assert.True(
+                    !partitionOf.TryGetValue(delivery.Key, out var before) || before == delivery.Partition.Value);
                 partitionOf[delivery.Key] = delivery.Partition.Value;
             }
         }
 
         var read = Consume(topic);
-        Assert.Equal(Enumerable.Range(0, Records).Select(Value)
-            .Order(StringComparer.Ordinal), read.Select(r => r.Message.Value).Distinct().Order(StringComparer.Ordinal));
+        Assert.Equal(
+            Enumerable.Range(0, Records).Select(Value).Order(StringComparer.Ordinal),
+            read.Select(r => r.Message.Value).Distinct().Order(StringComparer.Ordinal));
         Assert.All(read, r => Assert.Equal(partitionOf[r.Message.Key], r.Partition.Value));
         foreach (var ofKey in read.GroupBy(r => r.Message.Key))
         {
@@ -58,7 +59,7 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
     [InlineData(CompressionType.Zstd)]
     public async Task A_producer_learns_that_a_record_was_refused_and_can_send_the_next_one(CompressionType codec)
     {
-        var topic = await Created("compacted", 1);
+        var topic = await CreateTopic("compacted", 1);
         using (var admin = Admin())
         {
             var resource = new ConfigResource { Type = ResourceType.Topic, Name = topic };
@@ -66,8 +67,8 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
             await admin.IncrementalAlterConfigsAsync(new() { [resource] = [compact] }).WaitAsync(Limit);
         }
         using var producer = Producer(codec);
-        using var patience = new CancellationTokenSource(Limit);
-        while (await Send(null) != ErrorCode.InvalidRecord) patience.Token.ThrowIfCancellationRequested();
+        using var timeout = new CancellationTokenSource(Limit);
+        while (await Send(null) != ErrorCode.InvalidRecord) timeout.Token.ThrowIfCancellationRequested();
         Assert.Equal(ErrorCode.NoError, await Send("key"));
 
         async Task<ErrorCode> Send(string? key)
@@ -91,7 +92,7 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
     [Fact]
     public async Task A_consumer_starts_at_the_offset_that_it_is_given()
     {
-        var topic = await Created("offsets", 1);
+        var topic = await CreateTopic("offsets", 1);
         using (var producer = Producer(CompressionType.None))
             for (var i = 0; i < 10; i++)
                 await producer.ProduceAsync(topic, new() { Key = Key(i), Value = Value(i) }).WaitAsync(Limit);
@@ -108,9 +109,9 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
     [Fact]
     public async Task An_administrator_can_create_describe_extend_and_delete_a_topic()
     {
-        var topic = await Created("admin", 2);
+        var topic = await CreateTopic("admin", 2);
         using var admin = Admin();
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         var metadata = admin.GetMetadata(topic, Limit);
         Assert.Equal([1, 2, 3], metadata.Brokers.Select(b => b.BrokerId).Order());
         var partitions = Assert.Single(metadata.Topics).Partitions;
@@ -130,19 +131,19 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
         using var admin = Admin();
         var name = fixture.NewName("refused");
         Assert.Equal(ErrorCode.InvalidReplicationFactor,
-            await Refusal(new() { Name = name, NumPartitions = 1, ReplicationFactor = 4 }));
+            await ErrorOfCreating(new() { Name = name, NumPartitions = 1, ReplicationFactor = 4 }));
         Assert.Equal(ErrorCode.TopicException,
-            await Refusal(new() { Name = "no/such*name", NumPartitions = 1, ReplicationFactor = 3 }));
+            await ErrorOfCreating(new() { Name = "no/such*name", NumPartitions = 1, ReplicationFactor = 3 }));
         Assert.Equal(ErrorCode.InvalidPartitions,
-            await Refusal(new() { Name = name, NumPartitions = 0, ReplicationFactor = 3 }));
+            await ErrorOfCreating(new() { Name = name, NumPartitions = 0, ReplicationFactor = 3 }));
         var unknown = await Assert.ThrowsAsync<DeleteTopicsException>(() => admin.DeleteTopicsAsync([name]));
         Assert.Equal(ErrorCode.UnknownTopicOrPart, unknown.Results[0].Error.Code);
 
-        async Task<ErrorCode> Refusal(TopicSpecification topic)
+        async Task<ErrorCode> ErrorOfCreating(TopicSpecification topic)
         {
             CreateTopicsException refused;
-            do refused = await Assert.ThrowsAsync<CreateTopicsException>(() => admin.CreateTopicsAsync([topic])
-                .WaitAsync(Limit));
+            do refused = await Assert.ThrowsAsync<CreateTopicsException>(() =>
+                admin.CreateTopicsAsync([topic]).WaitAsync(Limit));
             while (refused.Results[0].Error.Code == ErrorCode.NotController);
             return refused.Results[0].Error.Code;
         }
@@ -154,35 +155,45 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
         string.Create(CultureInfo.InvariantCulture, $"{i:D6} {new string('x', i % 50)}");
 
     private IProducer<string, string> Producer(CompressionType codec) =>
-        new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = fixture.Cluster.Bootstrap,
-            Acks = Acks.All, CompressionType = codec, LingerMs = 20 }).Build();
+        new ProducerBuilder<string, string>(new ProducerConfig
+        {
+            BootstrapServers = fixture.Cluster.Bootstrap,
+            Acks = Acks.All,
+            CompressionType = codec,
+            LingerMs = 20,
+        }).Build();
 
     private IConsumer<string, string> Consumer() =>
-        new ConsumerBuilder<string, string>(new ConsumerConfig { BootstrapServers = fixture.Cluster.Bootstrap,
-            GroupId = "assigns-itself", EnableAutoCommit = false, CheckCrcs = true, EnablePartitionEof = true })
-            .Build();
+        new ConsumerBuilder<string, string>(new ConsumerConfig
+        {
+            BootstrapServers = fixture.Cluster.Bootstrap,
+            GroupId = "assigns-itself",
+            EnableAutoCommit = false,
+            CheckCrcs = true,
+            EnablePartitionEof = true,
+        }).Build();
 
     private IAdminClient Admin() =>
         new AdminClientBuilder(new AdminClientConfig { BootstrapServers = fixture.Cluster.Bootstrap }).Build();
 
-    private async Task<string> Created(string what, int partitions)
+    private async Task<string> CreateTopic(string prefix, int partitions)
     {
-        var topic = fixture.NewName(what);
+        var topic = fixture.NewName(prefix);
         using var admin = Admin();
         while (true)
         {
             try
             {
-                await admin.CreateTopicsAsync(
-                    [new() { Name = topic, NumPartitions = partitions, ReplicationFactor = 3 }]).WaitAsync(Limit);
+                TopicSpecification wanted = new() { Name = topic, NumPartitions = partitions, ReplicationFactor = 3 };
+                await admin.CreateTopicsAsync([wanted]).WaitAsync(Limit);
                 return topic;
             }
             catch (CreateTopicsException e) when (e.Results[0].Error.Code is ErrorCode.TopicAlreadyExists)
             {
                 return topic;
             }
-            catch (CreateTopicsException e) when (
-                e.Results[0].Error.Code is ErrorCode.NotController or ErrorCode.RequestTimedOut)
+            catch (CreateTopicsException e)
+                when (e.Results[0].Error.Code is ErrorCode.NotController or ErrorCode.RequestTimedOut)
             {
                 // The controller may move on a slow machine, so the test asks again.
             }
@@ -192,8 +203,8 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
     private List<ConsumeResult<string, string>> Consume(string topic)
     {
         using var consumer = Consumer();
-        consumer.Assign(Enumerable.Range(0, Partitions)
-            .Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
+        consumer.Assign(
+            Enumerable.Range(0, Partitions).Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
         List<ConsumeResult<string, string>> read = [];
         for (var ended = new HashSet<int>(); ended.Count < Partitions;)
         {
@@ -207,7 +218,7 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
 
     private static async Task Until(Func<bool> holds)
     {
-        using var patience = new CancellationTokenSource(Limit);
-        while (!holds()) await Task.Delay(50, patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        while (!holds()) await Task.Delay(50, timeout.Token);
     }
 }

@@ -9,26 +9,26 @@ namespace Reference.Integration.Clients;
 [Collection(SharedCluster.Name)]
 public sealed class Growth(LocalClusterFixture fixture)
 {
-    private const int Before = 2, After = 6, Keys = 40;
+    private const int OldPartitions = 2, NewPartitions = 6, Keys = 40;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
 
     [Fact]
     public async Task A_topic_gets_more_partitions_without_losing_records_or_their_order()
     {
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         var topic = fixture.NewName("grows");
-        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = fixture.Cluster.Bootstrap })
-            .Build();
-        await Asked(() =>
-            admin.CreateTopicsAsync([new() { Name = topic, NumPartitions = Before, ReplicationFactor = 3 }]));
+        using var admin =
+            new AdminClientBuilder(new AdminClientConfig { BootstrapServers = fixture.Cluster.Bootstrap }).Build();
+        await Retry(() =>
+            admin.CreateTopicsAsync([new() { Name = topic, NumPartitions = OldPartitions, ReplicationFactor = 3 }]));
 
         var acknowledged = new ConcurrentDictionary<(int Partition, long Offset), (string Key, int Number)>();
         using var stop = new CancellationTokenSource();
         var producers = Enumerable.Range(0, 2).Select(p => Produce(topic, p, acknowledged, stop.Token)).ToArray();
         await Until(() => acknowledged.Count > 1000);
-        await Asked(() => admin.CreatePartitionsAsync([new() { Topic = topic, IncreaseTo = After }]));
-        await Until(() => acknowledged.Keys.Select(k => k.Partition).Distinct().Count() == After
-            && acknowledged.Keys.Count(k => k.Partition >= Before) > 1000);
+        await Retry(() => admin.CreatePartitionsAsync([new() { Topic = topic, IncreaseTo = NewPartitions }]));
+        await Until(() => acknowledged.Keys.Select(k => k.Partition).Distinct().Count() == NewPartitions
+            && acknowledged.Keys.Count(k => k.Partition >= OldPartitions) > 1000);
         await stop.CancelAsync();
         await Task.WhenAll(producers);
 
@@ -45,25 +45,30 @@ public sealed class Growth(LocalClusterFixture fixture)
 
     /// <summary>Sends numbered records for each key until the test stops the producer. The brokers must acknowledge
     /// every record.</summary>
-    private async Task Produce(string topic, int who, ConcurrentDictionary<(int, long), (string, int)> acknowledged,
-        CancellationToken stop)
+    private async Task Produce(string topic, int producerId,
+        ConcurrentDictionary<(int, long), (string, int)> acknowledged, CancellationToken stop)
     {
         using var producer = new ProducerBuilder<string, string>(new ProducerConfig
         {
-            BootstrapServers = fixture.Cluster.Bootstrap, Acks = Acks.All, EnableIdempotence = true, LingerMs = 2,
-                Partitioner = Confluent.Kafka.Partitioner.Murmur2, TopicMetadataRefreshIntervalMs = 200,
+            BootstrapServers = fixture.Cluster.Bootstrap,
+            Acks = Acks.All,
+            EnableIdempotence = true,
+            LingerMs = 2,
+            Partitioner = Confluent.Kafka.Partitioner.Murmur2,
+            TopicMetadataRefreshIntervalMs = 200,
         }).Build();
         var failed = new ConcurrentQueue<string>();
         for (var number = 0; !stop.IsCancellationRequested; number++)
         {
             for (var k = 0; k < Keys; k++)
             {
-                var (key, mine) = ($"{who} {k}", number);
-                producer.Produce(topic, new() { Key = key, Value = number.ToString(CultureInfo.InvariantCulture) },
-                    report =>
+                var (key, sentNumber) = ($"{producerId} {k}", number);
+                Message<string, string> record =
+                    new() { Key = key, Value = number.ToString(CultureInfo.InvariantCulture) };
+                producer.Produce(topic, record, report =>
                 {
                     if (report.Error.IsError) failed.Enqueue(report.Error.Reason);
-                    else acknowledged[(report.Partition.Value, report.Offset.Value)] = (key, mine);
+                    else acknowledged[(report.Partition.Value, report.Offset.Value)] = (key, sentNumber);
                 });
             }
             await Task.Delay(2, CancellationToken.None);
@@ -74,12 +79,17 @@ public sealed class Growth(LocalClusterFixture fixture)
 
     private Dictionary<(int Partition, long Offset), (string Key, int Number)> Read(string topic)
     {
-        using var consumer =
-            new ConsumerBuilder<string, string>(new ConsumerConfig { BootstrapServers = fixture.Cluster.Bootstrap,
-                GroupId = topic, EnableAutoCommit = false, EnablePartitionEof = true }).Build();
-        consumer.Assign(Enumerable.Range(0, After).Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
+        using var consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
+        {
+            BootstrapServers = fixture.Cluster.Bootstrap,
+            GroupId = topic,
+            EnableAutoCommit = false,
+            EnablePartitionEof = true,
+        }).Build();
+        consumer.Assign(
+            Enumerable.Range(0, NewPartitions).Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
         Dictionary<(int, long), (string, int)> read = [];
-        for (var ended = new HashSet<int>(); ended.Count < After;)
+        for (var ended = new HashSet<int>(); ended.Count < NewPartitions;)
         {
             var result = consumer.Consume(Limit)
                 ?? throw new TimeoutException($"{topic}: no more records arrive after {read.Count} records");
@@ -90,24 +100,24 @@ public sealed class Growth(LocalClusterFixture fixture)
         return read;
     }
 
-    /// <summary>Repeats an admin request until it succeeds, because requests can fail during a controller
-    /// failover.</summary>
-    private static async Task Asked(Func<Task> ask)
+    /// <summary>Repeats an admin request while it fails with <c>NotController</c> or <c>RequestTimedOut</c>. These
+    /// errors occur during a controller failover.</summary>
+    private static async Task Retry(Func<Task> request)
     {
         while (true)
         {
             try
             {
-                await ask().WaitAsync(Limit);
+                await request().WaitAsync(Limit);
                 return;
             }
-            catch (CreateTopicsException e) when (
-                e.Results[0].Error.Code is ErrorCode.NotController or ErrorCode.RequestTimedOut)
+            catch (CreateTopicsException e)
+                when (e.Results[0].Error.Code is ErrorCode.NotController or ErrorCode.RequestTimedOut)
             {
                 // ask again
             }
-            catch (CreatePartitionsException e) when (
-                e.Results[0].Error.Code is ErrorCode.NotController or ErrorCode.RequestTimedOut)
+            catch (CreatePartitionsException e)
+                when (e.Results[0].Error.Code is ErrorCode.NotController or ErrorCode.RequestTimedOut)
             {
                 // ask again
             }
@@ -116,7 +126,7 @@ public sealed class Growth(LocalClusterFixture fixture)
 
     private static async Task Until(Func<bool> holds)
     {
-        using var patience = new CancellationTokenSource(Limit);
-        while (!holds()) await Task.Delay(20, patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        while (!holds()) await Task.Delay(20, timeout.Token);
     }
 }

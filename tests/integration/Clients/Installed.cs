@@ -12,7 +12,7 @@ namespace Reference.Integration.Clients;
 internal sealed class InstalledFactAttribute : FactAttribute
 {
     public InstalledFactAttribute(params string[] clients) =>
-        Skip = clients.Select(Installed.Missing).FirstOrDefault(missing => missing is not null);
+        Skip = clients.Select(Installed.SkipReason).FirstOrDefault(missing => missing is not null);
 }
 
 /// <summary>Marks a test with parameters that needs an external client, such as kcat. The test is skipped if the client
@@ -20,7 +20,7 @@ internal sealed class InstalledFactAttribute : FactAttribute
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class InstalledTheoryAttribute : TheoryAttribute
 {
-    public InstalledTheoryAttribute(string client) => Skip = Installed.Missing(client);
+    public InstalledTheoryAttribute(string client) => Skip = Installed.SkipReason(client);
 }
 
 /// <summary>Finds and runs external clients, such as kcat and kafka-python.</summary>
@@ -38,7 +38,7 @@ internal static class Installed
     public const string Gcc = "/usr/bin/gcc";
     public const string Prometheus = "/usr/bin/prometheus";
     public const string Chromium = "chromium";
-    public const string Inter = "/usr/share/fonts/opentype/inter";
+    public const string InterFont = "/usr/share/fonts/opentype/inter";
     public const string Compose = "/usr/bin/docker-compose";
     public const string KubernetesSchemas = "tests/integration/Operating/Schemas";
 
@@ -46,22 +46,24 @@ internal static class Installed
 
     /// <summary>Returns null if the client is installed. Otherwise, returns a message that says what is
     /// missing.</summary>
-    public static string? Missing(string client) => client switch
+    public static string? SkipReason(string client) => client switch
     {
         Kcat or Python or Gcc or Prometheus or Compose =>
             File.Exists(client) ? null : $"the package {Path.GetFileName(client)} isn't installed",
-        KubernetesSchemas => File.Exists(Node) && Directory.Exists(InRepository($"{client}/node_modules")) ? null
+        KubernetesSchemas => File.Exists(Node) && Directory.Exists(InRepository($"{client}/node_modules"))
+            ? null
             : $"the schemas of Kubernetes aren't installed (npm install --no-package-lock --prefix {client})",
         Chromium => Bench.Chromium.Program is null ? "the package chromium isn't installed" : null,
-        Inter => Directory.Exists(Inter) ? Missing(Chromium) : "the package fonts-inter isn't installed",
+        InterFont => Directory.Exists(InterFont) ? SkipReason(Chromium) : "the package fonts-inter isn't installed",
         ZkCli => File.Exists(ZkCli) ? null : "zkCli.sh isn't installed (package zookeeper)",
         Kazoo => MissingModule("kazoo", Kazoo),
         KafkaPython => MissingModule("kafka", KafkaPython),
         KafkaPythonCodecs => MissingModule("kafka, snappy, lz4, zstandard", KafkaPythonCodecs),
-        Kafkajs => !File.Exists(Node) ? "node isn't installed (package nodejs)"
-            : Directory.Exists(Path.Combine(KafkajsFolder, "node_modules", Kafkajs)) ? null
-                : "kafkajs isn't installed (npm install --no-package-lock --prefix tests/integration/Clients/Kafkajs)",
-        ApacheZooKeeper => ZooKeeper.Servers.ApacheZooKeeper.Missing ?? Missing(Kcat),
+        Kafkajs when !File.Exists(Node) => "node isn't installed (package nodejs)",
+        Kafkajs => Directory.Exists(Path.Combine(KafkajsFolder, "node_modules", Kafkajs))
+            ? null
+            : "kafkajs isn't installed (npm install --no-package-lock --prefix tests/integration/Clients/Kafkajs)",
+        ApacheZooKeeper => ZooKeeper.Servers.ApacheZooKeeper.SkipReason ?? SkipReason(Kcat),
         _ => throw new ArgumentOutOfRangeException(nameof(client), client, "this client is unknown"),
     };
 
@@ -73,9 +75,9 @@ internal static class Installed
     public static async Task<BufferedCommandResult> Run(string program, string input,
         params IEnumerable<string> arguments)
     {
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         return await Cli.Wrap(program).WithArguments(arguments).WithStandardInputPipe(PipeSource.FromString(input))
-            .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync(patience.Token);
+            .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync(timeout.Token);
     }
 
     /// <summary>Runs a Python script and returns its output. The test fails if the script fails.</summary>

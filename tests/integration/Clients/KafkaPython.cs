@@ -47,7 +47,7 @@ public sealed class KafkaPython(LocalClusterFixture fixture)
     [InstalledTheory(Installed.KafkaPythonCodecs)]
     public async Task A_kafka_python_group_reads_the_compressed_records_of_each_key_in_order(string codec)
     {
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         var printed = await Installed.RunPython("""
             import sys
             from kafka import KafkaConsumer, KafkaProducer
@@ -82,7 +82,7 @@ public sealed class KafkaPython(LocalClusterFixture fixture)
     [InstalledFact(Installed.KafkaPythonCodecs), Trait("Rule", "FETCH-READ-2")]
     public async Task Kafka_python_and_kcat_read_records_that_kafka_python_compressed_with_zstd()
     {
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         var topic = fixture.NewName("python-zstd");
         var printed = await Installed.RunPython("""
             import sys
@@ -96,8 +96,8 @@ public sealed class KafkaPython(LocalClusterFixture fixture)
             print("read", len([next(consumer) for _ in range(500)]))
             """, fixture.Cluster.Bootstrap, topic);
         Assert.Equal("read 500", printed.Trim());
-        var consumed = await Installed.Run(Installed.Kcat, "", "-b", fixture.Cluster.Bootstrap, "-C", "-t", topic, "-o",
-            "beginning", "-e", "-q");
+        var consumed = await Installed.Run(Installed.Kcat, "",
+            "-b", fixture.Cluster.Bootstrap, "-C", "-t", topic, "-o", "beginning", "-e", "-q");
         Assert.Equal(Enumerable.Range(0, 500).Select(i => $"value {i:D4}"),
             consumed.StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal));
     }

@@ -110,7 +110,7 @@ public sealed class Kazoo(LocalClusterFixture fixture)
         finally
         {
             await leader.Ended;
-            await fixture.ServingAsync();
+            await fixture.EnsureServingAsync();
         }
     }
 }

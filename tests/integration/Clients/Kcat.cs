@@ -10,7 +10,7 @@ public sealed class Kcat(LocalClusterFixture fixture)
     [InstalledFact(Installed.Kcat)]
     public async Task Kcat_lists_three_brokers_and_one_controller()
     {
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         var listed = await Installed.Run(Installed.Kcat, "", "-b", fixture.Cluster.Bootstrap, "-L");
         Assert.Equal(0, listed.ExitCode);
         Assert.Contains("3 brokers:", listed.StandardOutput, StringComparison.Ordinal);
@@ -31,11 +31,11 @@ public sealed class Kcat(LocalClusterFixture fixture)
         var topic = fixture.NewName("kcat");
         var lines = Enumerable.Range(0, 1000).Select(i => $"line {i:D4} of {codec}").ToList();
         var produced = await Installed.Run(Installed.Kcat, string.Join('\n', lines) + "\n",
-            "-b", fixture.Cluster.Bootstrap, "-P", "-t", topic, "-z", codec, "-X", "acks=all", "-X",
-                "enable.idempotence=false");
+            "-b", fixture.Cluster.Bootstrap, "-P", "-t", topic, "-z", codec,
+            "-X", "acks=all", "-X", "enable.idempotence=false");
         Assert.True(produced.ExitCode == 0, produced.StandardError);
-        var consumed = await Installed.Run(Installed.Kcat, "", "-b", fixture.Cluster.Bootstrap, "-C", "-t", topic, "-o",
-            "beginning", "-e", "-q");
+        var consumed = await Installed.Run(Installed.Kcat, "",
+            "-b", fixture.Cluster.Bootstrap, "-C", "-t", topic, "-o", "beginning", "-e", "-q");
         Assert.Equal(lines, consumed.StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct());
     }
 
@@ -44,11 +44,12 @@ public sealed class Kcat(LocalClusterFixture fixture)
     {
         var topic = fixture.NewName("kcat-keys");
         var lines = Enumerable.Range(0, 500).Select(i => $"key-{i % 7}:{i:D4}").ToList();
-        var produced = await Installed.Run(Installed.Kcat, string.Join('\n', lines) + "\n", "-b",
-            fixture.Cluster.Bootstrap, "-P", "-t", topic, "-K", ":", "-X", "acks=all", "-X", "enable.idempotence=true");
+        var produced = await Installed.Run(Installed.Kcat, string.Join('\n', lines) + "\n",
+            "-b", fixture.Cluster.Bootstrap, "-P", "-t", topic, "-K", ":",
+            "-X", "acks=all", "-X", "enable.idempotence=true");
         Assert.True(produced.ExitCode == 0, produced.StandardError);
-        var consumed = await Installed.Run(Installed.Kcat, "", "-b", fixture.Cluster.Bootstrap, "-C", "-t", topic, "-o",
-            "beginning", "-e", "-q", "-f", "%k:%s\\n");
+        var consumed = await Installed.Run(Installed.Kcat, "",
+            "-b", fixture.Cluster.Bootstrap, "-C", "-t", topic, "-o", "beginning", "-e", "-q", "-f", "%k:%s\\n");
         var read = consumed.StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries).ToList();
         Assert.Equal(lines.Order(StringComparer.Ordinal), read.Order(StringComparer.Ordinal));
         foreach (var key in read.GroupBy(line => line.Split(':')[0]))
@@ -59,6 +60,6 @@ public sealed class Kcat(LocalClusterFixture fixture)
     public Task A_group_of_three_survives_the_loss_of_a_member_and_of_its_coordinator() =>
         GroupScenario.RunAsync(fixture, "kcat", (bootstrap, group, topic) =>
             GroupMember.Start(Installed.Kcat, "-b", bootstrap, "-G", group, "-u", "-f", "%p %o %s\\n",
-            "-X", "session.timeout.ms=6000", "-X", "auto.offset.reset=earliest", "-X", "auto.commit.interval.ms=200",
-                topic));
+                "-X", "session.timeout.ms=6000", "-X", "auto.offset.reset=earliest",
+                "-X", "auto.commit.interval.ms=200", topic));
 }

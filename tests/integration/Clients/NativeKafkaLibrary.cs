@@ -14,7 +14,7 @@ internal static class NativeKafkaLibrary
     private static readonly string[] Builds = ["librdkafka.so", "centos8-librdkafka.so"];
 
     [ModuleInitializer]
-    internal static void ChooseIt()
+    internal static void RegisterResolver()
     {
         if (OperatingSystem.IsLinux())
             NativeLibrary.SetDllImportResolver(typeof(Confluent.Kafka.Library).Assembly, Resolve);
@@ -24,9 +24,11 @@ internal static class NativeKafkaLibrary
     {
         if (name != "librdkafka") return 0;
         foreach (var build in Builds)
-            if (
-                NativeLibrary.TryLoad(Path.Combine(AppContext.BaseDirectory, "runtimes",
-                    RuntimeInformation.RuntimeIdentifier, "native", build), out var library)) return library;
+        {
+            var path = Path.Combine(
+                AppContext.BaseDirectory, "runtimes", RuntimeInformation.RuntimeIdentifier, "native", build);
+            if (NativeLibrary.TryLoad(path, out var library)) return library;
+        }
         return 0;
     }
 }

@@ -13,21 +13,21 @@ public sealed class ZkCli(LocalClusterFixture fixture)
     [InstalledFact(Installed.ZkCli)]
     public async Task The_ZooKeeper_shell_shows_the_brokers_the_controller_and_a_partitions_state()
     {
-        await fixture.ServingAsync();
-        Assert.Contains("[1, 2, 3]", await Say("ls", "/brokers/ids"));
+        await fixture.EnsureServingAsync();
+        Assert.Contains("[1, 2, 3]", await RunZkCli("ls", "/brokers/ids"));
 
-        using var controller = Json(await Say("get", "/controller"));
+        using var controller = Json(await RunZkCli("get", "/controller"));
         Assert.InRange(controller.RootElement.GetProperty("brokerid").GetInt32(), 1, 3);
         Assert.Equal(1, controller.RootElement.GetProperty("version").GetInt32());
-        Assert.True(long.Parse(controller.RootElement.GetProperty("timestamp")
-            .GetString()!, System.Globalization.CultureInfo.InvariantCulture) > 0);
+        var timestamp = controller.RootElement.GetProperty("timestamp").GetString()!;
+        Assert.True(long.Parse(timestamp, System.Globalization.CultureInfo.InvariantCulture) > 0);
 
         var topic = fixture.NewName("state");
         using var client = ClusterProbe.Client(fixture.Cluster.Bootstrap);
         var created = await new AdminClient(client)
             .CreateTopicsAsync(new CreatableTopic { Name = topic, PartitionCount = 1, ReplicationFactor = 3 });
         Assert.Equal(ErrorCode.None, created[0].Error);
-        using var state = Json(await Say("get", $"/brokers/topics/{topic}/partitions/0/state"));
+        using var state = Json(await RunZkCli("get", $"/brokers/topics/{topic}/partitions/0/state"));
         Assert.InRange(state.RootElement.GetProperty("leader").GetInt32(), 1, 3);
         Assert.True(state.RootElement.GetProperty("leader_epoch").GetInt32() >= 0);
         Assert.True(state.RootElement.GetProperty("controller_epoch").GetInt32() >= 1);
@@ -35,9 +35,9 @@ public sealed class ZkCli(LocalClusterFixture fixture)
         Assert.NotEmpty(state.RootElement.GetProperty("isr").EnumerateArray());
     }
 
-    private async Task<string[]> Say(params string[] words)
+    private async Task<string[]> RunZkCli(params string[] command)
     {
-        var ran = await Installed.Run(Installed.ZkCli, "", ["-server", fixture.Cluster.EnsembleAddresses, .. words]);
+        var ran = await Installed.Run(Installed.ZkCli, "", ["-server", fixture.Cluster.EnsembleAddresses, .. command]);
         Assert.True(ran.ExitCode == 0, ran.StandardOutput + ran.StandardError);
         return ran.StandardOutput.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
     }

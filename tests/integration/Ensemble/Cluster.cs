@@ -14,7 +14,7 @@ namespace Reference.Integration.Ensemble;
 /// network.</summary>
 internal sealed class Cluster : IAsyncDisposable
 {
-    private const int PatienceMs = 60_000, LookMs = 10;
+    private const int TimeoutMs = 60_000, PollIntervalMs = 10;
 
     private readonly Dictionary<int, (EnsembleServer Server, Task Running, FileDisk Disk)> _servers = [];
     private readonly Func<EnsembleSettings, EnsembleSettings> _change;
@@ -24,7 +24,7 @@ internal sealed class Cluster : IAsyncDisposable
         _change = change ?? (s => s);
         var ports = Enumerable.Range(Reference.Commands.LocalCluster.FreePorts(6), 6).ToArray();
         Peers = Enumerable.Range(1, 3).ToImmutableSortedDictionary(id => id, id => ("127.0.0.1", ports[id - 1]));
-        Clients = Enumerable.Range(1, 3)
+        ClientAddresses = Enumerable.Range(1, 3)
             .ToImmutableSortedDictionary(id => id, id => new IPEndPoint(IPAddress.Loopback, ports[id + 2]));
         foreach (var id in Peers.Keys) Start(id);
     }
@@ -35,11 +35,11 @@ internal sealed class Cluster : IAsyncDisposable
 
     public ImmutableSortedDictionary<int, (string Host, int Port)> Peers { get; }
 
-    public ImmutableSortedDictionary<int, IPEndPoint> Clients { get; }
+    public ImmutableSortedDictionary<int, IPEndPoint> ClientAddresses { get; }
 
-    public IEnumerable<int> Up => _servers.Keys;
+    public IEnumerable<int> RunningIds => _servers.Keys;
 
-    public string Connect => string.Join(",", Clients.Values);
+    public string Connect => string.Join(",", ClientAddresses.Values);
 
     public ServerStatus StatusOf(int id) => _servers[id].Server.Status;
 
@@ -50,7 +50,7 @@ internal sealed class Cluster : IAsyncDisposable
             MyId = id,
             DataDir = Folder.At($"{id}"),
             Servers = Peers,
-            ClientAddress = Clients[id],
+            ClientAddress = ClientAddresses[id],
             TickTime = 200,
             InitLimit = 50,
             SyncLimit = 50,
@@ -73,27 +73,27 @@ internal sealed class Cluster : IAsyncDisposable
 
     /// <summary>Waits until all running servers serve clients and one server leads. Returns the id of the
     /// leader.</summary>
-    public async Task<int> LeaderAsync()
+    public async Task<int> WaitForLeaderAsync()
     {
         await UntilAsync(() => _servers.Keys.All(id => StatusOf(id).IsServing)
             && _servers.Keys.Count(id => StatusOf(id).Mode == ServerMode.Leader) == 1);
         return _servers.Keys.Single(id => StatusOf(id).Mode == ServerMode.Leader);
     }
 
-    /// <summary>Waits until a server has logged a warning that contains the given text.</summary>
-    public Task WarnedAsync(string words) =>
-        UntilAsync(() => Warnings.Any(w => w.Contains(words, StringComparison.Ordinal)));
+    /// <summary>Waits until one of the servers has logged a warning that contains the given text.</summary>
+    public Task WaitForWarningAsync(string text) =>
+        UntilAsync(() => Warnings.Any(w => w.Contains(text, StringComparison.Ordinal)));
 
     /// <summary>Waits until all running servers have the same data.</summary>
-    public Task ConvergedAsync() =>
+    public Task WaitUntilConvergedAsync() =>
         UntilAsync(() => _servers.Keys.Select(id => StatusOf(id).Service.Hash).Distinct().Count() == 1);
 
-    public async Task<ZooKeeperClient> ClientAsync()
+    public async Task<ZooKeeperClient> ConnectClientAsync()
     {
         var client = new ZooKeeperClient(new ZooKeeperClientSettings { Connect = Connect, SessionTimeoutMs = 20_000 },
             TcpNetwork.Instance, SystemClock.Instance, NullLogger.Instance);
         client.Start();
-        await client.WaitConnectedAsync(PatienceMs);
+        await client.WaitConnectedAsync(TimeoutMs);
         return client;
     }
 
@@ -105,10 +105,10 @@ internal sealed class Cluster : IAsyncDisposable
 
     private static async Task UntilAsync(Func<bool> holds)
     {
-        for (var left = PatienceMs; !holds(); left -= LookMs)
+        for (var left = TimeoutMs; !holds(); left -= PollIntervalMs)
         {
             if (left <= 0) throw new TimeoutException("the condition wasn't met in time");
-            await SystemClock.Instance.Delay(LookMs, default);
+            await SystemClock.Instance.Delay(PollIntervalMs, default);
         }
     }
 }

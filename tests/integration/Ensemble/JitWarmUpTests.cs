@@ -2,8 +2,8 @@ using Reference.Ensemble;
 
 namespace Reference.Integration.Ensemble;
 
-public sealed class RehearsalTests
+public sealed class JitWarmUpTests
 {
     [Fact]
-    public void The_rehearsal_establishes_two_leaders() => Assert.Equal(2, Rehearsal.Run());
+    public void The_warm_up_establishes_two_leaders() => Assert.Equal(2, JitWarmUp.Run());
 }

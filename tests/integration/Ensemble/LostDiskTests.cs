@@ -14,36 +14,36 @@ public sealed class LostDiskTests
     public async Task No_acknowledged_write_is_lost_if_one_stopped_server_loses_its_data(int emptied)
     {
         await using var cluster = new Cluster();
-        await cluster.LeaderAsync();
-        await using (var client = await cluster.ClientAsync()) await WriteAsync(client, Writes);
+        await cluster.WaitForLeaderAsync();
+        await using (var client = await cluster.ConnectClientAsync()) await WriteAsync(client, Writes);
         foreach (var id in cluster.Peers.Keys) await cluster.StopAsync(id);
 
-        Empty(cluster, emptied);
+        DeleteData(cluster, emptied);
         foreach (var id in cluster.Peers.Keys) cluster.Start(id);
-        await cluster.LeaderAsync();
-        await using var again = await cluster.ClientAsync();
+        await cluster.WaitForLeaderAsync();
+        await using var again = await cluster.ConnectClientAsync();
         Assert.Equal(Writes, (await again.GetDataAsync("/n")).Stat.Version);
 
-        await VotesAgainAsync(cluster, emptied, again);
+        await AssertVotesAgainAsync(cluster, emptied, again);
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-3")]
     public async Task Clients_can_write_while_each_server_in_turn_loses_its_data()
     {
         await using var cluster = new Cluster();
-        await cluster.LeaderAsync();
-        await using var client = await cluster.ClientAsync();
+        await cluster.WaitForLeaderAsync();
+        await using var client = await cluster.ConnectClientAsync();
         await client.CreateAsync("/n", Blob.None);
         for (var round = 1; round <= 3; round++)
         {
-            var leader = await cluster.LeaderAsync();
+            var leader = await cluster.WaitForLeaderAsync();
             var emptied = round == 2 ? leader : round;
-            var writing = WriteOnAsync(client, Writes);
+            var writing = WriteWithRetriesAsync(client, Writes);
             await cluster.StopAsync(emptied);
-            Empty(cluster, emptied);
+            DeleteData(cluster, emptied);
             cluster.Start(emptied);
             await writing;
-            await VotesAgainAsync(cluster, emptied, client);
+            await AssertVotesAgainAsync(cluster, emptied, client);
         }
         Assert.True((await client.GetDataAsync("/n")).Stat.Version >= 3 * Writes);
     }
@@ -52,32 +52,34 @@ public sealed class LostDiskTests
     public async Task Two_servers_without_data_wait_until_the_operator_copies_the_data_of_the_third()
     {
         await using var cluster = new Cluster();
-        await cluster.LeaderAsync();
-        await using (var client = await cluster.ClientAsync()) await WriteAsync(client, Writes);
-        await cluster.ConvergedAsync();
+        await cluster.WaitForLeaderAsync();
+        await using (var client = await cluster.ConnectClientAsync()) await WriteAsync(client, Writes);
+        await cluster.WaitUntilConvergedAsync();
         foreach (var id in cluster.Peers.Keys) await cluster.StopAsync(id);
-        Empty(cluster, 1);
-        Empty(cluster, 2);
+        DeleteData(cluster, 1);
+        DeleteData(cluster, 2);
         foreach (var id in cluster.Peers.Keys) cluster.Start(id);
-        await cluster.WarnedAsync("there is no leader: server 1 (this one) has an empty data folder and no vote yet; "
+        await cluster.WaitForWarningAsync(
+            "there is no leader: server 1 (this one) has an empty data folder and no vote yet; "
             + "server 2 has an empty data folder and no vote yet; server 3 has a vote. It takes 2 servers with a vote");
-        Assert.All(cluster.Up, id => Assert.False(cluster.StatusOf(id).IsServing));
+        Assert.All(cluster.RunningIds, id => Assert.False(cluster.StatusOf(id).IsServing));
 
         foreach (var id in cluster.Peers.Keys) await cluster.StopAsync(id);
         foreach (var id in (int[])[1, 2])
         {
-            Empty(cluster, id);
+            DeleteData(cluster, id);
             var to = Directory.CreateDirectory(cluster.Folder.At($"{id}/version-2")).FullName;
             foreach (var file in Directory.GetFiles(cluster.Folder.At("3/version-2")))
                 File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
         }
         foreach (var id in cluster.Peers.Keys) cluster.Start(id);
-        await cluster.LeaderAsync();
-        await using var again = await cluster.ClientAsync();
+        await cluster.WaitForLeaderAsync();
+        await using var again = await cluster.ConnectClientAsync();
         Assert.Equal(Writes, (await again.GetDataAsync("/n")).Stat.Version);
     }
 
-    private static void Empty(Cluster cluster, int id) => Directory.Delete(cluster.Folder.At($"{id}"), recursive: true);
+    private static void DeleteData(Cluster cluster, int id) =>
+        Directory.Delete(cluster.Folder.At($"{id}"), recursive: true);
 
     private static async Task WriteAsync(ZooKeeperClient client, int writes)
     {
@@ -85,22 +87,22 @@ public sealed class LostDiskTests
         for (var i = 1; i <= writes; i++) await client.SetDataAsync("/n", Blob.Of(Encoding.ASCII.GetBytes($"{i}")));
     }
 
-    private static async Task WriteOnAsync(ZooKeeperClient client, int writes)
+    private static async Task WriteWithRetriesAsync(ZooKeeperClient client, int writes)
     {
         for (var i = 1; i <= writes; i++)
-            await EnsembleTests.RetriedAsync(() => client.SetDataAsync("/n", Blob.Of(Encoding.ASCII.GetBytes($"{i}"))));
+            await EnsembleTests.RetryAsync(() => client.SetDataAsync("/n", Blob.Of(Encoding.ASCII.GetBytes($"{i}"))));
     }
 
     /// <summary>Checks that a server that lost its data counts towards a quorum again. The test stops one of the other
     /// two servers, and expects a write to succeed.</summary>
-    private static async Task VotesAgainAsync(Cluster cluster, int emptied, ZooKeeperClient client)
+    private static async Task AssertVotesAgainAsync(Cluster cluster, int emptied, ZooKeeperClient client)
     {
-        await cluster.LeaderAsync();
-        await cluster.ConvergedAsync();
+        await cluster.WaitForLeaderAsync();
+        await cluster.WaitUntilConvergedAsync();
         var stopped = emptied % 3 + 1;
         await cluster.StopAsync(stopped);
-        await EnsembleTests.RetriedAsync(() => client.SetDataAsync("/n", Blob.None));
+        await EnsembleTests.RetryAsync(() => client.SetDataAsync("/n", Blob.None));
         cluster.Start(stopped);
-        await cluster.LeaderAsync();
+        await cluster.WaitForLeaderAsync();
     }
 }

@@ -27,9 +27,8 @@ internal sealed class ServerOnDisk : IAsyncDisposable
 
     public IEnumerable<string> History => Recovered.Durable.History.Entries.Select(e => $"{e.Zxid}");
 
-    /// <summary>Each time the storage reports that writes have reached the disk, the number of these writes is added to
-    /// this list.</summary>
-    public List<int> Reports { get; } = [];
+    /// <summary>The storage reports completed writes in groups. This list contains the size of each group.</summary>
+    public List<int> PersistedCounts { get; } = [];
 
     /// <summary>Passes all writes to the storage at once, and waits until they are on disk.</summary>
     public async Task WriteAsync(params Write[] writes)
@@ -50,12 +49,13 @@ internal sealed class ServerOnDisk : IAsyncDisposable
     }
 
     public static Append Entry(int epoch, uint counter) =>
-        new(Zxid.Of(epoch, counter),
+        new(
+            Zxid.Of(epoch, counter),
             new(Enumerable.Range(0, (int)counter * 5).Select(i => (byte)(i + epoch)).ToArray()));
 
     private void OnPersisted(int count)
     {
-        Reports.Add(count);
+        PersistedCounts.Add(count);
         _persisted.Release(count);
     }
 }

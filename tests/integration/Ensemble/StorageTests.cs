@@ -20,8 +20,11 @@ public sealed class StorageTests
         await using (var server = new ServerOnDisk(folder))
         {
             Assert.Equal(Durable.Empty, server.Recovered.Durable);
-            await server.WriteAsync([.. NewEpoch, Entry(1, 1), Entry(1, 2), Entry(1, 3), new Truncate(Zxid.Of(1, 2)),
-                new AcceptEpoch(2), Entry(2, 1), new EnterEpoch(2)]);
+            await server.WriteAsync(
+            [
+                .. NewEpoch, Entry(1, 1), Entry(1, 2), Entry(1, 3),
+                new Truncate(Zxid.Of(1, 2)), new AcceptEpoch(2), Entry(2, 1), new EnterEpoch(2),
+            ]);
         }
 
         await using var again = new ServerOnDisk(folder);
@@ -34,8 +37,8 @@ public sealed class StorageTests
     public async Task A_server_that_crashes_before_it_enters_its_first_epoch_keeps_its_history()
     {
         using var folder = new TemporaryFolder();
-        await using (var server = new ServerOnDisk(folder)) await server.WriteAsync(new GainVote(), new AcceptEpoch(1),
-            Entry(1, 1));
+        await using (var server = new ServerOnDisk(folder))
+            await server.WriteAsync(new GainVote(), new AcceptEpoch(1), Entry(1, 1));
         await using var again = new ServerOnDisk(folder);
         Assert.Equal((1, 0), (again.Recovered.Durable.AcceptedEpoch, again.Recovered.Durable.CurrentEpoch));
         Assert.Equal(["1.1"], again.History);
@@ -70,9 +73,9 @@ public sealed class StorageTests
 
         await using (var emptied = new ServerOnDisk(folder))
         {
+            var durable = emptied.Recovered.Durable;
             Assert.Equal((false, 1, 0, Zxid.Zero),
-                (emptied.Recovered.Durable.HasVote, emptied.Recovered.Durable.AcceptedEpoch,
-                    emptied.Recovered.Durable.CurrentEpoch, emptied.Recovered.Durable.History.Last));
+                (durable.HasVote, durable.AcceptedEpoch, durable.CurrentEpoch, durable.History.Last));
             Assert.Contains(Directory.GetFiles(folder.At("version-2")),
                 file => file.EndsWith(".incomplete", StringComparison.Ordinal));
             await emptied.WriteAsync(Entry(1, 1), new EnterEpoch(1));
@@ -106,14 +109,14 @@ public sealed class StorageTests
         await using var server = new ServerOnDisk(folder);
         await server.WriteAsync(NewEpoch);
         await server.WriteAsync([.. Enumerable.Range(1, 1000).Select(i => Entry(1, (uint)i))]);
-        Assert.Equal([1, 1, 1, 1000], server.Reports);
+        Assert.Equal([1, 1, 1, 1000], server.PersistedCounts);
     }
 
     [Fact]
     public async Task Recovery_removes_an_incomplete_write_from_the_end_of_the_log()
     {
         using var folder = new TemporaryFolder();
-        var (durable, whole) = await WriteThreeGroupsAsync(folder);
+        var (durable, whole) = await WriteThreeBatchesAsync(folder);
         for (var cut = durable; cut < whole; cut++)
         {
             using var torn = folder.Copy();
@@ -134,7 +137,7 @@ public sealed class StorageTests
     public async Task Recovery_reports_a_flipped_bit_in_the_log_with_file_and_offset()
     {
         using var folder = new TemporaryFolder();
-        var (durable, _) = await WriteThreeGroupsAsync(folder);
+        var (durable, _) = await WriteThreeBatchesAsync(folder);
         var log = await File.ReadAllBytesAsync(folder.At(FirstLog));
         using var disk = new FileDisk(folder.Path);
         for (var at = 0; at < durable; at++)
@@ -149,8 +152,10 @@ public sealed class StorageTests
         }
     }
 
-    [Theory, InlineData("version-2/acceptedEpoch"), InlineData("version-2/currentEpoch"),
-        InlineData("version-2/snapshot.100000001")]
+    [Theory]
+    [InlineData("version-2/acceptedEpoch")]
+    [InlineData("version-2/currentEpoch")]
+    [InlineData("version-2/snapshot.100000001")]
     public async Task Recovery_reports_a_flipped_bit_in_any_other_file(string name)
     {
         using var folder = new TemporaryFolder();
@@ -189,8 +194,8 @@ public sealed class StorageTests
                 Assert.Null(kept.Recovered.Snapshot);
                 await kept.WriteAsync(Entry(1, 3));
             }
-            await using var on = new ServerOnDisk(before);
-            Assert.Equal(["1.1", "1.2", "1.3"], on.History);
+            await using var restarted = new ServerOnDisk(before);
+            Assert.Equal(["1.1", "1.2", "1.3"], restarted.History);
         }
 
         await server.WriteAsync(Entry(2, 8));
@@ -217,8 +222,13 @@ public sealed class StorageTests
         }
 
         var names = Directory.GetFiles(folder.At("version-2")).Select(Path.GetFileName).Order(StringComparer.Ordinal);
-        Assert.Equal(["acceptedEpoch", "currentEpoch", "log.100000007", "log.100000009", "log.10000000b",
-            "log.10000000d", "logEnd", "snapshot.100000007", "snapshot.100000009", "snapshot.10000000b"], names);
+        Assert.Equal(
+            [
+                "acceptedEpoch", "currentEpoch",
+                "log.100000007", "log.100000009", "log.10000000b", "log.10000000d", "logEnd",
+                "snapshot.100000007", "snapshot.100000009", "snapshot.10000000b",
+            ],
+            names);
         await using var again = new ServerOnDisk(folder);
         Assert.Equal(["1.12", "1.13"], again.History);
         Assert.Equal([6], again.Recovered.Snapshot!.Value.ToArray());
@@ -229,36 +239,36 @@ public sealed class StorageTests
     {
         using var folder = new TemporaryFolder();
         using var disk = new FileDisk(folder.Path);
-        using (DataFolder.Claim(disk, 1, [1, 2, 3]))
+        using (DataFolder.Lock(disk, 1, [1, 2, 3]))
             Assert.Contains($"in use by process {Environment.ProcessId}",
-                Assert.Throws<UserError>(() => DataFolder.Claim(disk, 1, [1, 2, 3])).Message, StringComparison.Ordinal);
+                Assert.Throws<UserError>(() => DataFolder.Lock(disk, 1, [1, 2, 3])).Message, StringComparison.Ordinal);
         Assert.Contains("holds the data of server 1, and this is server 2",
-            Assert.Throws<UserError>(() => DataFolder.Claim(disk, 2, [1, 2, 3])).Message, StringComparison.Ordinal);
+            Assert.Throws<UserError>(() => DataFolder.Lock(disk, 2, [1, 2, 3])).Message, StringComparison.Ordinal);
         Assert.Contains("ensemble of servers 1,2,3",
-            Assert.Throws<UserError>(() => DataFolder.Claim(disk, 1, [1, 2])).Message, StringComparison.Ordinal);
-        using var again = DataFolder.Claim(disk, 1, [1, 2, 3]);
+            Assert.Throws<UserError>(() => DataFolder.Lock(disk, 1, [1, 2])).Message, StringComparison.Ordinal);
+        using var again = DataFolder.Lock(disk, 1, [1, 2, 3]);
     }
 
     /// <summary>Writes three batches of transactions to the log. Returns the log's length after the second batch and
     /// after the third.</summary>
-    private static async Task<(int Durable, int Whole)> WriteThreeGroupsAsync(TemporaryFolder folder)
+    private static async Task<(int Durable, int Whole)> WriteThreeBatchesAsync(TemporaryFolder folder)
     {
         await using var server = new ServerOnDisk(folder);
         await server.WriteAsync([.. NewEpoch, Entry(1, 1), Entry(1, 2)]);
         await server.WriteAsync(Entry(1, 3), Entry(1, 4));
-        var durable = Used(folder);
+        var durable = LogLength(folder);
         var end = await File.ReadAllBytesAsync(folder.At("version-2/logEnd"));
         await server.WriteAsync(Entry(1, 5));
-        var whole = Used(folder);
+        var whole = LogLength(folder);
         using var crashed = folder.Copy();
         await server.DisposeAsync();
         File.Copy(crashed.At(FirstLog), folder.At(FirstLog), overwrite: true);
-        // the sync of the last group never completed
+        // Restore the old end marker, as if the sync of the third batch had never completed.
         await File.WriteAllBytesAsync(folder.At("version-2/logEnd"), end);
         return (durable, whole);
     }
 
-    private static int Used(TemporaryFolder folder)
+    private static int LogLength(TemporaryFolder folder)
     {
         using var disk = new FileDisk(folder.Path);
         return (int)LogContent.Read(disk, FirstLog, isLast: true).End;

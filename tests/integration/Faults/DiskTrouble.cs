@@ -23,27 +23,27 @@ public sealed class DiskTrouble
     {
         using var disk = new SmallDisk(megabytes: 64);
         await using var all = await OneBroker.StartEnsembleAsync([]);
-        all.Data = Path.Combine(disk.Path, "logs");
+        all.LogDir = Path.Combine(disk.Path, "logs");
         await all.StartBrokerAsync();
         var acknowledged = 0;
         using (var client = all.Client())
         {
-            await OneBroker.CreateAsync(client, "t");
+            await OneBroker.CreateTopicAsync(client, "t");
             disk.Fill(40);
             using var producer = new Producer(client, new() { DeliveryTimeoutMs = 2000, RequestTimeoutMs = 1000 });
             while ((await producer.SendAsync("t", null, Record(acknowledged))).Error == ErrorCode.None) acknowledged++;
         }
-        await EndedAsync(all.Process, all.Data, "the disk is full");
+        await AssertDiskErrorAsync(all.Broker, all.LogDir, "the disk is full");
 
         disk.Free();
         await all.StartBrokerAsync();
         using var later = all.Client();
         var consumer = new Consumer(later, new());
         consumer.Assign("t", 0, 0);
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         for (var read = 0; read < acknowledged;)
         {
-            foreach (var record in await consumer.PollAsync().WaitAsync(patience.Token))
+            foreach (var record in await consumer.PollAsync().WaitAsync(timeout.Token))
             {
                 if (read < acknowledged) Assert.Equal(Record(read), record.Value);
                 read++;
@@ -59,9 +59,9 @@ public sealed class DiskTrouble
         var (data, port, acknowledged) = (Path.Combine(disk.Path, "data"), Ports.Free(), 0);
         Directory.CreateDirectory(data);
         File.WriteAllText(Path.Combine(data, "myid"), "1\n");
-        await using (var server = ServerProcess.Start("ensemble", folder, ServerProcess.Ensemble(data, port)))
+        await using (var server = ServerProcess.Start("ensemble", folder, ServerProcess.EnsembleConfig(data, port)))
         {
-            await FourLetters.ServingAsync(port);
+            await FourLetters.WaitUntilServingAsync(port);
             disk.Fill(40);
             await using var session = await ClientSession.ConnectAsync($"127.0.0.1:{port}");
             try
@@ -77,12 +77,12 @@ public sealed class DiskTrouble
             {
                 // The server has ended.
             }
-            await EndedAsync(server, data, "the disk is full");
+            await AssertDiskErrorAsync(server, data, "the disk is full");
         }
 
         disk.Free();
-        await using var again = ServerProcess.Start("ensemble", folder, ServerProcess.Ensemble(data, port));
-        await FourLetters.ServingAsync(port);
+        await using var again = ServerProcess.Start("ensemble", folder, ServerProcess.EnsembleConfig(data, port));
+        await FourLetters.WaitUntilServingAsync(port);
         await using var later = await ClientSession.ConnectAsync($"127.0.0.1:{port}");
         Assert.NotEqual(0, acknowledged);
         for (var i = 0; i < acknowledged; i++)
@@ -95,13 +95,13 @@ public sealed class DiskTrouble
     public async Task A_server_ends_when_a_file_reaches_its_size_limit(string command)
     {
         await using var all = await OneBroker.StartAsync();
-        var (server, data) = command == "broker" ? (all.Process, all.Data) : (all.Ensemble, all.Folder.At("ensemble"));
+        var (server, data) = command == "broker" ? (all.Broker, all.LogDir) : (all.Ensemble, all.Folder.At("ensemble"));
         using (var limiting = Process.Start("prlimit", ["--pid", $"{server.Pid}", "--fsize=2000000:2000000"]))
             await limiting.WaitForExitAsync();
         if (command == "broker")
         {
             using var client = all.Client();
-            await OneBroker.CreateAsync(client, "t");
+            await OneBroker.CreateTopicAsync(client, "t");
             using var producer = new Producer(client, new() { DeliveryTimeoutMs = 2000, RequestTimeoutMs = 1000 });
             while ((await producer.SendAsync("t", null, Record(0))).Error == ErrorCode.None) { }
         }
@@ -114,7 +114,7 @@ public sealed class DiskTrouble
                 while (true) await session.Client.SetDataAsync("/x", Blob.Wrap(Record(0))).WaitAsync(Limit);
             });
         }
-        await EndedAsync(server, data, "ulimit -f");
+        await AssertDiskErrorAsync(server, data, "ulimit -f");
     }
 
     [SmallDiskTheory, Trait("Rule", "LIMIT-DISK-1")]
@@ -124,7 +124,7 @@ public sealed class DiskTrouble
     {
         using var disk = new SmallDisk(megabytes: 1);
         disk.MakeReadOnly();
-        await RefusedAsync(command, disk.Path, "read-only");
+        await AssertStartFailsAsync(command, disk.Path, "read-only");
     }
 
     /// <summary>Tests that a server refuses to start if it isn't allowed to create its data folder. The folder's path
@@ -133,7 +133,7 @@ public sealed class DiskTrouble
     [InlineData("broker")]
     [InlineData("ensemble")]
     public Task A_server_does_not_start_without_permission_to_create_its_folder(string command) =>
-        RefusedAsync(command, "/sys/reference", "no permission");
+        AssertStartFailsAsync(command, "/sys/reference", "no permission");
 
     [Theory, Trait("Rule", "LIMIT-DISK-1")]
     [InlineData("broker")]
@@ -142,30 +142,31 @@ public sealed class DiskTrouble
     {
         using var folder = new TemporaryFolder();
         File.WriteAllText(folder.At("data"), "a file");
-        await RefusedAsync(command, folder.At("data"), "a file is where a folder must be");
-        await RefusedAsync(command, folder.At("data/below"), $"{folder.At("data")}: a file is where a folder must be");
+        await AssertStartFailsAsync(command, folder.At("data"), "a file is where a folder must be");
+        await AssertStartFailsAsync(
+            command, folder.At("data/below"), $"{folder.At("data")}: a file is where a folder must be");
     }
 
     [Theory, Trait("Rule", "LIMIT-DISK-1")]
     [InlineData("broker")]
     [InlineData("ensemble")]
     public Task A_server_does_not_start_if_its_folder_cannot_be_created(string command) =>
-        RefusedAsync(command, "/proc/none/data", "can't be made");
+        AssertStartFailsAsync(command, "/proc/none/data", "can't be made");
 
-    private static async Task RefusedAsync(string command, string data, string reason)
+    private static async Task AssertStartFailsAsync(string command, string data, string reason)
     {
         using var folder = new TemporaryFolder();
         string[] lines = command == "broker"
-            ? ServerProcess.Broker(1, data, Ports.Free(), "127.0.0.1:1")
-            : ServerProcess.Ensemble(data, Ports.Free());
+            ? ServerProcess.BrokerConfig(1, data, Ports.Free(), "127.0.0.1:1")
+            : ServerProcess.EnsembleConfig(data, Ports.Free());
         string[] arguments = command == "broker" ? [command] : [command, "--id", "1"];
         await using var server = ServerProcess.Start(arguments, folder, lines);
-        await EndedAsync(server, Path.GetDirectoryName(data)!, reason);
+        await AssertDiskErrorAsync(server, Path.GetDirectoryName(data)!, reason);
     }
 
-    private static async Task EndedAsync(ServerProcess server, string path, string reason)
+    private static async Task AssertDiskErrorAsync(ServerProcess server, string path, string reason)
     {
-        var code = await server.EndedAsync();
+        var code = await server.WaitForExitAsync();
         Assert.True(code == DiskExitCode, $"exit code {code}: {server.Errors}{server.Output}");
         Assert.InRange(server.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length, 1, 2);
         Assert.Contains(path, server.Errors, StringComparison.Ordinal);

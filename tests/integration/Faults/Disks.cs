@@ -9,7 +9,7 @@ using ErrorCode = Reference.Wire.Protocol.ErrorCode;
 
 namespace Reference.Integration.Faults;
 
-/// <summary>Tests what happens if records disappear from a broker's disk while the broker is stopped.</summary>
+/// <summary>Tests what happens if records disappear from a stopped broker's disk.</summary>
 [Collection(OwnProcesses.Name)]
 public sealed class Disks : IAsyncLifetime
 {
@@ -53,25 +53,30 @@ public sealed class Disks : IAsyncLifetime
         await holder.Ended;
         Directory.Delete(Path.Combine(holder.Folder, "data", $"{topic}-0"), recursive: true);
         holder.Start();
-        await UntilAsync(() =>
-            Task.FromResult(Cluster.Brokers.Any(b => b.LastLines(1000)
-                .Any(line => line.Contains($"{topic}-0 has no leader", StringComparison.Ordinal)
-                    && line.Contains("unclean.leader.election.enable", StringComparison.Ordinal)))));
+        await UntilAsync(() => Task.FromResult(Cluster.Brokers.Any(b => b.LastLines(1000).Any(line =>
+            line.Contains($"{topic}-0 has no leader", StringComparison.Ordinal)
+            && line.Contains("unclean.leader.election.enable", StringComparison.Ordinal)))));
         Assert.Equal(-1, (await admin.MetadataAsync([topic])).Topics[0].Partitions[0].LeaderId);
 
-        using var settings = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = Cluster.Bootstrap })
-            .Build();
+        using var settings =
+            new AdminClientBuilder(new AdminClientConfig { BootstrapServers = Cluster.Bootstrap }).Build();
         await settings.IncrementalAlterConfigsAsync(new()
         {
             [new() { Type = ResourceType.Topic, Name = topic }] =
-                [new() { Name = "unclean.leader.election.enable", Value = "true",
-                    IncrementalOperation = AlterConfigOpType.Set }],
+            [
+                new()
+                {
+                    Name = "unclean.leader.election.enable",
+                    Value = "true",
+                    IncrementalOperation = AlterConfigOpType.Set,
+                },
+            ],
         });
         await UntilAsync(async () =>
             (await admin.MetadataAsync([topic])).Topics[0].Partitions[0].LeaderId == holder.Id);
         using var after = new Producer(client, new());
-        Assert.Equal((ErrorCode.None, 0L), await after.SendAsync(topic, null, Encoding.UTF8.GetBytes("again"),
-            partition: 0) is var d ? (d.Error, d.Offset) : default);
+        var delivery = await after.SendAsync(topic, null, Encoding.UTF8.GetBytes("again"), partition: 0);
+        Assert.Equal((ErrorCode.None, 0L), (delivery.Error, delivery.Offset));
     }
 
     [Fact, Trait("Rule", "LOG-LEDGER-2")]
@@ -91,16 +96,20 @@ public sealed class Disks : IAsyncLifetime
     private async Task<string> CreateAsync(string topic, short replicas)
     {
         using var client = ClusterProbe.Client(Cluster.Bootstrap);
-        var created = await new AdminClient(client)
-            .CreateTopicsAsync(new CreatableTopic { Name = topic, PartitionCount = 3, ReplicationFactor = replicas,
-                Configs = [new() { Name = "min.insync.replicas", Value = "1" }] });
+        var created = await new AdminClient(client).CreateTopicsAsync(new CreatableTopic
+        {
+            Name = topic,
+            PartitionCount = 3,
+            ReplicationFactor = replicas,
+            Configs = [new() { Name = "min.insync.replicas", Value = "1" }],
+        });
         Assert.Equal(ErrorCode.None, created[0].Error);
         return topic;
     }
 
-    private static async Task UntilAsync(Func<Task<bool>> isSo)
+    private static async Task UntilAsync(Func<Task<bool>> holds)
     {
-        using var patience = new CancellationTokenSource(Limit);
-        while (!await isSo()) await Task.Delay(50, patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        while (!await holds()) await Task.Delay(50, timeout.Token);
     }
 }

@@ -13,7 +13,7 @@ namespace Reference.Integration.Faults;
 [Collection(OwnProcesses.Name)]
 public sealed class FewDescriptors
 {
-    private const int Spare = 60;       // descriptors that the server may open after the limit is set
+    private const int SpareDescriptors = 60;       // descriptors that the server may open after the limit is set
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact, Trait("Rule", "LIMIT-ACCEPT-1"), Trait("Rule", "LIMIT-ACCEPT-2")]
@@ -22,10 +22,10 @@ public sealed class FewDescriptors
         await using var all = await OneBroker.StartAsync();
         using (var client = all.Client())
         {
-            await OneBroker.CreateAsync(client, "t");
+            await OneBroker.CreateTopicAsync(client, "t");
             using var producer = new Producer(client, new());
             Assert.Equal(ErrorCode.None, (await producer.SendAsync("t", null, "before"u8.ToArray())).Error);
-            await FillAsync(all.Process, all.Port, async () =>
+            await ExhaustDescriptorsAsync(all.Broker, all.Port, async () =>
             {
                 // The broker still serves the client that is connected, and can open its own files.
                 Assert.Equal(ErrorCode.None, (await producer.SendAsync("t", null, "meanwhile"u8.ToArray())).Error);
@@ -43,19 +43,19 @@ public sealed class FewDescriptors
         await using var all = await OneBroker.StartEnsembleAsync([]);
         await using (var session = await ClientSession.ConnectAsync(all.EnsembleAddress))
         {
-            await FillAsync(all.Ensemble, all.EnsemblePort, async () =>
+            await ExhaustDescriptorsAsync(all.Ensemble, all.EnsemblePort, async () =>
                 await session.Client.CreateAsync("/meanwhile", default).WaitAsync(Limit));
         }
-        await FourLetters.ServingAsync(all.EnsemblePort);
+        await FourLetters.WaitUntilServingAsync(all.EnsemblePort);
         await using var later = await ClientSession.ConnectAsync(all.EnsembleAddress);
         Assert.NotNull(await later.Client.ExistsAsync("/meanwhile"));
     }
 
     /// <summary>Lowers the server's limit of open files, and connects clients until the server refuses them. Then runs
     /// the given action, and disconnects the clients.</summary>
-    private static async Task FillAsync(ServerProcess server, int port, Func<Task> meanwhile)
+    private static async Task ExhaustDescriptorsAsync(ServerProcess server, int port, Func<Task> meanwhile)
     {
-        var limit = Directory.GetFiles($"/proc/{server.Pid}/fd").Length + Spare;
+        var limit = Directory.GetFiles($"/proc/{server.Pid}/fd").Length + SpareDescriptors;
         string[] arguments = ["--pid", $"{server.Pid}", $"--nofile={limit}:{limit}"];
         using (var limiting = Process.Start("prlimit", arguments))
         {
@@ -65,8 +65,8 @@ public sealed class FewDescriptors
         var connections = new List<TcpClient>();
         try
         {
-            for (var i = 0; i < 3 * Spare; i++) connections.Add(await ConnectedAsync(port));
-            await server.SaysAsync("LimitNOFILE");
+            for (var i = 0; i < 3 * SpareDescriptors; i++) connections.Add(await TryConnectAsync(port));
+            await server.WaitForOutputAsync("LimitNOFILE");
             await meanwhile();
         }
         finally
@@ -76,7 +76,7 @@ public sealed class FewDescriptors
         Assert.Single(server.Output.Split('\n'), line => line.Contains("LimitNOFILE", StringComparison.Ordinal));
     }
 
-    private static async Task<TcpClient> ConnectedAsync(int port)
+    private static async Task<TcpClient> TryConnectAsync(int port)
     {
         var client = new TcpClient();
         try

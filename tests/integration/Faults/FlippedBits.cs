@@ -24,14 +24,14 @@ public sealed class FlippedBits
         File.WriteAllText(Path.Combine(data, "myid"), "1\n");
         var (ensemblePort, brokerPort) = (Ports.Free(), Ports.Free());
         var at = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ensemblePort}");
-        string[] ensembleConfig = ServerProcess.Ensemble(data, ensemblePort),
-            brokerConfig = ServerProcess.Broker(1, logs, brokerPort, at);
+        var ensembleConfig = ServerProcess.EnsembleConfig(data, ensemblePort);
+        var brokerConfig = ServerProcess.BrokerConfig(1, logs, brokerPort, at);
 
         await using var ensemble = ServerProcess.Start("ensemble", folder, ensembleConfig);
-        await FourLetters.ServingAsync(ensemblePort);
+        await FourLetters.WaitUntilServingAsync(ensemblePort);
         await using (var broker = ServerProcess.Start("broker", folder, brokerConfig))
         {
-            await broker.BrokerServesAsync(brokerPort);
+            await broker.WaitForBrokerAsync(brokerPort);
             using var client =
                 ClusterProbe.Client(string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{brokerPort}"));
             var created = await new AdminClient(client)
@@ -45,30 +45,31 @@ public sealed class FlippedBits
         }
         var segment = Path.Combine(logs, "t-0", "00000000000000000000.log");
         Flip(segment, 70);
-        await using (var broker = ServerProcess.Start("broker", folder, brokerConfig)) await StopsAsync(broker,
-            segment);
+        await using (var broker = ServerProcess.Start("broker", folder, brokerConfig))
+            await AssertStopsAsync(broker, segment);
 
         await using (var session = await ClientSession.ConnectAsync(at))
             for (var i = 0; i < 5; i++) await session.Client.CreateAsync($"/{i}", ClientSession.Bytes("data"));
         await ensemble.KillAsync();
-        var log = Directory.EnumerateFiles(data, "log.*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
-            .First();
+        var log =
+            Directory.EnumerateFiles(data, "log.*", SearchOption.AllDirectories).Order(StringComparer.Ordinal).First();
         Flip(log, 70);
-        await using (var again = ServerProcess.Start("ensemble", folder, ensembleConfig)) await StopsAsync(again, log);
+        await using (var again = ServerProcess.Start("ensemble", folder, ensembleConfig))
+            await AssertStopsAsync(again, log);
     }
 
     private static void Flip(string file, long offset)
     {
         using var stream = new FileStream(file, FileMode.Open, FileAccess.ReadWrite);
         stream.Position = offset;
-        var there = stream.ReadByte();
+        var original = stream.ReadByte();
         stream.Position = offset;
-        stream.WriteByte((byte)(there ^ 1));
+        stream.WriteByte((byte)(original ^ 1));
     }
 
-    private static async Task StopsAsync(ServerProcess process, string file)
+    private static async Task AssertStopsAsync(ServerProcess process, string file)
     {
-        var code = await process.EndedAsync();
+        var code = await process.WaitForExitAsync();
         Assert.True(code == 3, $"exit code {code}: {process.Errors}{process.Output}");
         Assert.Contains(file, process.Errors, StringComparison.Ordinal);
         Assert.Matches(@"at offset \d+", process.Errors);

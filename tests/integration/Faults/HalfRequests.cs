@@ -37,7 +37,7 @@ public sealed class HalfRequests
                 }
             }
             using var client = all.Client();
-            await OneBroker.CreateAsync(client, "t");
+            await OneBroker.CreateTopicAsync(client, "t");
             await using var session = await ClientSession.ConnectAsync(all.EnsembleAddress);
             Assert.NotNull(await session.Client.ExistsAsync("/brokers/topics/t"));
         }

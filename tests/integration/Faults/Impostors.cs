@@ -21,13 +21,12 @@ public sealed class Impostors : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _ensemble = TestEnsemble.Start();
-        _brokers.AddRange(await Task.WhenAll(Enumerable.Range(1, 3)
-            .Select(id => TestBroker.StartAsync(id, _ensemble.Connect, s => s
-                with { DefaultReplicationFactor = 3, MinInsyncReplicas = 2 }))));
+        _brokers.AddRange(await Task.WhenAll(Enumerable.Range(1, 3).Select(id => TestBroker.StartAsync(
+            id, _ensemble.Connect, s => s with { DefaultReplicationFactor = 3, MinInsyncReplicas = 2 }))));
         _client = TestBroker.Client(_brokers.Select(b => b.Port));
-        using var patience = new CancellationTokenSource(Limit);
-        // The controller learns of each registration a moment later.
-        while ((await Admin.MetadataAsync([])).Brokers.Length < 3) await Task.Delay(20, patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        // Wait until the controller has noticed all three brokers.
+        while ((await Admin.MetadataAsync([])).Brokers.Length < 3) await Task.Delay(20, timeout.Token);
         var created =
             await Admin.CreateTopicsAsync(new CreatableTopic { Name = "t", PartitionCount = 1, ReplicationFactor = 3 });
         Assert.Equal(ErrorCode.None, created[0].Error);
@@ -56,32 +55,42 @@ public sealed class Impostors : IAsyncLifetime
             using var connection =
                 await KafkaConnection.ConnectAsync(TcpNetwork.Instance, "127.0.0.1", broker.Port, "impostor", default);
             StopReplicaTopic[] all = [new() { Name = "t", Partitions = [new() { Index = 0, Delete = true }] }];
-            var stopped =
-                await connection.Send(Apis.StopReplica,
-                    new() { ControllerId = 1, ControllerEpoch = int.MaxValue, BrokerEpoch = registration,
-                        Topics = all }).WaitAsync(Limit);
+            var stopped = await connection.Send(Apis.StopReplica, new()
+            {
+                ControllerId = 1,
+                ControllerEpoch = int.MaxValue,
+                BrokerEpoch = registration,
+                Topics = all,
+            }).WaitAsync(Limit);
             Assert.Equal(ErrorCode.NotController, stopped.Error);
-            var guessed =
-                await connection.Send(Apis.StopReplica,
-                    new() { ControllerId = 1, ControllerEpoch = 1, BrokerEpoch = long.MaxValue, Topics = all })
-                    .WaitAsync(Limit);
+            var guessed = await connection.Send(Apis.StopReplica, new()
+            {
+                ControllerId = 1,
+                ControllerEpoch = 1,
+                BrokerEpoch = long.MaxValue,
+                Topics = all,
+            }).WaitAsync(Limit);
             Assert.Equal(ErrorCode.StaleBrokerEpoch, guessed.Error);
-            var told =
-                await connection.Send(Apis.UpdateMetadata,
-                    new() { ControllerId = 9, ControllerEpoch = int.MaxValue, BrokerEpoch = registration })
-                    .WaitAsync(Limit);
-            Assert.Equal(ErrorCode.NotController, told.Error);
-            var led =
-                await connection.Send(Apis.LeaderAndIsr,
-                    new() { ControllerId = 9, ControllerEpoch = int.MaxValue, BrokerEpoch = registration })
-                    .WaitAsync(Limit);
-            Assert.Equal(ErrorCode.NotController, led.Error);
+            var updateMetadata = await connection.Send(Apis.UpdateMetadata, new()
+            {
+                ControllerId = 9,
+                ControllerEpoch = int.MaxValue,
+                BrokerEpoch = registration,
+            }).WaitAsync(Limit);
+            Assert.Equal(ErrorCode.NotController, updateMetadata.Error);
+            var leaderAndIsr = await connection.Send(Apis.LeaderAndIsr, new()
+            {
+                ControllerId = 9,
+                ControllerEpoch = int.MaxValue,
+                BrokerEpoch = registration,
+            }).WaitAsync(Limit);
+            Assert.Equal(ErrorCode.NotController, leaderAndIsr.Error);
         }
 
         // All three brokers still obey the true controller, so all of them get replicas of a new topic.
-        Assert.Equal(ErrorCode.None,
-            (await Admin.CreateTopicsAsync(new CreatableTopic { Name = "after", PartitionCount = 3,
-                ReplicationFactor = 3 }))[0].Error);
+        var created = await Admin.CreateTopicsAsync(
+            new CreatableTopic { Name = "after", PartitionCount = 3, ReplicationFactor = 3 });
+        Assert.Equal(ErrorCode.None, created[0].Error);
         Assert.All((await Admin.MetadataAsync(["after"])).Topics[0].Partitions, p => Assert.Equal(3, p.Isr.Length));
         var consumer = new Consumer(_client!, new());
         consumer.Assign("t", 0, 0);
@@ -98,9 +107,11 @@ public sealed class Impostors : IAsyncLifetime
         using var connection = await KafkaConnection.ConnectAsync(TcpNetwork.Instance, host, port, "impostor", default);
         foreach (var invented in new[] { -1, 0, long.MaxValue })
         {
-            var answer =
-                await connection.Send(Apis.ControlledShutdown,
-                    new() { BrokerId = controller % 3 + 1, BrokerEpoch = invented }).WaitAsync(Limit);
+            var answer = await connection.Send(Apis.ControlledShutdown, new()
+            {
+                BrokerId = controller % 3 + 1,
+                BrokerEpoch = invented,
+            }).WaitAsync(Limit);
             Assert.Equal(ErrorCode.StaleBrokerEpoch, answer.Error);
         }
     }
@@ -115,16 +126,26 @@ public sealed class Impostors : IAsyncLifetime
         {
             MaxBytes = 1000,
             Topics =
-                [new() { Name = "t",
-                    Partitions = [new() { Index = 0, CurrentLeaderEpoch = int.MaxValue, MaxBytes = 1000 }] }],
+            [
+                new()
+                {
+                    Name = "t",
+                    Partitions = [new() { Index = 0, CurrentLeaderEpoch = int.MaxValue, MaxBytes = 1000 }],
+                },
+            ],
         }).WaitAsync(Limit);
         Assert.Equal(ErrorCode.UnknownLeaderEpoch, fetched.Topics[0].Partitions[0].Error);
         var ends = await connection.Send(Apis.OffsetForLeaderEpoch, new()
         {
             ReplicaId = -1,
             Topics =
-                [new() { Name = "t",
-                    Partitions = [new() { Index = 0, CurrentLeaderEpoch = -1, LeaderEpoch = int.MaxValue }] }],
+            [
+                new()
+                {
+                    Name = "t",
+                    Partitions = [new() { Index = 0, CurrentLeaderEpoch = -1, LeaderEpoch = int.MaxValue }],
+                },
+            ],
         }).WaitAsync(Limit);
         Assert.Equal((ErrorCode.None, -1L),
             (ends.Topics[0].Partitions[0].Error, ends.Topics[0].Partitions[0].EndOffset));
@@ -152,9 +173,16 @@ public sealed class Impostors : IAsyncLifetime
                 MaxBytes = 1000,
                 SessionEpoch = -1,
                 Topics =
-                    [new() { Name = "t",
+                [
+                    new()
+                    {
+                        Name = "t",
                         Partitions =
-                        [new() { Index = 0, CurrentLeaderEpoch = epoch, FetchOffset = 1, MaxBytes = 1000 }] }],
+                        [
+                            new() { Index = 0, CurrentLeaderEpoch = epoch, FetchOffset = 1, MaxBytes = 1000 },
+                        ],
+                    },
+                ],
             }).WaitAsync(Limit);
             Assert.Equal(ErrorCode.StaleBrokerEpoch, answer.Topics[0].Partitions[0].Error);
         }

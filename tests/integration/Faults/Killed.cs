@@ -26,37 +26,37 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
     [Fact]
     public async Task No_acknowledged_record_is_lost_when_a_partition_leader_and_the_ensemble_leader_are_killed()
     {
-        await _fixture.ServingAsync();
-        var topic = await Created();
+        await _fixture.EnsureServingAsync();
+        var topic = await CreateTopic();
         await using var traffic = new Traffic(_fixture.Cluster.Bootstrap, topic);
-        await traffic.AcknowledgedAsync(500);
+        await traffic.WaitForAcksAsync(500);
 
         var ensembleLeader = await _fixture.EnsembleLeaderAsync();
         var partitionLeader = await LeaderOf(topic, 0);
         partitionLeader.Kill();
         ensembleLeader.Kill();
-        await traffic.AcknowledgedAsync(traffic.Acknowledged + 2000);
+        await traffic.WaitForAcksAsync(traffic.Acknowledged + 2000);
         await traffic.StopAsync();
         await Task.WhenAll(partitionLeader.Ended, ensembleLeader.Ended);
 
-        await AllIsThere(topic, traffic);
-        await _fixture.ServingAsync();
+        await AssertNothingLost(topic, traffic);
+        await _fixture.EnsureServingAsync();
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-2")]
     public async Task An_idempotent_producer_stores_each_record_once_although_the_leader_is_killed()
     {
-        await _fixture.ServingAsync();
-        var topic = await Created();
+        await _fixture.EnsureServingAsync();
+        var topic = await CreateTopic();
         await using var traffic = new Traffic(_fixture.Cluster.Bootstrap, topic, idempotent: true);
-        await traffic.AcknowledgedAsync(500);
+        await traffic.WaitForAcksAsync(500);
         var leader = await LeaderOf(topic, 0);
         leader.Kill();
         await leader.Ended;
-        await traffic.AcknowledgedAsync(traffic.Acknowledged + 2000);
+        await traffic.WaitForAcksAsync(traffic.Acknowledged + 2000);
         await traffic.StopAsync();
 
-        var read = await AllIsThere(topic, traffic);
+        var read = await AssertNothingLost(topic, traffic);
         Assert.Equal(traffic.Sent, traffic.Acknowledged);
         Assert.Equal(traffic.Sent, read.Count);
         Assert.Equal(traffic.Sent, read.Values.Distinct().Count());
@@ -66,14 +66,14 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
                 .Select(r => int.Parse(r.Value["value ".Length..], CultureInfo.InvariantCulture)).ToList();
             Assert.Equal(numbers.Order(), numbers);
         }
-        await _fixture.ServingAsync();
+        await _fixture.EnsureServingAsync();
     }
 
     [Fact]
     public async Task A_cluster_keeps_all_acknowledged_data_when_all_its_processes_are_killed()
     {
-        await _fixture.ServingAsync();
-        var topic = await Created();
+        await _fixture.EnsureServingAsync();
+        var topic = await CreateTopic();
         var root = "/" + _fixture.NewName("kept");
         var znodes = new List<string>();
         await using var traffic = new Traffic(_fixture.Cluster.Bootstrap, topic);
@@ -82,15 +82,15 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
         {
             await CreateAsync(session.Client, root, "");
             for (var i = 0; i < 200; i++) znodes.Add(await CreateAsync(session.Client, $"{root}/{i:D3}", $"data {i}"));
-            await traffic.AcknowledgedAsync(500);
+            await traffic.WaitForAcksAsync(500);
             foreach (var process in _fixture.Cluster.Processes) process.Kill();
             await Task.WhenAll(_fixture.Cluster.Processes.Select(p => p.Ended).ToArray());
         }
 
-        await _fixture.ServingAsync();
-        await traffic.AcknowledgedAsync(traffic.Acknowledged + 500);
+        await _fixture.EnsureServingAsync();
+        await traffic.WaitForAcksAsync(traffic.Acknowledged + 500);
         await traffic.StopAsync();
-        await AllIsThere(topic, traffic);
+        await AssertNothingLost(topic, traffic);
         await using var again = await ClientSession.ConnectAsync(_fixture.Cluster.EnsembleAddresses,
             s => s with { SessionTimeoutMs = 30_000 });
         for (var i = 0; i < znodes.Count; i++)
@@ -101,7 +101,7 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
     /// because an earlier attempt can have created it.</summary>
     private static async Task<string> CreateAsync(ZooKeeperClient client, string path, string data)
     {
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         while (true)
         {
             try
@@ -110,7 +110,7 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
             }
             catch (ZooKeeperException e) when (e.Error == ZooKeeperError.ConnectionLoss)
             {
-                await Task.Delay(50, patience.Token);
+                await Task.Delay(50, timeout.Token);
             }
             catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NodeExists)
             {
@@ -119,7 +119,7 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
         }
     }
 
-    private async Task<string> Created()
+    private async Task<string> CreateTopic()
     {
         var topic = _fixture.NewName("killed");
         using var client = ClusterProbe.Client(_fixture.Cluster.Bootstrap);
@@ -132,17 +132,17 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
     private async Task<ClusterProcess> LeaderOf(string topic, int partition)
     {
         using var client = ClusterProbe.Client(_fixture.Cluster.Bootstrap);
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         while (true)
         {
             await client.RefreshAsync([topic]);
             if (_fixture.Cluster.Brokers.SingleOrDefault(b => b.Id == client.LeaderOf(topic, partition)) is { } leader)
                 return leader;
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
         }
     }
 
-    private async Task<Dictionary<(int, long), string>> AllIsThere(string topic, Traffic traffic)
+    private async Task<Dictionary<(int, long), string>> AssertNothingLost(string topic, Traffic traffic)
     {
         using var client = ClusterProbe.Client(_fixture.Cluster.Bootstrap);
         var admin = new AdminClient(client);
@@ -158,8 +158,9 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
             foreach (var record in await consumer.PollAsync().WaitAsync(Limit))
                 read[(record.Partition, record.Offset)] = Encoding.UTF8.GetString(record.Value!);
         foreach (var (place, value) in traffic.Delivered)
-            Assert.True(read.GetValueOrDefault(place) == value, $"{topic}-{place.Partition} at {place.Offset}: "
-                + $"acknowledged {value}, read {read.GetValueOrDefault(place) ?? "nothing"}");
+            Assert.True(read.GetValueOrDefault(place) == value,
+                $"{topic}-{place.Partition} at {place.Offset}: "
+                    + $"acknowledged {value}, read {read.GetValueOrDefault(place) ?? "nothing"}");
         return read;
     }
 
@@ -174,8 +175,15 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
 
         public Traffic(string bootstrap, string topic, bool idempotent = false)
         {
-            var settings = new ProducerConfig { BootstrapServers = bootstrap, Acks = Acks.All, LingerMs = 2,
-                RetryBackoffMs = 20, QueueBufferingMaxMessages = 1000, EnableIdempotence = idempotent };
+            var settings = new ProducerConfig
+            {
+                BootstrapServers = bootstrap,
+                Acks = Acks.All,
+                LingerMs = 2,
+                RetryBackoffMs = 20,
+                QueueBufferingMaxMessages = 1000,
+                EnableIdempotence = idempotent,
+            };
             _producer = new ProducerBuilder<string, string>(settings).SetLogHandler((_, _) => { }).Build();
             _producing = ProduceAsync(topic);
         }
@@ -186,13 +194,13 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
 
         public int Acknowledged => _delivered.Count;
 
-        public async Task AcknowledgedAsync(int count)
+        public async Task WaitForAcksAsync(int count)
         {
-            using var patience = new CancellationTokenSource(Limit);
+            using var timeout = new CancellationTokenSource(Limit);
             while (Acknowledged < count)
             {
                 if (_producing.IsCompleted) await _producing;
-                await Task.Delay(5, patience.Token);
+                await Task.Delay(5, timeout.Token);
             }
         }
 
@@ -216,9 +224,11 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
         {
             for (var i = 0; !_stop.IsCancellationRequested; i++)
             {
-                var record =
-                    new Message<string, string> { Key = string.Create(CultureInfo.InvariantCulture, $"key {i % 16}"),
-                        Value = string.Create(CultureInfo.InvariantCulture, $"value {i}") };
+                var record = new Message<string, string>
+                {
+                    Key = string.Create(CultureInfo.InvariantCulture, $"key {i % 16}"),
+                    Value = string.Create(CultureInfo.InvariantCulture, $"value {i}"),
+                };
                 try
                 {
                     _producer.Produce(topic, record, report =>
@@ -228,8 +238,8 @@ public sealed class Killed : IClassFixture<LocalClusterFixture>
                     });
                     Sent++;
                 }
-                catch (ProduceException<string, string> e) when (
-                    e.Error.Code == Confluent.Kafka.ErrorCode.Local_QueueFull)
+                catch (ProduceException<string, string> e)
+                    when (e.Error.Code == Confluent.Kafka.ErrorCode.Local_QueueFull)
                 {
                     i--;
                 }

@@ -35,9 +35,9 @@ public sealed class Nonsense(LocalClusterFixture fixture)
     [MemberData(nameof(PortsAndNonsense))]
     public async Task A_server_closes_only_the_connection_that_sends_meaningless_bytes(string port, string nonsense)
     {
-        await fixture.ServingAsync();
-        using var kafka = await KafkaConnection.ConnectAsync(TcpNetwork.Instance, "127.0.0.1",
-            fixture.Cluster.Brokers.First().Port, "test", default);
+        await fixture.EnsureServingAsync();
+        using var kafka = await KafkaConnection.ConnectAsync(
+            TcpNetwork.Instance, "127.0.0.1", fixture.Cluster.Brokers.First().Port, "test", default);
         await using var session = await ClientSession.ConnectAsync(fixture.Cluster.EnsembleAddresses,
             s => s with { SessionTimeoutMs = 30_000 });
         using var client = new TcpClient();
@@ -56,12 +56,12 @@ public sealed class Nonsense(LocalClusterFixture fixture)
             _ => [.. Length(100), 1, 2, 3],
         });
         if (nonsense == "truncated") client.Client.Shutdown(SocketShutdown.Send);
-        await ClosedAsync(stream);
+        await WaitUntilClosedAsync(stream);
 
         using var answer = await kafka.Send(Apis.Metadata, new() { Topics = [] }).WaitAsync(Limit);
         Assert.NotEmpty(answer.Brokers);
-        Assert.NotNull(await Patiently(() => session.Client.ExistsAsync("/brokers")));
-        Assert.All(fixture.Cluster.Processes, p => Assert.True(p.Runs, p.Name));
+        Assert.NotNull(await Retry(() => session.Client.ExistsAsync("/brokers")));
+        Assert.All(fixture.Cluster.Processes, p => Assert.True(p.IsRunning, p.Name));
     }
 
     [Fact]
@@ -70,9 +70,8 @@ public sealed class Nonsense(LocalClusterFixture fixture)
         var topic = fixture.NewName("corrupt");
         using var client = ClusterProbe.Client(fixture.Cluster.Bootstrap);
         var admin = new AdminClient(client);
-        var created =
-            await admin.CreateTopicsAsync(new CreatableTopic { Name = topic, PartitionCount = 1,
-                ReplicationFactor = 3 });
+        var created = await admin.CreateTopicsAsync(
+            new CreatableTopic { Name = topic, PartitionCount = 1, ReplicationFactor = 3 });
         Assert.Equal(ErrorCode.None, created[0].Error);
         using var producer = new Producer(client, new());
         Assert.Equal(ErrorCode.None, (await producer.SendAsync(topic, null, "right"u8.ToArray())).Error);
@@ -87,11 +86,12 @@ public sealed class Nonsense(LocalClusterFixture fixture)
             await client.RefreshAsync([topic]);
             var (host, port) = client.Brokers[client.LeaderOf(topic, 0)];
             using var leader = await KafkaConnection.ConnectAsync(TcpNetwork.Instance, host, port, "test", default);
-            using var answer =
-                await leader.Send(Apis.Produce,
-                    new() { Acks = -1, TimeoutMs = 30_000,
-                        Topics = [new() { Name = topic, Partitions = [new() { Records = new(batch) }] }] })
-                    .WaitAsync(Limit);
+            using var answer = await leader.Send(Apis.Produce, new()
+            {
+                Acks = -1,
+                TimeoutMs = 30_000,
+                Topics = [new() { Name = topic, Partitions = [new() { Records = new(batch) }] }],
+            }).WaitAsync(Limit);
             error = answer.Topics[0].Partitions[0].Error;
         }
         Assert.Equal(ErrorCode.CorruptMessage, error);
@@ -104,32 +104,38 @@ public sealed class Nonsense(LocalClusterFixture fixture)
         var name = fixture.NewName("nobody-made");
         var metadata = await ClusterProbe.Metadata(fixture.Cluster.Brokers.First().Address, [name], default);
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, Assert.Single(metadata!.Topics).Error);
-        using var kafka = await KafkaConnection.ConnectAsync(TcpNetwork.Instance, "127.0.0.1",
-            fixture.Cluster.Brokers.First().Port, "test", default);
-        using var answer =
-            await kafka.Send(Apis.Produce,
-                new() { Acks = 1, TimeoutMs = 1000,
-                    Topics =
-                    [new() { Name = name,
-                        Partitions = [new() { Records = new(Batches.Of(0, -1, 1_700_000_000_000, "x")) }] }] })
-                .WaitAsync(Limit);
+        using var kafka = await KafkaConnection.ConnectAsync(
+            TcpNetwork.Instance, "127.0.0.1", fixture.Cluster.Brokers.First().Port, "test", default);
+        using var answer = await kafka.Send(Apis.Produce, new()
+        {
+            Acks = 1,
+            TimeoutMs = 1000,
+            Topics =
+            [
+                new()
+                {
+                    Name = name,
+                    Partitions = [new() { Records = new(Batches.Of(0, -1, 1_700_000_000_000, "x")) }],
+                },
+            ],
+        }).WaitAsync(Limit);
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, answer.Topics[0].Partitions[0].Error);
     }
 
     /// <summary>Sends a request, and repeats it if the connection breaks. An election in the ensemble can break the
     /// connection during the test.</summary>
-    private static async Task<T> Patiently<T>(Func<Task<T>> ask)
+    private static async Task<T> Retry<T>(Func<Task<T>> request)
     {
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         while (true)
         {
             try
             {
-                return await ask().WaitAsync(patience.Token);
+                return await request().WaitAsync(timeout.Token);
             }
             catch (ZooKeeperException e) when (e.Error == ZooKeeperError.ConnectionLoss)
             {
-                await Task.Delay(50, patience.Token);
+                await Task.Delay(50, timeout.Token);
             }
         }
     }
@@ -141,13 +147,13 @@ public sealed class Nonsense(LocalClusterFixture fixture)
         return bytes;
     }
 
-    private static async Task ClosedAsync(NetworkStream stream)
+    private static async Task WaitUntilClosedAsync(NetworkStream stream)
     {
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         var buffer = new byte[1024];
         try
         {
-            while (await stream.ReadAsync(buffer, patience.Token) > 0) { }
+            while (await stream.ReadAsync(buffer, timeout.Token) > 0) { }
         }
         catch (IOException)
         {

@@ -18,10 +18,9 @@ public sealed class OnApacheZooKeeper
         Directory.CreateDirectory(folder.At("broker"));
         await using var zooKeeper = await ApacheZooKeeper.StartAsync();
         var port = Ports.Free();
-        await using var broker =
-            ServerProcess.Start("broker", folder,
-                ServerProcess.Broker(7, folder.At("broker"), port, zooKeeper.Connect));
-        await broker.BrokerServesAsync(port);
+        await using var broker = ServerProcess.Start(
+            "broker", folder, ServerProcess.BrokerConfig(7, folder.At("broker"), port, zooKeeper.Connect));
+        await broker.WaitForBrokerAsync(port);
 
         await using var session = await ClientSession.ConnectAsync(zooKeeper.Connect);
         Assert.Equal("7", Assert.Single(await session.Client.GetChildrenAsync("/brokers/ids")));
@@ -30,8 +29,8 @@ public sealed class OnApacheZooKeeper
 
         var at = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
         var lines = string.Concat(Enumerable.Range(0, 500).Select(i => $"line {i}\n"));
-        var produced = await Installed.Run(Installed.Kcat, lines, "-b", at, "-P", "-t", "t", "-X", "acks=all", "-X",
-            "enable.idempotence=false");
+        var produced = await Installed.Run(Installed.Kcat, lines,
+            "-b", at, "-P", "-t", "t", "-X", "acks=all", "-X", "enable.idempotence=false");
         Assert.True(produced.ExitCode == 0, produced.StandardError);
         var consumed =
             await Installed.Run(Installed.Kcat, "", "-b", at, "-C", "-t", "t", "-o", "beginning", "-e", "-q");

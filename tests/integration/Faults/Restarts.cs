@@ -5,7 +5,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Faults;
 
-/// <summary>Kills and restarts all six processes of a cluster while clients send requests.</summary>
+/// <summary>Kills and restarts all six processes of a cluster. Clients send requests while the processes are
+/// starting.</summary>
 [Collection(OwnProcesses.Name)]
 public sealed class Restarts(LocalClusterFixture fixture) : IClassFixture<LocalClusterFixture>
 {
@@ -14,7 +15,7 @@ public sealed class Restarts(LocalClusterFixture fixture) : IClassFixture<LocalC
     [Fact, Trait("Rule", "CTRL-META-1")]
     public async Task A_restarted_broker_knows_all_topics_and_a_controller_in_its_first_response()
     {
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         var topic = fixture.NewName("there");
         using (var client = ClusterProbe.Client(fixture.Cluster.Bootstrap))
         {
@@ -24,23 +25,25 @@ public sealed class Restarts(LocalClusterFixture fixture) : IClassFixture<LocalC
         }
 
         await RestartAsync();
-        await Task.WhenAll([.. fixture.Cluster.Brokers.Select(b => Asked(b.Address, topic))]);
+        await Task.WhenAll([.. fixture.Cluster.Brokers.Select(b => WaitForLeaders(b.Address, topic))]);
     }
 
     [Fact, Trait("Rule", "CTRL-META-1")]
     public async Task A_client_that_starts_during_a_restart_can_create_a_topic()
     {
         // librdkafka asks for the controller once, and waits if the response names none.
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         await RestartAsync();
-        using var admin =
-            new Confluent.Kafka.AdminClientBuilder(
-                new Confluent.Kafka.AdminClientConfig { BootstrapServers = fixture.Cluster.Bootstrap })
-                .SetLogHandler((_, _) => { }).Build();
-        var topic = new Confluent.Kafka.Admin.TopicSpecification { Name = fixture.NewName("made"), NumPartitions = 3,
-            ReplicationFactor = 1 };
+        var settings = new Confluent.Kafka.AdminClientConfig { BootstrapServers = fixture.Cluster.Bootstrap };
+        using var admin = new Confluent.Kafka.AdminClientBuilder(settings).SetLogHandler((_, _) => { }).Build();
+        var topic = new Confluent.Kafka.Admin.TopicSpecification
+        {
+            Name = fixture.NewName("made"),
+            NumPartitions = 3,
+            ReplicationFactor = 1,
+        };
         await admin.CreateTopicsAsync([topic], new() { RequestTimeout = Limit, OperationTimeout = Limit });
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
     }
 
     private async Task RestartAsync()
@@ -50,16 +53,16 @@ public sealed class Restarts(LocalClusterFixture fixture) : IClassFixture<LocalC
         foreach (var process in fixture.Cluster.Processes) process.Start();
     }
 
-    /// <summary>Polls a restarted broker for a topic's metadata until every partition has a leader. The test fails if
-    /// any response omits a partition.</summary>
-    private static async Task Asked(string broker, string topic)
+    /// <summary>Polls a restarted broker for a topic's metadata until every partition has a leader. Each response must
+    /// list all partitions and name a live controller.</summary>
+    private static async Task WaitForLeaders(string broker, string topic)
     {
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         while (true)
         {
-            if (await ClusterProbe.Metadata(broker, [topic], patience.Token) is not { } metadata)
+            if (await ClusterProbe.Metadata(broker, [topic], timeout.Token) is not { } metadata)
             {
-                await Task.Delay(5, patience.Token);        // the broker doesn't listen or respond yet
+                await Task.Delay(5, timeout.Token);        // the broker doesn't listen or respond yet
                 continue;
             }
             Assert.Contains(metadata.ControllerId, metadata.Brokers.Select(b => b.NodeId));

@@ -16,8 +16,8 @@ internal sealed class ServerProcess : IAsyncDisposable
     private ServerProcess(ProcessStartInfo start)
     {
         _process = new Process { StartInfo = start };
-        _process.OutputDataReceived += (_, line) => Note(_output, line.Data);
-        _process.ErrorDataReceived += (_, line) => Note(_errors, line.Data);
+        _process.OutputDataReceived += (_, line) => AppendLine(_output, line.Data);
+        _process.ErrorDataReceived += (_, line) => AppendLine(_errors, line.Data);
         _process.Start();
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
@@ -52,52 +52,61 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         var config = folder.At($"{Guid.NewGuid():N}.cfg");
         File.WriteAllLines(config, lines);
-        var own = Path.ChangeExtension(typeof(LocalCluster).Assembly.Location, null);
-        return new(new(own, [.. arguments, "--config", config, "--until-stdin-ends"]) { RedirectStandardInput = true,
-            RedirectStandardOutput = true, RedirectStandardError = true });
+        var program = Path.ChangeExtension(typeof(LocalCluster).Assembly.Location, null);
+        return new(new(program, [.. arguments, "--config", config, "--until-stdin-ends"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        });
     }
 
     /// <summary>Returns the configuration of an ensemble that has only one server.</summary>
-    public static string[] Ensemble(string data, int port) =>
-        ["tickTime=200", $"dataDir={data}", string.Create(CultureInfo.InvariantCulture, $"clientPort={port}"),
-            "clientPortAddress=127.0.0.1", "4lw.commands.whitelist=*"];
-
-    /// <summary>Returns the configuration of a broker.</summary>
-    public static string[] Broker(int id, string data, int port, string zooKeeper) =>
+    public static string[] EnsembleConfig(string data, int port) =>
     [
-        string.Create(CultureInfo.InvariantCulture, $"broker.id={id}"),
-            string.Create(CultureInfo.InvariantCulture, $"listeners=PLAINTEXT://127.0.0.1:{port}"),
-        $"log.dirs={data}", $"zookeeper.connect={zooKeeper}",
+        "tickTime=200",
+        $"dataDir={data}",
+        string.Create(CultureInfo.InvariantCulture, $"clientPort={port}"),
+        "clientPortAddress=127.0.0.1",
+        "4lw.commands.whitelist=*",
     ];
 
-    /// <summary>Waits until the broker at this port knows which broker is the controller.</summary>
-    public async Task BrokerServesAsync(int port)
+    public static string[] BrokerConfig(int id, string data, int port, string zooKeeper) =>
+    [
+        string.Create(CultureInfo.InvariantCulture, $"broker.id={id}"),
+        string.Create(CultureInfo.InvariantCulture, $"listeners=PLAINTEXT://127.0.0.1:{port}"),
+        $"log.dirs={data}",
+        $"zookeeper.connect={zooKeeper}",
+    ];
+
+    /// <summary>Waits until the broker on the given port names a controller in its metadata.</summary>
+    public async Task WaitForBrokerAsync(int port)
     {
-        using var patience = new CancellationTokenSource(Limit);
-        while (await ClusterProbe.Metadata($"127.0.0.1:{port}", [], patience.Token) is not { ControllerId: >= 0,
-            Brokers.Length: > 0 })
+        using var timeout = new CancellationTokenSource(Limit);
+        while (await ClusterProbe.Metadata($"127.0.0.1:{port}", [], timeout.Token)
+            is not { ControllerId: >= 0, Brokers.Length: > 0 })
         {
             Assert.False(_process.HasExited, Errors + Output);
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
         }
     }
 
     /// <summary>Waits until the process has logged the given text.</summary>
-    public async Task SaysAsync(string words)
+    public async Task WaitForOutputAsync(string text)
     {
-        using var patience = new CancellationTokenSource(Limit);
-        while (!Output.Contains(words, StringComparison.Ordinal))
+        using var timeout = new CancellationTokenSource(Limit);
+        while (!Output.Contains(text, StringComparison.Ordinal))
         {
             Assert.False(_process.HasExited, Errors + Output);
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
         }
     }
 
     /// <summary>Waits until the process has ended by itself, and returns its exit code.</summary>
-    public async Task<int> EndedAsync()
+    public async Task<int> WaitForExitAsync()
     {
-        using var patience = new CancellationTokenSource(Limit);
-        await _process.WaitForExitAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        await _process.WaitForExitAsync(timeout.Token);
         return _process.ExitCode;
     }
 
@@ -114,7 +123,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    private static void Note(StringBuilder to, string? line)
+    private static void AppendLine(StringBuilder to, string? line)
     {
         if (line is null) return;
         lock (to) to.Append(line).Append('\n');

@@ -7,7 +7,7 @@ namespace Reference.Integration.Faults;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class SmallDiskFactAttribute : FactAttribute
 {
-    public SmallDiskFactAttribute() => Skip = SmallDisk.Missing;
+    public SmallDiskFactAttribute() => Skip = SmallDisk.SkipReason;
 }
 
 /// <summary>Marks a parameterized test that mounts a small disk. The test is skipped if this machine can't mount
@@ -15,13 +15,13 @@ internal sealed class SmallDiskFactAttribute : FactAttribute
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class SmallDiskTheoryAttribute : TheoryAttribute
 {
-    public SmallDiskTheoryAttribute() => Skip = SmallDisk.Missing;
+    public SmallDiskTheoryAttribute() => Skip = SmallDisk.SkipReason;
 }
 
 /// <summary>A small disk in memory that a test can fill or make read-only.</summary>
 internal sealed class SmallDisk : IDisposable
 {
-    private static readonly Lazy<string?> WhyNot = new(Try);
+    private static readonly Lazy<string?> MountError = new(TryMount);
     private readonly TemporaryFolder _folder = new();
 
     public SmallDisk(int megabytes)
@@ -31,7 +31,7 @@ internal sealed class SmallDisk : IDisposable
     }
 
     /// <summary>Null if this machine can mount disks. Otherwise, a message that says why it can't.</summary>
-    public static string? Missing => WhyNot.Value;
+    public static string? SkipReason => MountError.Value;
 
     public string Path => _folder.Path;
 
@@ -51,7 +51,7 @@ internal sealed class SmallDisk : IDisposable
         _folder.Dispose();
     }
 
-    private static string? Try()
+    private static string? TryMount()
     {
         try
         {

@@ -19,16 +19,19 @@ public sealed class Takeover
         var folder = Directory.CreateTempSubdirectory("takeover-").FullName;
         await using var cluster = LocalCluster.OnFreePorts(folder);
         foreach (var broker in cluster.Brokers)
-            await File.WriteAllTextAsync(broker.Configuration, (await File.ReadAllTextAsync(broker.Configuration))
-                .Replace("session.timeout.ms=1000", "session.timeout.ms=40000", StringComparison.Ordinal));
+        {
+            var text = await File.ReadAllTextAsync(broker.Configuration);
+            await File.WriteAllTextAsync(broker.Configuration,
+                text.Replace("session.timeout.ms=1000", "session.timeout.ms=40000", StringComparison.Ordinal));
+        }
         cluster.Start();
-        using var patience = new CancellationTokenSource(Limit);
-        await ClusterProbe.WaitUntilServing(cluster, patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        await ClusterProbe.WaitUntilServing(cluster, timeout.Token);
         using var client = ClusterProbe.Client(cluster.Bootstrap);
         var admin = new AdminClient(client);
-        Assert.Equal(ErrorCode.None,
-            (await admin.CreateTopicsAsync(new CreatableTopic { Name = "t", PartitionCount = 3,
-                ReplicationFactor = 3 }))[0].Error);
+        var created =
+            await admin.CreateTopicsAsync(new CreatableTopic { Name = "t", PartitionCount = 3, ReplicationFactor = 3 });
+        Assert.Equal(ErrorCode.None, created[0].Error);
 
         var metadata = await admin.MetadataAsync(["t"]);
         var controller = cluster.Brokers.Single(b => b.Id == metadata.ControllerId);
@@ -37,8 +40,10 @@ public sealed class Takeover
         controller.Kill();
         await controller.Ended;
         for (var p = 0; p < 3; p++)
-            Assert.Equal((ErrorCode.None, 1L), await producer.SendAsync("t", null, [2], p).WaitAsync(Limit) is var d
-                ? (d.Error, d.Offset) : default);
+        {
+            var delivery = await producer.SendAsync("t", null, [2], p).WaitAsync(Limit);
+            Assert.Equal((ErrorCode.None, 1L), (delivery.Error, delivery.Offset));
+        }
 
         await using (var session = await ClientSession.ConnectAsync(cluster.EnsembleAddresses))
             Assert.NotNull(await session.Client.ExistsAsync($"/brokers/ids/{controller.Id}"));

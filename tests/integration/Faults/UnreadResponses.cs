@@ -30,13 +30,13 @@ public sealed class UnreadResponses
     {
         await using var all = await OneBroker.StartAsync("queued.max.bytes=33554432");
         using var client = all.Client();
-        await OneBroker.CreateAsync(client, Topic);
+        await OneBroker.CreateTopicAsync(client, Topic);
         using (var producer = new Producer(client, new()))
         {
             for (var i = 0; i < Records; i++)
                 Assert.Equal(ErrorCode.None, (await producer.SendAsync(Topic, null, new byte[RecordBytes])).Error);
         }
-        var before = all.Process.PeakMemory;
+        var before = all.Broker.PeakMemory;
 
         var silent = new List<TcpClient>();
         try
@@ -49,7 +49,7 @@ public sealed class UnreadResponses
             }
             Assert.Equal(Records, await ReadAllAsync(client));
             Assert.Equal(Records, await ReadAllAsync(client));
-            var grown = all.Process.PeakMemory - before;
+            var grown = all.Broker.PeakMemory - before;
             Assert.True(grown < 200L * Megabyte, $"the broker's memory has grown by {grown / Megabyte} MB");
         }
         finally
@@ -104,7 +104,7 @@ public sealed class UnreadResponses
         ImmutableArray<ZooKeeperOperation> changes = [.. Enumerable.Repeat(change, changesEach)];
         for (var i = 0; i < transactions; i++) await session.Client.MultiAsync(changes).WaitAsync(Limit);
 
-        await all.Ensemble.SaysAsync("wait for the client to read them");
+        await all.Ensemble.WaitForOutputAsync("wait for the client to read them");
         var seen = 0;
         while (await silent.ReceiveAsync() is not null) seen++;
         Assert.InRange(seen, 0, transactions * changesEach - 1);
@@ -120,9 +120,9 @@ public sealed class UnreadResponses
     {
         var consumer = new Consumer(client, new());
         consumer.Assign(Topic, 0, 0);
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         var read = 0;
-        while (read < Records) read += (await consumer.PollAsync().WaitAsync(patience.Token)).Count;
+        while (read < Records) read += (await consumer.PollAsync().WaitAsync(timeout.Token)).Count;
         return read;
     }
 

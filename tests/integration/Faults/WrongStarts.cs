@@ -17,14 +17,15 @@ public sealed class WrongStarts
     [InlineData("broker", "broker.idd=7", "broker.id")]
     [InlineData("broker", "min.insync.replicas=-1", "whole number")]
     [InlineData("broker", "log.flush.order", "key=value")]
-    public async Task A_server_rejects_a_wrong_configuration_and_gives_advice(string command, string line,
-        string advice)
+    public async Task A_server_rejects_a_wrong_configuration_and_gives_advice(
+        string command, string line, string advice)
     {
         using var folder = new TemporaryFolder();
-        string[] rest = command == "ensemble" ? ServerProcess.Ensemble(Data(folder), Ports.Free())
-            : ServerProcess.Broker(1, Data(folder), Ports.Free(), "127.0.0.1:1");
+        string[] rest = command == "ensemble"
+            ? ServerProcess.EnsembleConfig(Data(folder), Ports.Free())
+            : ServerProcess.BrokerConfig(1, Data(folder), Ports.Free(), "127.0.0.1:1");
         await using var process = ServerProcess.Start(command, folder, [.. rest, line]);
-        await RefusedAsync(process, line.Split('=')[0], advice);
+        await AssertRefusedAsync(process, line.Split('=')[0], advice);
     }
 
     [Theory]
@@ -34,8 +35,8 @@ public sealed class WrongStarts
     {
         using var folder = new TemporaryFolder();
         await using var process = ServerProcess.Start(["ensemble", "--id", id], folder,
-            ServerProcess.Ensemble(Data(folder), Ports.Free()));
-        await RefusedAsync(process, id, "from 1 to 255");
+            ServerProcess.EnsembleConfig(Data(folder), Ports.Free()));
+        await AssertRefusedAsync(process, id, "from 1 to 255");
     }
 
     [Theory]
@@ -47,13 +48,16 @@ public sealed class WrongStarts
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var taken = ((IPEndPoint)listener.LocalEndpoint).Port;
-        var alone = Ports.Free();
+        var ensemblePort = Ports.Free();
         using var other = new TemporaryFolder();
-        await using var ensemble = ServerProcess.Start("ensemble", other, ServerProcess.Ensemble(Data(other), alone));
-        await FourLetters.ServingAsync(alone);
-        await using var process = ServerProcess.Start(command, folder, command == "ensemble"
-            ? ServerProcess.Ensemble(Data(folder), taken) : ServerProcess.Broker(1, Data(folder), taken, At(alone)));
-        await RefusedAsync(process, taken.ToString(CultureInfo.InvariantCulture), "in use");
+        await using var ensemble =
+            ServerProcess.Start("ensemble", other, ServerProcess.EnsembleConfig(Data(other), ensemblePort));
+        await FourLetters.WaitUntilServingAsync(ensemblePort);
+        var config = command == "ensemble"
+            ? ServerProcess.EnsembleConfig(Data(folder), taken)
+            : ServerProcess.BrokerConfig(1, Data(folder), taken, AddressOf(ensemblePort));
+        await using var process = ServerProcess.Start(command, folder, config);
+        await AssertRefusedAsync(process, taken.ToString(CultureInfo.InvariantCulture), "in use");
     }
 
     [Fact]
@@ -63,32 +67,31 @@ public sealed class WrongStarts
         var (ensemblePort, brokerPort) = (Ports.Free(), Ports.Free());
         Directory.CreateDirectory(folder.At("broker"));
         await using var ensemble =
-            ServerProcess.Start("ensemble", folder, ServerProcess.Ensemble(Data(folder), ensemblePort));
-        await FourLetters.ServingAsync(ensemblePort);
-        await using var broker =
-            ServerProcess.Start("broker", folder,
-                ServerProcess.Broker(1, folder.At("broker"), brokerPort, At(ensemblePort)));
-        await broker.BrokerServesAsync(brokerPort);
+            ServerProcess.Start("ensemble", folder, ServerProcess.EnsembleConfig(Data(folder), ensemblePort));
+        await FourLetters.WaitUntilServingAsync(ensemblePort);
+        await using var broker = ServerProcess.Start(
+            "broker", folder, ServerProcess.BrokerConfig(1, folder.At("broker"), brokerPort, AddressOf(ensemblePort)));
+        await broker.WaitForBrokerAsync(brokerPort);
 
-        await using (
-            var second = ServerProcess.Start("ensemble", folder, ServerProcess.Ensemble(Data(folder), Ports.Free())))
-            await RefusedAsync(second, Data(folder), ensemble.Pid.ToString(CultureInfo.InvariantCulture));
-        await using (var second = ServerProcess.Start("broker", folder,
-            ServerProcess.Broker(2, folder.At("broker"), Ports.Free(), At(ensemblePort))))
-            await RefusedAsync(second, folder.At("broker"), broker.Pid.ToString(CultureInfo.InvariantCulture));
+        var config = ServerProcess.EnsembleConfig(Data(folder), Ports.Free());
+        await using (var second = ServerProcess.Start("ensemble", folder, config))
+            await AssertRefusedAsync(second, Data(folder), ensemble.Pid.ToString(CultureInfo.InvariantCulture));
+        config = ServerProcess.BrokerConfig(2, folder.At("broker"), Ports.Free(), AddressOf(ensemblePort));
+        await using (var second = ServerProcess.Start("broker", folder, config))
+            await AssertRefusedAsync(second, folder.At("broker"), broker.Pid.ToString(CultureInfo.InvariantCulture));
 
         await broker.KillAsync();
-        await using (var stranger = ServerProcess.Start("broker", folder,
-            ServerProcess.Broker(2, folder.At("broker"), Ports.Free(), At(ensemblePort))))
-            await RefusedAsync(stranger, folder.At("broker"), "broker 1");
+        config = ServerProcess.BrokerConfig(2, folder.At("broker"), Ports.Free(), AddressOf(ensemblePort));
+        await using (var stranger = ServerProcess.Start("broker", folder, config))
+            await AssertRefusedAsync(stranger, folder.At("broker"), "broker 1");
         await ensemble.KillAsync();
         File.WriteAllText(Path.Combine(Data(folder), "myid"), "2\n");
-        await using (
-            var stranger = ServerProcess.Start("ensemble", folder, ServerProcess.Ensemble(Data(folder), Ports.Free())))
-            await RefusedAsync(stranger, Data(folder), "1");
+        config = ServerProcess.EnsembleConfig(Data(folder), Ports.Free());
+        await using (var stranger = ServerProcess.Start("ensemble", folder, config))
+            await AssertRefusedAsync(stranger, Data(folder), "1");
     }
 
-    private static string At(int port) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
+    private static string AddressOf(int port) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
 
     private static string Data(TemporaryFolder folder)
     {
@@ -99,11 +102,11 @@ public sealed class WrongStarts
         return data;
     }
 
-    private static async Task RefusedAsync(ServerProcess process, params string[] named)
+    private static async Task AssertRefusedAsync(ServerProcess process, params string[] expectedTexts)
     {
-        var code = await process.EndedAsync();
+        var code = await process.WaitForExitAsync();
         Assert.True(code == 2, $"exit code {code}: {process.Errors}{process.Output}");
         var line = Assert.Single(process.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        foreach (var name in named) Assert.Contains(name, line, StringComparison.Ordinal);
+        foreach (var name in expectedTexts) Assert.Contains(name, line, StringComparison.Ordinal);
     }
 }

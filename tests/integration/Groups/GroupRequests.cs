@@ -17,7 +17,7 @@ public sealed class GroupRequests : IAsyncLifetime
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("groups-").FullName;
-    private readonly Reasons _reasons = new();
+    private readonly WarningLog _warnings = new();
     private TestEnsemble? _ensemble;
     private TestBroker? _broker;
     private ClusterClient? _client;
@@ -27,8 +27,9 @@ public sealed class GroupRequests : IAsyncLifetime
     {
         _ensemble = TestEnsemble.Start();
         await Start();
-        Assert.Equal(ErrorCode.None, (await new AdminClient(_client!)
-            .CreateTopicsAsync(new CreatableTopic { Name = "t", PartitionCount = 2, ReplicationFactor = 1 }))[0].Error);
+        var created = await new AdminClient(_client!).CreateTopicsAsync(
+            new CreatableTopic { Name = "t", PartitionCount = 2, ReplicationFactor = 1 });
+        Assert.Equal(ErrorCode.None, created[0].Error);
     }
 
     public async Task DisposeAsync()
@@ -41,93 +42,95 @@ public sealed class GroupRequests : IAsyncLifetime
     [Fact]
     public async Task A_committed_offset_survives_a_restart_until_its_group_is_deleted()
     {
-        await Coordinated("g");
+        await WaitForCoordinator("g");
         Assert.Equal([ErrorCode.None, ErrorCode.UnknownTopicOrPartition],
             await Commit("g", ("t", 1, 7, "mine"), ("t", 2, 1, "")));
         Assert.Equal([ErrorCode.OffsetMetadataTooLarge], await Commit("g", ("t", 0, 7, new('m', 5000))));
         await Stop();
         await Start();
-        await Coordinated("g");
+        await WaitForCoordinator("g");
 
-        var fetched =
-            await Send(Apis.OffsetFetch,
-                new OffsetFetchRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [0, 1] }] });
+        var fetched = await Send(Apis.OffsetFetch,
+            new OffsetFetchRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [0, 1] }] });
         Assert.Equal([(0, -1L, ""), (1, 7L, "mine")],
             fetched.Topics[0].Partitions.Select(p => (p.Index, p.Offset, p.Metadata)));
         Assert.Equal(["g"], (await Send(Apis.ListGroups, new ListGroupsRequest())).Groups.Select(g => g.GroupId));
-        Assert.Equal(["Empty", "Dead"],
-            (await Send(Apis.DescribeGroups, new DescribeGroupsRequest { Groups = ["g", "h"] })).Groups.Select(g =>
-                g.State));
-        Assert.Equal([ErrorCode.None, ErrorCode.GroupIdNotFound],
-            (await Send(Apis.DeleteGroups, new DeleteGroupsRequest { Groups = ["g", "h"] })).Results.Select(r =>
-                r.Error));
+        var described = await Send(Apis.DescribeGroups, new DescribeGroupsRequest { Groups = ["g", "h"] });
+        Assert.Equal(["Empty", "Dead"], described.Groups.Select(g => g.State));
+        var deleted = await Send(Apis.DeleteGroups, new DeleteGroupsRequest { Groups = ["g", "h"] });
+        Assert.Equal([ErrorCode.None, ErrorCode.GroupIdNotFound], deleted.Results.Select(r => r.Error));
         Assert.Empty((await Send(Apis.OffsetFetch, new OffsetFetchRequest { GroupId = "g", Topics = null })).Topics);
     }
 
     [Fact]
     public async Task An_invalid_group_request_gets_Kafkas_error_code_and_changes_nothing()
     {
-        await Coordinated("g");
+        await WaitForCoordinator("g");
         Assert.Equal(ErrorCode.InvalidRequest,
             (await Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = "x", KeyType = 1 })).Error);
         Assert.Equal(ErrorCode.InvalidGroupId, (await Join("", "")).Error);
         Assert.Equal(ErrorCode.InvalidSessionTimeout, (await Join("g", "", sessionMs: 10)).Error);
         Assert.Equal(ErrorCode.UnknownMemberId, (await Join("g", "nobody")).Error);
-        var told = await Join("g", "");
-        Assert.Equal(ErrorCode.MemberIdRequired, told.Error);
-        var joined = await Join("g", told.MemberId);
-        Assert.Equal((ErrorCode.None, 1, "range", told.MemberId),
+        var firstJoin = await Join("g", "");
+        Assert.Equal(ErrorCode.MemberIdRequired, firstJoin.Error);
+        var joined = await Join("g", firstJoin.MemberId);
+        Assert.Equal((ErrorCode.None, 1, "range", firstJoin.MemberId),
             (joined.Error, joined.GenerationId, joined.ProtocolName, joined.Leader));
         Assert.Equal(ErrorCode.InconsistentGroupProtocol, (await Join("g", "", protocol: "other")).Error);
 
-        Assert.Equal(ErrorCode.UnknownMemberId,
-            (await Send(Apis.Heartbeat,
-                new HeartbeatRequest { GroupId = "g", GenerationId = 1, MemberId = "nobody" })).Error);
-        Assert.Equal(ErrorCode.IllegalGeneration,
-            (await Send(Apis.Heartbeat,
-                new HeartbeatRequest { GroupId = "g", GenerationId = 2, MemberId = told.MemberId })).Error);
-        Assert.Equal(ErrorCode.IllegalGeneration,
-            (await Send(Apis.SyncGroup,
-                new SyncGroupRequest { GroupId = "g", GenerationId = 0, MemberId = told.MemberId })).Error);
-        var synced =
-            await Send(Apis.SyncGroup, new SyncGroupRequest { GroupId = "g", GenerationId = 1, MemberId = told.MemberId,
-                Assignments = [new() { MemberId = told.MemberId, Assignment = [1, 2, 3] }] });
+        var unknownHeartbeat =
+            await Send(Apis.Heartbeat, new HeartbeatRequest { GroupId = "g", GenerationId = 1, MemberId = "nobody" });
+        Assert.Equal(ErrorCode.UnknownMemberId, unknownHeartbeat.Error);
+        var futureHeartbeat = await Send(Apis.Heartbeat,
+            new HeartbeatRequest { GroupId = "g", GenerationId = 2, MemberId = firstJoin.MemberId });
+        Assert.Equal(ErrorCode.IllegalGeneration, futureHeartbeat.Error);
+        var staleSync = await Send(Apis.SyncGroup,
+            new SyncGroupRequest { GroupId = "g", GenerationId = 0, MemberId = firstJoin.MemberId });
+        Assert.Equal(ErrorCode.IllegalGeneration, staleSync.Error);
+        var synced = await Send(Apis.SyncGroup, new SyncGroupRequest
+        {
+            GroupId = "g",
+            GenerationId = 1,
+            MemberId = firstJoin.MemberId,
+            Assignments = [new() { MemberId = firstJoin.MemberId, Assignment = [1, 2, 3] }],
+        });
         Assert.Equal((ErrorCode.None, "010203"), (synced.Error, Convert.ToHexString(synced.Assignment)));
         Assert.Equal([ErrorCode.UnknownMemberId], await Commit("g", ("t", 0, 1, "")));
         Assert.Equal([ErrorCode.NonEmptyGroup],
             (await Send(Apis.DeleteGroups, new DeleteGroupsRequest { Groups = ["g"] })).Results.Select(r => r.Error));
         var described = (await Send(Apis.DescribeGroups, new DescribeGroupsRequest { Groups = ["g"] })).Groups[0];
+        var member = described.Members[0];
         Assert.Equal(("Stable", "consumer", "range", "/127.0.0.1", "test"),
-            (described.State, described.ProtocolType, described.ProtocolData, described.Members[0].ClientHost,
-                described.Members[0].ClientId));
-        Assert.Equal(-1,
-            (await Send(Apis.OffsetFetch, new OffsetFetchRequest { GroupId = "g",
-                Topics = [new() { Name = "t", Partitions = [0] }] })).Topics[0].Partitions[0].Offset);
-        Assert.Equal([ErrorCode.None],
-            (await Send(Apis.LeaveGroup,
-                new LeaveGroupRequest { GroupId = "g",
-                    Members = [new() { MemberId = told.MemberId }] })).Members.Select(m => m.Error));
+            (described.State, described.ProtocolType, described.ProtocolData, member.ClientHost, member.ClientId));
+        var fetched = await Send(Apis.OffsetFetch,
+            new OffsetFetchRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [0] }] });
+        Assert.Equal(-1, fetched.Topics[0].Partitions[0].Offset);
+        var left = await Send(Apis.LeaveGroup,
+            new LeaveGroupRequest { GroupId = "g", Members = [new() { MemberId = firstJoin.MemberId }] });
+        Assert.Equal([ErrorCode.None], left.Members.Select(m => m.Error));
     }
 
     [Fact]
     public async Task Version_0_of_OffsetCommit_stores_offsets_in_znodes()
     {
-        var commit =
-            new OffsetCommitRequest { GroupId = "old",
-                Topics =
-                [new() { Name = "t",
-                    Partitions = [new() { Index = 0, Offset = 12 }, new() { Index = 9, Offset = 1 }] }] };
+        var commit = new OffsetCommitRequest
+        {
+            GroupId = "old",
+            Topics =
+            [
+                new() { Name = "t", Partitions = [new() { Index = 0, Offset = 12 }, new() { Index = 9, Offset = 1 }] },
+            ],
+        };
         var answered = await _connection!.Send(Apis.OffsetCommit, commit, 0).WaitAsync(Limit);
         Assert.Equal([ErrorCode.None, ErrorCode.UnknownTopicOrPartition],
             answered.Topics[0].Partitions.Select(p => p.Error));
         await using (var session = await ClientSession.ConnectAsync(_ensemble!.Connect))
-            Assert.Equal("12",
-                Encoding.ASCII.GetString(
-                    (await session.Client.GetDataAsync("/consumers/old/offsets/t/0")).Data.Memory.Span));
-        var fetched =
-            await _connection.Send(Apis.OffsetFetch,
-                new OffsetFetchRequest { GroupId = "old", Topics = [new() { Name = "t", Partitions = [0, 1] }] }, 0)
-                .WaitAsync(Limit);
+        {
+            var stored = await session.Client.GetDataAsync("/consumers/old/offsets/t/0");
+            Assert.Equal("12", Encoding.ASCII.GetString(stored.Data.Memory.Span));
+        }
+        var fetch = new OffsetFetchRequest { GroupId = "old", Topics = [new() { Name = "t", Partitions = [0, 1] }] };
+        var fetched = await _connection.Send(Apis.OffsetFetch, fetch, 0).WaitAsync(Limit);
         Assert.Equal([(12L, ErrorCode.None), (-1L, ErrorCode.UnknownTopicOrPartition)],
             fetched.Topics[0].Partitions.Select(p => (p.Offset, p.Error)));
     }
@@ -135,45 +138,47 @@ public sealed class GroupRequests : IAsyncLifetime
     [Fact, Trait("Rule", "GROUP-LOAD-5")]
     public async Task A_coordinator_skips_records_of_unknown_types_and_stops_at_a_damaged_record()
     {
-        var (ill, well) = Enumerable.Range(0, 100)
+        var onePerPartition = Enumerable.Range(0, 100)
             .Select(i => string.Create(CultureInfo.InvariantCulture, $"group {i}"))
-            .GroupBy(g => OffsetsTopic.PartitionOf(g, 4)).Select(g => g.First())
-            .ToArray() is [var first, var second, ..] ? (first, second) : default;
-        await Coordinated(ill);
-        await Coordinated(well);
-        await Commit(ill, ("t", 0, 3, ""));
-        await Commit(well, ("t", 0, 4, ""));
-        var (partition, other) = (OffsetsTopic.PartitionOf(ill, 4), OffsetsTopic.PartitionOf(well, 4));
+            .GroupBy(g => OffsetsTopic.PartitionOf(g, 4))
+            .Select(g => g.First())
+            .ToArray();
+        var (damaged, healthy) = onePerPartition is [var first, var second, ..] ? (first, second) : default;
+        await WaitForCoordinator(damaged);
+        await WaitForCoordinator(healthy);
+        await Commit(damaged, ("t", 0, 3, ""));
+        await Commit(healthy, ("t", 0, 4, ""));
+        var (partition, other) = (OffsetsTopic.PartitionOf(damaged, 4), OffsetsTopic.PartitionOf(healthy, 4));
         using (var stranger = new Producer(_client!, new() { DeliveryTimeoutMs = 5000 }))
             Assert.Equal(ErrorCode.InvalidTopicException,
                 (await stranger.SendAsync(InternalTopics.ConsumerOffsets, [0, 9], [1], partition)).Error);
-        await WriteByHand([0, 9], [1], partition);
-        await WriteByHand([0, 9], [1], other);
+        await WriteAsAdmin([0, 9], [1], partition);
+        await WriteAsAdmin([0, 9], [1], other);
 
         await Stop();
         await Start();
-        var warning = await Said("skipped 1 records");
+        var warning = await WaitForWarning("skipped 1 records");
         Assert.Contains("a key of version 9", warning, StringComparison.Ordinal);
         Assert.Contains("The first one is at offset 1 of ", warning, StringComparison.Ordinal);
         Assert.Contains("00000000000000000000.log", warning, StringComparison.Ordinal);
-        await Coordinated(ill);
-        await Coordinated(well);
-        Assert.Equal([ErrorCode.None], await Commit(ill, ("t", 0, 5, "")));
+        await WaitForCoordinator(damaged);
+        await WaitForCoordinator(healthy);
+        Assert.Equal([ErrorCode.None], await Commit(damaged, ("t", 0, 5, "")));
 
-        await WriteByHand([0, 1, 0, 7], [1], partition);
+        await WriteAsAdmin([0, 1, 0, 7], [1], partition);
         await Stop();
         await Start();
-        var error = await Said("is damaged");
+        var error = await WaitForWarning("is damaged");
         Assert.Contains($"__consumer_offsets-{partition}: the record at offset 3 ", error, StringComparison.Ordinal);
         Assert.Contains("DeleteRecords", error, StringComparison.Ordinal);
-        await Coordinated(well);
-        Assert.Equal([ErrorCode.None], await Commit(well, ("t", 0, 5, "")));
-        Assert.Equal([ErrorCode.NotCoordinator], await Commit(ill, ("t", 0, 5, "")));
+        await WaitForCoordinator(healthy);
+        Assert.Equal([ErrorCode.None], await Commit(healthy, ("t", 0, 5, "")));
+        Assert.Equal([ErrorCode.NotCoordinator], await Commit(damaged, ("t", 0, 5, "")));
     }
 
-    /// <summary>Writes a record directly to the internal topic <c>__consumer_offsets</c>. The method connects as an
-    /// administrator, because the broker refuses this write from other clients.</summary>
-    private async Task WriteByHand(byte[] key, byte[] value, int partition)
+    /// <summary>Writes a record to the internal topic <c>__consumer_offsets</c>. The request uses the administrator's
+    /// client id, because the broker refuses this write from other clients.</summary>
+    private async Task WriteAsAdmin(byte[] key, byte[] value, int partition)
     {
         using var client = TestBroker.ClientNamed(InternalTopics.AdminClientId, _broker!.Port);
         using var administrator = new Producer(client, new());
@@ -181,21 +186,21 @@ public sealed class GroupRequests : IAsyncLifetime
         Assert.Equal(ErrorCode.None, sent.Error);
     }
 
-    private async Task<string> Said(string what)
+    private async Task<string> WaitForWarning(string text)
     {
         while (true)
         {
-            var reason = await _reasons.NextAsync().WaitAsync(Limit);
-            if (reason.Contains(what, StringComparison.Ordinal)) return reason;
+            var reason = await _warnings.NextAsync().WaitAsync(Limit);
+            if (reason.Contains(text, StringComparison.Ordinal)) return reason;
         }
     }
 
     private async Task Start()
     {
-        _broker = await TestBroker.StartAsync(1, _ensemble!.Connect, folder: _folder, log: _reasons.Factory);
+        _broker = await TestBroker.StartAsync(1, _ensemble!.Connect, folder: _folder, log: _warnings.Factory);
         _client = TestBroker.Client(_broker.Port);
-        using var patience = new CancellationTokenSource(Limit);
-        while ((await _client.RefreshAsync([])).Brokers.Length == 0) await Task.Delay(20, patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        while ((await _client.RefreshAsync([])).Brokers.Length == 0) await Task.Delay(20, timeout.Token);
         _connection = await _client.ConnectionTo(1);
     }
 
@@ -206,13 +211,16 @@ public sealed class GroupRequests : IAsyncLifetime
     }
 
     /// <summary>Waits until the group's coordinator has read the committed offsets from its log.</summary>
-    private async Task Coordinated(string group)
+    private async Task WaitForCoordinator(string group)
     {
-        using var patience = new CancellationTokenSource(Limit);
-        while ((await Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = group })).Error != ErrorCode.None
-            || (
-                await Send(Apis.OffsetFetch, new OffsetFetchRequest { GroupId = group,
-                    Topics = [] })).Error != ErrorCode.None) await Task.Delay(20, patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        while ((await Find()).Error != ErrorCode.None || (await Fetch()).Error != ErrorCode.None)
+            await Task.Delay(20, timeout.Token);
+
+        Task<FindCoordinatorResponse> Find() => Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = group });
+
+        Task<OffsetFetchResponse> Fetch() =>
+            Send(Apis.OffsetFetch, new OffsetFetchRequest { GroupId = group, Topics = [] });
     }
 
     private async Task<IEnumerable<ErrorCode>> Commit(string group,
@@ -221,25 +229,34 @@ public sealed class GroupRequests : IAsyncLifetime
         var answered = await Send(Apis.OffsetCommit, new OffsetCommitRequest
         {
             GroupId = group,
-            Topics =
-                [.. offsets.GroupBy(o => o.Topic)
-                    .Select(t =>
-                        new OffsetCommitTopic { Name = t.Key,
-                            Partitions =
-                            [.. t.Select(o => new OffsetCommitPartition { Index = o.Partition, Offset = o.Offset,
-                                Metadata = o.Metadata })] })],
+            Topics = [.. offsets.GroupBy(o => o.Topic).Select(t => new OffsetCommitTopic
+            {
+                Name = t.Key,
+                Partitions = [.. t.Select(o => new OffsetCommitPartition
+                {
+                    Index = o.Partition,
+                    Offset = o.Offset,
+                    Metadata = o.Metadata,
+                })],
+            })],
         });
         return answered.Topics.SelectMany(t => t.Partitions).Select(p => p.Error);
     }
 
-    private Task<JoinGroupResponse> Join(string group, string member, int sessionMs = 10_000,
-        string protocol = "range") => Send(Apis.JoinGroup, new JoinGroupRequest
-    {
-        GroupId = group, MemberId = member, SessionTimeoutMs = sessionMs, RebalanceTimeoutMs = 10_000,
-            ProtocolType = "consumer", Protocols = [new() { Name = protocol, Metadata = [9] }],
-    });
+    private Task<JoinGroupResponse> Join(
+        string group, string member, int sessionMs = 10_000, string protocol = "range") =>
+        Send(Apis.JoinGroup, new JoinGroupRequest
+        {
+            GroupId = group,
+            MemberId = member,
+            SessionTimeoutMs = sessionMs,
+            RebalanceTimeoutMs = 10_000,
+            ProtocolType = "consumer",
+            Protocols = [new() { Name = protocol, Metadata = [9] }],
+        });
 
     private Task<TResponse> Send<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request)
-        where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new() =>
-            _connection!.Send(api, request).WaitAsync(Limit);
+        where TRequest : Message, IMessage<TRequest>, new()
+        where TResponse : Message, IMessage<TResponse>, new() =>
+        _connection!.Send(api, request).WaitAsync(Limit);
 }

@@ -8,16 +8,19 @@ namespace Reference.Integration.Groups;
 /// <summary>Tests that the records in <c>__consumer_offsets</c> have the same bytes as in Kafka 2.4.</summary>
 public sealed class OffsetsSchema
 {
-    private static readonly StoredGeneration Generation =
-        new("consumer", 7, "range", "m", 5,
-            [new("m", "i", "c", "/h", 6000, 9000, OffsetsRecords.Wrap([1, 2]), OffsetsRecords.Wrap([3]))]);
+    private static readonly StoredGeneration Generation = new("consumer", 7, "range", "m", 5,
+        [new("m", "i", "c", "/h", 6000, 9000, OffsetsRecords.Wrap([1, 2]), OffsetsRecords.Wrap([3]))]);
 
     public static TheoryData<string, string?, string> Golden() => new()
     {
         { "0001 0001 67 0001 74 00000002", "0003 0000000000000009 00000004 0002 6d64 0000000000000005", "offset" },
         { "0001 0001 67 0001 74 00000002", null, "offset ended" },
-        { "0002 0001 67", "0003 0008 636f6e73756d6572 00000007 0005 72616e6765 0001 6d 0000000000000005 00000001"
-            + "0001 6d 0001 69 0001 63 0002 2f68 00002328 00001770 00000002 0102 00000001 03", "generation" },
+        {
+            "0002 0001 67",
+            "0003 0008 636f6e73756d6572 00000007 0005 72616e6765 0001 6d 0000000000000005 00000001"
+                + "0001 6d 0001 69 0001 63 0002 2f68 00002328 00001770 00000002 0102 00000001 03",
+            "generation"
+        },
         { "0002 0001 67", "0003 0000 00000003 ffff ffff 0000000000000005 00000000", "empty" },
         { "0002 0001 67", null, "group ended" },
     };
@@ -51,12 +54,12 @@ public sealed class OffsetsSchema
     [Fact]
     public void A_generation_of_version_0_uses_its_session_timeout_for_both_timeouts()
     {
-        var read =
-            (GenerationRecord)OffsetsRecords.Of(Bytes("0002 0001 67"),
-                Bytes("0000 0008 636f6e73756d6572 00000007 0005 72616e6765 0001 6d 00000001 0001 6d 0001 63 0002 2f68 "
+        var read = (GenerationRecord)OffsetsRecords.Of(
+            Bytes("0002 0001 67"),
+            Bytes("0000 0008 636f6e73756d6572 00000007 0005 72616e6765 0001 6d 00000001 0001 6d 0001 63 0002 2f68 "
                 + "00001770 00000000 00000000"));
-        Assert.Equal(("m", 6000, 6000), (read.Value!.Members[0].Id, read.Value.Members[0].SessionTimeoutMs,
-            read.Value.Members[0].RebalanceTimeoutMs));
+        var member = read.Value!.Members[0];
+        Assert.Equal(("m", 6000, 6000), (member.Id, member.SessionTimeoutMs, member.RebalanceTimeoutMs));
     }
 
     [Theory, Trait("Rule", "GROUP-LOAD-5")]
@@ -72,12 +75,12 @@ public sealed class OffsetsSchema
         batch.Add(key is not null, Bytes(key ?? ""), true, Bytes(value), 5);
         OffsetsRecords.Add(batch, new OffsetRecord("g", new("t", 3), new(9, 4, "md", 5)), 5);
         var bytes = batch.Seal(Compression.Zstd).ToArray();
-        RecordBatch.Place(bytes, 40, 0);
-        var passedOver = new List<(long Offset, string Why)>();
-        var read = OffsetsRecords.Read(bytes, (at, type) => passedOver.Add((at, type)));
+        RecordBatch.SetOffsetAndEpoch(bytes, 40, 0);
+        var skipped = new List<(long Offset, string Why)>();
+        var read = OffsetsRecords.Read(bytes, (at, type) => skipped.Add((at, type)));
         Assert.Equal([2, 3], read.Select(r => ((OffsetRecord)r).Partition.Partition));
-        Assert.Equal(41, Assert.Single(passedOver).Offset);
-        Assert.StartsWith(why, passedOver[0].Why, StringComparison.Ordinal);
+        Assert.Equal(41, Assert.Single(skipped).Offset);
+        Assert.StartsWith(why, skipped[0].Why, StringComparison.Ordinal);
     }
 
     [Theory, Trait("Rule", "GROUP-LOAD-5")]
@@ -88,9 +91,9 @@ public sealed class OffsetsSchema
         using var batch = new BatchBuilder(100);
         OffsetsRecords.Add(batch, new OffsetRecord("g", new("t", 2), new(9, 4, "md", 5)), 5);
         var bytes = Storage.Batches.With(batch.Seal(Compression.None).ToArray(), b => b[22] = attributes);
-        var passedOver = new List<string>();
-        Assert.Empty(OffsetsRecords.Read(bytes, (_, type) => passedOver.Add(type)));
-        Assert.Equal([why], passedOver);
+        var skipped = new List<string>();
+        Assert.Empty(OffsetsRecords.Read(bytes, (_, type) => skipped.Add(type)));
+        Assert.Equal([why], skipped);
     }
 
     [Fact, Trait("Rule", "GROUP-LOAD-5")]
@@ -100,14 +103,17 @@ public sealed class OffsetsSchema
         OffsetsRecords.Add(batch, new OffsetRecord("g", new("t", 2), new(9, 4, "md", 5)), 5);
         batch.Add(true, Bytes("0001 0001 67 0001"), false, default, 5);
         var bytes = batch.Seal(Compression.Zstd).ToArray();
-        RecordBatch.Place(bytes, 40, 0);
+        RecordBatch.SetOffsetAndEpoch(bytes, 40, 0);
         Assert.Equal(41, Assert.Throws<DamagedRecordException>(() => OffsetsRecords.Read(bytes, (_, _) => { })).Offset);
     }
 
-    [Theory, InlineData("", 50, 0), InlineData("g", 50, 3), InlineData("consumer-group", 50, 38),
-        InlineData("ä group", 7, 0)]
-    public void A_group_belongs_to_the_partition_that_its_hash_code_in_Java_selects(string group, int partitions,
-        int partition) =>
+    [Theory]
+    [InlineData("", 50, 0)]
+    [InlineData("g", 50, 3)]
+    [InlineData("consumer-group", 50, 38)]
+    [InlineData("ä group", 7, 0)]
+    public void A_group_belongs_to_the_partition_that_its_hash_code_in_Java_selects(
+        string group, int partitions, int partition) =>
         Assert.Equal(partition, OffsetsTopic.PartitionOf(group, partitions));
 
     private static byte[] Bytes(string hex) => Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));

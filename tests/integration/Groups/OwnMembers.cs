@@ -18,18 +18,20 @@ public sealed class OwnMembers(LocalClusterFixture fixture)
     [Fact, Trait("Rule", "GROUP-MEMBER-2"), Trait("Rule", "GROUP-MEMBER-3")]
     public async Task A_slow_consumer_stays_in_its_group_until_it_exceeds_the_poll_interval()
     {
-        var topic = await Filled(8);
+        var topic = await CreateFilledTopic(8);
         using var traces = new Hosting.TemporaryFolder();
-        await using var slow = Consume(topic, "slow", "--processing-time-ms", "7000", "--consumer-property",
-            "session.timeout.ms=6000", "max.poll.records=1", "max.poll.interval.ms=60000");
-        await using var overdue = Consume(topic, "overdue", "--processing-time-ms", "4000", "--consumer-property",
-            "session.timeout.ms=6000", "max.poll.records=1", "max.poll.interval.ms=2000", "--trace",
-            traces.At("overdue"));
-        await Until(() => slow.Records.Count >= 3 && overdue.Errors.Contains("max.poll.interval.ms (2000 ms) is "
-            + "exceeded", StringComparison.Ordinal), slow, overdue);
-        Assert.DoesNotContain("lost", slow.Errors, StringComparison.Ordinal);
-        Assert.DoesNotContain("goes on without", slow.Errors, StringComparison.Ordinal);
-        await Until(() => overdue.Errors.Contains($"lost {topic}-0", StringComparison.Ordinal), overdue);
+        await using var slow = Consume(topic, "slow", "--processing-time-ms", "7000",
+            "--consumer-property", "session.timeout.ms=6000", "max.poll.records=1", "max.poll.interval.ms=60000");
+        await using var overdue = Consume(topic, "overdue", "--processing-time-ms", "4000",
+            "--consumer-property", "session.timeout.ms=6000", "max.poll.records=1", "max.poll.interval.ms=2000",
+            "--trace", traces.At("overdue"));
+        await Until(
+            () => slow.Records.Count >= 3
+                && overdue.Diagnostics.Contains("max.poll.interval.ms (2000 ms) is exceeded", StringComparison.Ordinal),
+            slow, overdue);
+        Assert.DoesNotContain("lost", slow.Diagnostics, StringComparison.Ordinal);
+        Assert.DoesNotContain("goes on without", slow.Diagnostics, StringComparison.Ordinal);
+        await Until(() => overdue.Diagnostics.Contains($"lost {topic}-0", StringComparison.Ordinal), overdue);
         Assert.True(TraceCheck.Run(traces.At("overdue"), (_, _) => { }), "the member's trace must replay");
     }
 
@@ -37,39 +39,41 @@ public sealed class OwnMembers(LocalClusterFixture fixture)
     [InlineData("range")]
     [InlineData("cooperative-sticky")]
     public async Task A_group_of_three_survives_the_loss_of_a_member_and_of_its_coordinator(string strategy) =>
-        await GroupScenario.RunAsync(fixture, $"own-{strategy}",
-            (bootstrap, group, topic) => GroupMember.Start("dotnet",
-        typeof(ConsumeCommand).Assembly.Location, "consume", "--bootstrap-server", bootstrap, "--topic", topic,
-            "--group", group, "--from-beginning", "--print-offset",
-        "--consumer-property", "session.timeout.ms=6000", "heartbeat.interval.ms=500", "auto.commit.interval.ms=200",
-            $"partition.assignment.strategy={strategy}"));
+        await GroupScenario.RunAsync(fixture, $"own-{strategy}", (bootstrap, group, topic) => GroupMember.Start(
+            "dotnet", typeof(ConsumeCommand).Assembly.Location, "consume", "--bootstrap-server", bootstrap,
+            "--topic", topic, "--group", group, "--from-beginning", "--print-offset",
+            "--consumer-property", "session.timeout.ms=6000", "heartbeat.interval.ms=500",
+            "auto.commit.interval.ms=200", $"partition.assignment.strategy={strategy}"));
 
-    private GroupMember Consume(string topic, string group, params string[] more) => GroupMember.Start("dotnet",
-        [typeof(ConsumeCommand).Assembly.Location, "consume", "--bootstrap-server", fixture.Cluster.Bootstrap,
-            "--topic", topic, "--group", $"{topic}-{group}", "--from-beginning", "--print-offset", .. more]);
+    private GroupMember Consume(string topic, string group, params string[] options) => GroupMember.Start("dotnet",
+    [
+        typeof(ConsumeCommand).Assembly.Location, "consume", "--bootstrap-server", fixture.Cluster.Bootstrap,
+        "--topic", topic, "--group", $"{topic}-{group}", "--from-beginning", "--print-offset", .. options,
+    ]);
 
-    private async Task<string> Filled(int records)
+    private async Task<string> CreateFilledTopic(int records)
     {
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         var topic = fixture.NewName("own");
         using var client = ClusterProbe.Client(fixture.Cluster.Bootstrap);
         await new AdminClient(client)
             .CreateTopicsAsync(new CreatableTopic { Name = topic, PartitionCount = 1, ReplicationFactor = 3 });
         using var producer = new Producer(client, new());
         for (var i = 0; i < records; i++)
-            Assert.Equal(ErrorCode.None,
-                (await producer.SendAsync(topic, null,
-                    Encoding.ASCII.GetBytes(i.ToString(CultureInfo.InvariantCulture)), 0)).Error);
+        {
+            var value = Encoding.ASCII.GetBytes(i.ToString(CultureInfo.InvariantCulture));
+            Assert.Equal(ErrorCode.None, (await producer.SendAsync(topic, null, value, 0)).Error);
+        }
         return topic;
     }
 
     private static async Task Until(Func<bool> holds, params GroupMember[] members)
     {
-        using var patience = new CancellationTokenSource(Limit);
+        using var timeout = new CancellationTokenSource(Limit);
         while (!holds())
         {
-            Assert.False(patience.IsCancellationRequested,
-                string.Join("\n---\n", members.Select(m => $"{m.Records.Count} read\n{m.Errors}")));
+            Assert.False(timeout.IsCancellationRequested,
+                string.Join("\n---\n", members.Select(m => $"{m.Records.Count} read\n{m.Diagnostics}")));
             await Task.Delay(50, CancellationToken.None);
         }
     }

@@ -6,10 +6,10 @@ using Reference.Integration.Kafka;
 namespace Reference.Integration.Hosting;
 
 /// <summary>Tests what a server does while its port can't accept new connections.</summary>
-public sealed class DoorTests : IClock, IListener
+public sealed class AcceptorTests : IClock, IListener
 {
     private readonly Queue<Func<IConnection?>> _accepts = [];
-    private readonly Reasons _reasons = new();
+    private readonly WarningLog _warnings = new();
 
     public long NowMs { get; private set; } = 1_000_000;
 
@@ -27,7 +27,7 @@ public sealed class DoorTests : IClock, IListener
 
     Task<IConnection?> IListener.AcceptAsync(CancellationToken cancellation) => Task.FromResult(_accepts.Dequeue()());
 
-    public void Dispose() => _reasons.Dispose();
+    public void Dispose() => _warnings.Dispose();
 
     [Fact, Trait("Rule", "LIMIT-ACCEPT-1")]
     public async Task A_port_that_cannot_accept_connections_tries_again_and_logs_the_reason_once_a_minute()
@@ -38,14 +38,14 @@ public sealed class DoorTests : IClock, IListener
         _accepts.Enqueue(() => pair.Near);
         _accepts.Enqueue(() => throw new AcceptException("the last", isRefusal: true));
         _accepts.Enqueue(() => null);
-        var door = new Door(this, this, _reasons);
-        Assert.Same(pair.Near, await door.AcceptAsync());
-        Assert.Null(await door.AcceptAsync());
+        var acceptor = new Acceptor(this, this, _warnings);
+        Assert.Same(pair.Near, await acceptor.AcceptAsync());
+        Assert.Null(await acceptor.AcceptAsync());
 
         // 1000 attempts take 100 s, so the log has one line at the start and one after a minute.
-        Assert.Contains("too few descriptors", await _reasons.NextAsync(), StringComparison.Ordinal);
-        Assert.Contains("too few descriptors", await _reasons.NextAsync(), StringComparison.Ordinal);
-        Assert.True(_reasons.IsEmpty);
+        Assert.Contains("too few descriptors", await _warnings.NextAsync(), StringComparison.Ordinal);
+        Assert.Contains("too few descriptors", await _warnings.NextAsync(), StringComparison.Ordinal);
+        Assert.True(_warnings.IsEmpty);
         pair.Dispose();
     }
 

@@ -10,10 +10,10 @@ public sealed class ClientMemoryTests : IClock, IDisposable
 {
     private const int Limit = 1000;
 
-    private readonly Reasons _reasons = new();
+    private readonly WarningLog _warnings = new();
     private readonly ClientMemory _memory;
 
-    public ClientMemoryTests() => _memory = new(Limit, "the limit", this, _reasons);
+    public ClientMemoryTests() => _memory = new(Limit, "the limit", this, _warnings);
 
     public long NowMs { get; set; } = 1_000_000;
 
@@ -23,27 +23,27 @@ public sealed class ClientMemoryTests : IClock, IDisposable
 
     Task IClock.Delay(long ms, CancellationToken cancellation) => throw new NotSupportedException();
 
-    public void Dispose() => _reasons.Dispose();
+    public void Dispose() => _warnings.Dispose();
 
     [Fact, Trait("Rule", "LIMIT-RESPONSE-2")]
     public void A_response_may_use_a_part_of_the_free_memory_and_followers_have_a_reserve()
     {
-        using var client = _memory.Add(new Silent());
-        Assert.Equal(187, client.Grant(Limit, replicates: false));
-        Assert.Equal(50, client.Grant(50, replicates: false));
+        using var client = _memory.Add(new SilentClient());
+        Assert.Equal(187, client.Grant(Limit, isFollower: false));
+        Assert.Equal(50, client.Grant(50, isFollower: false));
         client.Take(750);
-        Assert.Equal(0, client.Grant(Limit, replicates: false));
-        Assert.Equal(62, client.Grant(Limit, replicates: true));
-        client.Give(750);
-        Assert.Equal(187, client.Grant(Limit, replicates: false));
+        Assert.Equal(0, client.Grant(Limit, isFollower: false));
+        Assert.Equal(62, client.Grant(Limit, isFollower: true));
+        client.Release(750);
+        Assert.Equal(187, client.Grant(Limit, isFollower: false));
     }
 
     [Fact, Trait("Rule", "LIMIT-RESPONSE-3")]
     public async Task If_memory_is_short_the_client_that_has_not_read_for_the_longest_time_is_disconnected()
     {
-        var (first, second, reader) = (new Silent(), new Silent(), new Silent());
-        using var asker = _memory.Add(new Silent());
-        foreach (var silent in (Silent[])[first, second])
+        var (first, second, reader) = (new SilentClient(), new SilentClient(), new SilentClient());
+        using var asker = _memory.Add(new SilentClient());
+        foreach (var silent in (SilentClient[])[first, second])
         {
             var client = _memory.Add(silent);
             client.Take(400);
@@ -53,24 +53,24 @@ public sealed class ClientMemoryTests : IClock, IDisposable
         var reading = _memory.Add(reader);
         reading.Take(100);
 
-        Assert.Equal(0, asker.Grant(Limit, replicates: false));
+        Assert.Equal(0, asker.Grant(Limit, isFollower: false));
         Assert.Equal((true, false, false), (first.IsAborted, second.IsAborted, reader.IsAborted));
-        Assert.Contains("the limit", await _reasons.NextAsync(), StringComparison.Ordinal);
+        Assert.Contains("the limit", await _warnings.NextAsync(), StringComparison.Ordinal);
     }
 
     [Fact, Trait("Rule", "LIMIT-REQUEST-1"), Trait("Rule", "LIMIT-RESPONSE-3")]
     public void A_client_that_sends_half_a_request_is_disconnected_if_memory_is_short()
     {
-        var (half, whole) = (new Silent(), new Silent());
+        var (half, whole) = (new SilentClient(), new SilentClient());
         var (first, second) = (_memory.Add(half), _memory.Add(whole));
         foreach (var client in (ClientMemory.Client[])[first, second])
         {
-            client.Awaits(600);
+            client.SetPartialFrameBytes(600);
             _ = client.ReadAsync(new byte[1], default).AsTask();
             if (client == first) NowMs += 100;
         }
         Assert.Equal((true, false), (half.IsAborted, whole.IsAborted));
-        second.Awaits(0);
+        second.SetPartialFrameBytes(0);
         Assert.Equal(600, _memory.Used);
         first.Dispose();
         Assert.Equal(0, _memory.Used);
@@ -79,17 +79,17 @@ public sealed class ClientMemoryTests : IClock, IDisposable
     [Fact, Trait("Rule", "LIMIT-RESPONSE-3")]
     public void A_client_that_does_not_read_stays_connected_while_there_is_enough_memory()
     {
-        var silent = new Silent();
+        var silent = new SilentClient();
         var client = _memory.Add(silent);
         client.Take(400);
         _ = client.WriteAsync(new byte[400], default).AsTask();
         NowMs += 1_000_000;
-        Assert.NotEqual(0, client.Grant(Limit, replicates: false));
+        Assert.NotEqual(0, client.Grant(Limit, isFollower: false));
         Assert.False(silent.IsAborted);
     }
 
     /// <summary>A connection to a client that neither sends nor reads anything.</summary>
-    private sealed class Silent : IConnection
+    private sealed class SilentClient : IConnection
     {
         public bool IsAborted { get; private set; }
 

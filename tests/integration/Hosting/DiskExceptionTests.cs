@@ -16,18 +16,18 @@ public sealed class DiskExceptionTests
     [InlineData(99, "whatever the system says", "start this process again")]
     public void A_disk_error_names_the_file_the_problem_and_the_remedy(int code, string what, string remedy)
     {
-        var told = DiskException.Of("/data/t-0/00.log", new IOException("whatever the system says", code)).Message;
-        Assert.StartsWith("/data/t-0/00.log: ", told, StringComparison.Ordinal);
-        Assert.Contains(what, told, StringComparison.Ordinal);
-        Assert.Contains(remedy, told, StringComparison.Ordinal);
-        Assert.DoesNotContain('\n', told);
+        var message = DiskException.Of("/data/t-0/00.log", new IOException("whatever the system says", code)).Message;
+        Assert.StartsWith("/data/t-0/00.log: ", message, StringComparison.Ordinal);
+        Assert.Contains(what, message, StringComparison.Ordinal);
+        Assert.Contains(remedy, message, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', message);
     }
 
     [Fact]
     public void A_missing_file_is_not_a_disk_error()
     {
-        Assert.False(DiskException.Explains(new FileNotFoundException()));
-        Assert.False(DiskException.Explains(new DirectoryNotFoundException()));
-        Assert.False(DiskException.Explains(new ObjectDisposedException("file")));
+        Assert.False(DiskException.CanExplain(new FileNotFoundException()));
+        Assert.False(DiskException.CanExplain(new DirectoryNotFoundException()));
+        Assert.False(DiskException.CanExplain(new ObjectDisposedException("file")));
     }
 }

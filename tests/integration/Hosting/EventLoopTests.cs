@@ -2,7 +2,7 @@ using Reference.Hosting;
 
 namespace Reference.Integration.Hosting;
 
-/// <summary>Tests that only code inside an event loop can use the state of this loop.</summary>
+/// <summary>Tests that an event loop's state can be used only by code that runs in the loop.</summary>
 public sealed class EventLoopTests
 {
     private static EventLoop<Action> Loop(string name) => new(name, 10, run => run(), () => { });
@@ -26,7 +26,7 @@ public sealed class EventLoopTests
         var (outer, inner) = (Loop("outer"), Loop("inner"));
         Task[] running = [outer.RunAsync(), inner.RunAsync()];
         var borrowed = false;
-        // A thread of the pool handles the items before the call returns. The test's own thread can't be borrowed.
+        // On a pool thread, Post runs an idle loop's item itself. On the test's own thread, Post only queues the item.
         await Task.Run(() => outer.Inbox.Post(() =>
         {
             var thread = Environment.CurrentManagedThreadId;

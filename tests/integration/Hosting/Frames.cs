@@ -40,9 +40,10 @@ public sealed class Frames
         Assert.False(await reader.ReadAsync());
     }
 
-    [Theory, InlineData(new byte[] { 255, 255, 255, 255 }, "negative"),
-        InlineData(new byte[] { 0, 0, 0, 11 }, "more than the 10 allowed"),
-        InlineData(new byte[] { 71, 69, 84, 32 }, "more than the 10 allowed")]
+    [Theory]
+    [InlineData(new byte[] { 255, 255, 255, 255 }, "negative")]
+    [InlineData(new byte[] { 0, 0, 0, 11 }, "more than the 10 allowed")]
+    [InlineData(new byte[] { 71, 69, 84, 32 }, "more than the 10 allowed")]
     public async Task A_frame_with_an_impossible_length_is_refused_with_the_reason(byte[] bytes, string reason)
     {
         using var pair = await Pair.ConnectAsync();

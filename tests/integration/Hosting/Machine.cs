@@ -68,34 +68,34 @@ public sealed class Machine
     }
 
     [Fact]
-    public async Task A_postponed_alarm_rings_once_at_the_later_time()
+    public async Task A_postponed_alarm_fires_once_at_the_later_time()
     {
-        var rung = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var fired = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var clock = SystemClock.Instance;
         using var alarms = new Alarms<string>(clock, name =>
         {
-            if (name == "moved") rung.SetResult(clock.NowMs);
+            if (name == "moved") fired.SetResult(clock.NowMs);
         });
         var began = clock.NowMs;
         alarms.Set("moved", 20);
         alarms.Set("off", 30);
         alarms.Cancel("off");
         alarms.Set("moved", 200);
-        Assert.True(await rung.Task - began >= 200);
+        Assert.True(await fired.Task - began >= 200);
     }
 
     [Fact]
     public async Task An_alarm_with_the_longest_possible_delay_does_not_block_other_alarms()
     {
-        var rung = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var fired = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var clock = SystemClock.Instance;
         while (clock.NowMs == 0) await Task.Yield();    // At time 0, adding a delay can't overflow.
-        using var alarms = new Alarms<string>(clock, rung.SetResult);
+        using var alarms = new Alarms<string>(clock, fired.SetResult);
 
         alarms.Set("never", long.MaxValue);
         alarms.Set("soon", 1);
 
-        Assert.Equal("soon", await rung.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal("soon", await fired.Task.WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
     [Fact]

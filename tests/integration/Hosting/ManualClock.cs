@@ -3,7 +3,7 @@ using Reference.Hosting;
 namespace Reference.Integration.Hosting;
 
 /// <summary>A clock that moves only when the test moves it.</summary>
-internal sealed class HandClock : IClock
+internal sealed class ManualClock : IClock
 {
     private readonly object _gate = new();
     private readonly List<(long DueMs, TaskCompletionSource Done)> _delays = [];
@@ -15,9 +15,8 @@ internal sealed class HandClock : IClock
 
     public long WallMs => NowMs;
 
-    /// <summary>Moves the clock forward, and ends the delays that are due. The code that waits for such a delay
-    /// continues before this method returns.</summary>
-    public void Pass(long ms)
+    /// <summary>Moves the clock forward, and completes the delays that are due.</summary>
+    public void Advance(long ms)
     {
         List<(long DueMs, TaskCompletionSource Done)> due;
         lock (_gate)

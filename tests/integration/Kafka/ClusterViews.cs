@@ -7,15 +7,20 @@ namespace Reference.Integration.Kafka;
 
 public sealed class ClusterViews
 {
-    private static readonly BrokerSettings Settings =
-        new() { BrokerId = 1, Listener = ("127.0.0.1", 9092), Advertised = ("127.0.0.1", 9092), LogDir = "/d",
-            ZooKeeperConnect = "z:1" };
+    private static readonly BrokerSettings Settings = new()
+    {
+        BrokerId = 1,
+        Listener = ("127.0.0.1", 9092),
+        Advertised = ("127.0.0.1", 9092),
+        LogDir = "/d",
+        ZooKeeperConnect = "z:1",
+    };
 
     [Fact]
     public void UpdateMetadata_contains_all_live_brokers_but_only_changed_partitions()
     {
-        var view = ClusterView.Unknown.After(Told([1, 2], ("a", 0, 1), ("a", 1, 2), ("b", 0, 2)), everything: false)
-            .After(Told([2], ("a", 0, 2)), everything: false);
+        var view = ClusterView.Unknown.After(Update([1, 2], ("a", 0, 1), ("a", 1, 2), ("b", 0, 2)), replacesAll: false)
+            .After(Update([2], ("a", 0, 2)), replacesAll: false);
         Assert.Equal([2], view.Brokers.Keys);
         Assert.Equal(["a", "b"], view.Topics.Keys);
         Assert.Equal([2, 2], view.Topics["a"].Values.Select(p => p.Leader));
@@ -24,22 +29,28 @@ public sealed class ClusterViews
     [Fact]
     public void A_topic_disappears_when_all_its_partitions_are_deleted()
     {
-        var view = ClusterView.Unknown.After(Told([1], ("a", 0, 1), ("b", 0, 1)), everything: false)
-            .After(Told([1], ("a", 0, -2)), everything: false);
+        var view = ClusterView.Unknown.After(Update([1], ("a", 0, 1), ("b", 0, 1)), replacesAll: false)
+            .After(Update([1], ("a", 0, -2)), replacesAll: false);
         Assert.Equal(["b"], view.Topics.Keys);
     }
 
     [Fact]
     public void A_Metadata_response_does_not_name_a_leader_that_is_offline()
     {
-        var view = ClusterView.Unknown.After(Told([1], ("a", 0, 2)), everything: true);
+        var view = ClusterView.Unknown.After(Update([1], ("a", 0, 2)), replacesAll: true);
         var partition = Assert.Single(MetadataAnswer.Topic(view, "a", view.Topics["a"]).Partitions);
         Assert.Equal((ErrorCode.LeaderNotAvailable, -1), (partition.Error, partition.LeaderId));
         Assert.Equal([2], partition.OfflineReplicas);
     }
 
-    [Theory, InlineData("a.b_c-1", true), InlineData("", false), InlineData(".", false), InlineData("..", false),
-        InlineData("a b", false), InlineData("ä", false), InlineData("a/b", false)]
+    [Theory]
+    [InlineData("a.b_c-1", true)]
+    [InlineData("", false)]
+    [InlineData(".", false)]
+    [InlineData("..", false)]
+    [InlineData("a b", false)]
+    [InlineData("ä", false)]
+    [InlineData("a/b", false)]
     public void A_topic_name_must_be_a_valid_folder_name(string name, bool allowed) =>
         Assert.Equal(allowed, MetadataAnswer.IsTopicName(name));
 
@@ -57,19 +68,17 @@ public sealed class ClusterViews
         Assert.Equal((2, 1000), (settings.MinInsyncReplicas, settings.SegmentBytes));
     }
 
-    private static UpdateMetadataRequest Told(int[] brokers,
-        params (string Topic, int Index, int Leader)[] partitions) => new()
+    private static UpdateMetadataRequest Update(
+        int[] brokers, params (string Topic, int Index, int Leader)[] partitions)
     {
-        ControllerId = 1,
-        Topics =
-            [.. partitions.GroupBy(p => p.Topic)
-                .Select(t =>
-                    new UpdateMetadataTopic { Name = t.Key,
-                        Partitions =
-                        [.. t.Select(p => new UpdateMetadataPartition { Index = p.Index, Leader = p.Leader,
-                            Replicas = [p.Leader] })] })],
-        LiveBrokers =
-            [.. brokers.Select(id =>
-                new UpdateMetadataBroker { Id = id, Endpoints = [new() { Host = "h", Port = id }] })],
-    };
+        var topics = partitions.GroupBy(p => p.Topic).Select(t => new UpdateMetadataTopic
+        {
+            Name = t.Key,
+            Partitions = [.. t.Select(p =>
+                new UpdateMetadataPartition { Index = p.Index, Leader = p.Leader, Replicas = [p.Leader] })],
+        });
+        var liveBrokers =
+            brokers.Select(id => new UpdateMetadataBroker { Id = id, Endpoints = [new() { Host = "h", Port = id }] });
+        return new() { ControllerId = 1, Topics = [.. topics], LiveBrokers = [.. liveBrokers] };
+    }
 }

@@ -21,7 +21,7 @@ public sealed class Codec
     {
         var (request, response) = MessagesOf(Apis.Of(key)!);
         foreach (var type in new[] { request, response })
-            RoundTrips.MakeGenericMethod(type).Invoke(null, [version, Apis.Of(key)!.Flexible.Contains(version)]);
+            RoundTripMethod.MakeGenericMethod(type).Invoke(null, [version, Apis.Of(key)!.Flexible.Contains(version)]);
     }
 
     [Theory, MemberData(nameof(AllVersions))]
@@ -29,11 +29,12 @@ public sealed class Codec
     {
         var (request, response) = MessagesOf(Apis.Of(key)!);
         foreach (var type in new[] { request, response })
-            RefusesCuts.MakeGenericMethod(type).Invoke(null, [version, Apis.Of(key)!.Flexible.Contains(version)]);
+            RefusePrefixesMethod.MakeGenericMethod(type)
+                .Invoke(null, [version, Apis.Of(key)!.Flexible.Contains(version)]);
     }
 
     [Fact]
-    public void An_array_count_that_exceeds_the_message_allocates_no_memory()
+    public void An_array_count_that_exceeds_the_message_causes_no_large_allocation()
     {
         // a Produce request of version 3 with 2³¹ − 1 topics
         byte[] frame = [0xff, 0xff, 0, 1, 0, 0, 0, 9, 0x7f, 0xff, 0xff, 0xff];
@@ -47,38 +48,50 @@ public sealed class Codec
     }
 
     [Fact]
-    public void Metadata_4_has_the_expected_bytes() =>
-        Golden(Apis.Metadata, 4,
-            new MetadataRequest { Topics = [new() { Name = "ab" }], AllowAutoTopicCreation = false },
+    public void Metadata_4_has_the_expected_bytes() => AssertBytes(Apis.Metadata, 4,
+        new MetadataRequest { Topics = [new() { Name = "ab" }], AllowAutoTopicCreation = false },
         "00000001 0002 6162 00");
 
     [Fact]
     public void Metadata_0_asks_for_all_topics_with_an_empty_list() =>
-        Golden(Apis.Metadata, 0, new MetadataRequest { Topics = [] }, "00000000");
+        AssertBytes(Apis.Metadata, 0, new MetadataRequest { Topics = [] }, "00000000");
 
     [Fact]
     public void Metadata_1_asks_for_all_topics_with_null() =>
-        Golden(Apis.Metadata, 1, new MetadataRequest { Topics = null }, "ffffffff");
+        AssertBytes(Apis.Metadata, 1, new MetadataRequest { Topics = null }, "ffffffff");
 
     [Fact]
-    public void ApiVersions_3_has_the_expected_bytes() =>
-        Golden(Apis.ApiVersions, 3, new ApiVersionsRequest { ClientSoftwareName = "kc", ClientSoftwareVersion = "1" },
-            "03 6b63 02 31 00");
+    public void ApiVersions_3_has_the_expected_bytes() => AssertBytes(Apis.ApiVersions, 3,
+        new ApiVersionsRequest { ClientSoftwareName = "kc", ClientSoftwareVersion = "1" },
+        "03 6b63 02 31 00");
 
     [Fact]
-    public void StopReplica_3_uses_the_flexible_encoding() => Golden(Apis.StopReplica, 3,
-        new StopReplicaRequest { ControllerId = 1, ControllerEpoch = 2, BrokerEpoch = 3,
-            Topics = [new() { Name = "t", Partitions = [new() { Index = 4, LeaderEpoch = 5, Delete = true }] }] },
+    public void StopReplica_3_uses_the_flexible_encoding() => AssertBytes(Apis.StopReplica, 3,
+        new StopReplicaRequest
+        {
+            ControllerId = 1,
+            ControllerEpoch = 2,
+            BrokerEpoch = 3,
+            Topics = [new() { Name = "t", Partitions = [new() { Index = 4, LeaderEpoch = 5, Delete = true }] }],
+        },
         "00000001 00000002 0000000000000003 02 0274 02 00000004 00000005 01 00 00 00");
 
     [Fact]
     public void The_eligible_leader_replicas_are_a_tagged_field_of_LeaderAndIsr_4()
     {
-        var request =
-            new LeaderAndIsrRequest { Topics = [new() { Name = "t",
-                Partitions = [new() { Index = 1, Leader = 2, Isr = [2], Replicas = [2, 3], Elr = [77] }] }] };
-        var bytes = Convert.ToHexString(Write(request, LeaderAndIsrRequest.Layout, 4, flexible: true))
-            .ToLowerInvariant();
+        var request = new LeaderAndIsrRequest
+        {
+            Topics =
+            [
+                new()
+                {
+                    Name = "t",
+                    Partitions = [new() { Index = 1, Leader = 2, Isr = [2], Replicas = [2, 3], Elr = [77] }],
+                },
+            ],
+        };
+        var bytes =
+            Convert.ToHexString(Write(request, LeaderAndIsrRequest.Layout, 4, flexible: true)).ToLowerInvariant();
         Assert.Contains("01" + "64" + "05" + "020000004d", bytes, StringComparison.Ordinal);
         Assert.DoesNotContain("020000004D",
             Convert.ToHexString(Write(request, LeaderAndIsrRequest.Layout, 3, flexible: false)),
@@ -106,8 +119,8 @@ public sealed class Codec
         Assert.True(read.Span.Overlaps(frame));
     }
 
-    private static void Golden<TRequest, TResponse>(Api<TRequest, TResponse> api, short version, TRequest request,
-        string hex)
+    private static void AssertBytes<TRequest, TResponse>(
+        Api<TRequest, TResponse> api, short version, TRequest request, string hex)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
         var expected = hex.Replace(" ", "", StringComparison.Ordinal);
@@ -119,10 +132,10 @@ public sealed class Codec
             Write(api.ReadRequest(ref reader, version), TRequest.Layout, version, api.Flexible.Contains(version)));
     }
 
-    private static readonly MethodInfo RoundTrips = typeof(Codec)
-        .GetMethod(nameof(RoundTrip), BindingFlags.NonPublic | BindingFlags.Static)!;
-    private static readonly MethodInfo RefusesCuts = typeof(Codec)
-        .GetMethod(nameof(RefuseCuts), BindingFlags.NonPublic | BindingFlags.Static)!;
+    private static readonly MethodInfo RoundTripMethod =
+        typeof(Codec).GetMethod(nameof(RoundTrip), BindingFlags.NonPublic | BindingFlags.Static)!;
+    private static readonly MethodInfo RefusePrefixesMethod =
+        typeof(Codec).GetMethod(nameof(RefusePrefixes), BindingFlags.NonPublic | BindingFlags.Static)!;
 
     private static (Type Request, Type Response) MessagesOf(Api api) =>
         (api.GetType().GetGenericArguments()[0], api.GetType().GetGenericArguments()[1]);
@@ -131,19 +144,19 @@ public sealed class Codec
     {
         for (var seed = 0; seed < 50; seed++)
         {
-            var message = (T)Draw(typeof(T), T.Layout, version, new Random(seed));
+            var message = (T)RandomMessage(typeof(T), T.Layout, version, new Random(seed));
             var bytes = Write(message, T.Layout, version, flexible);
             var reader = new WireReader(bytes);
             var read = T.Layout.For(version, flexible).Read(ref reader);
-            reader.End();
+            reader.ExpectEnd();
             Assert.Equal(Render(message), Render(read));
             Assert.Equal(bytes, Write(read, T.Layout, version, flexible));
         }
     }
 
-    private static void RefuseCuts<T>(short version, bool flexible) where T : Message, IMessage<T>, new()
+    private static void RefusePrefixes<T>(short version, bool flexible) where T : Message, IMessage<T>, new()
     {
-        var bytes = Write((T)Draw(typeof(T), T.Layout, version, new Random(7)), T.Layout, version, flexible);
+        var bytes = Write((T)RandomMessage(typeof(T), T.Layout, version, new Random(7)), T.Layout, version, flexible);
         for (var length = 0; length < bytes.Length; length++)
         {
             var cut = bytes.AsMemory(0, length).ToArray();
@@ -164,21 +177,22 @@ public sealed class Codec
 
     /// <summary>Creates a message with random values in all fields that exist in the given version of the
     /// message.</summary>
-    private static object Draw(Type type, IEnumerable layout, short version, Random random)
+    private static object RandomMessage(Type type, IEnumerable layout, short version, Random random)
     {
         var message = Activator.CreateInstance(type)!;
         foreach (var field in layout)
         {
-            var (name, versions, nullable) =
-                (Of<string>(field, "Name"), Of<Versions>(field, "Versions"), Of<Versions>(field, "NullableVersions"));
+            var name = PropertyOf<string>(field, "Name");
+            var versions = PropertyOf<Versions>(field, "Versions");
+            var nullable = PropertyOf<Versions>(field, "NullableVersions");
             if (versions.Contains(version))
                 type.GetField(name)!.SetValue(message,
-                    DrawValue(type.GetField(name)!.FieldType, nullable.Contains(version), version, random));
+                    RandomValue(type.GetField(name)!.FieldType, nullable.Contains(version), version, random));
         }
         return message;
     }
 
-    private static object? DrawValue(Type type, bool nullable, short version, Random random)
+    private static object? RandomValue(Type type, bool nullable, short version, Random random)
     {
         if (nullable && random.Next(4) == 0) return type.IsValueType ? Activator.CreateInstance(type) : null;
         if (type == typeof(bool)) return random.Next(2) == 1;
@@ -194,12 +208,17 @@ public sealed class Codec
         var elements = Array.CreateInstance(type.GetElementType()!, random.Next(3));
         var layout = type.GetElementType()!.GetProperty("Layout")?.GetValue(null) as IEnumerable;
         for (var i = 0; i < elements.Length; i++)
-            elements.SetValue(layout is null ? DrawValue(type.GetElementType()!, false, version, random)
-                : Draw(type.GetElementType()!, layout, version, random), i);
+        {
+            var element = layout is null
+                ? RandomValue(type.GetElementType()!, false, version, random)
+                : RandomMessage(type.GetElementType()!, layout, version, random);
+            elements.SetValue(element, i);
+        }
         return elements;
     }
 
-    private static V Of<V>(object of, string property) => (V)of.GetType().GetProperty(property)!.GetValue(of)!;
+    private static V PropertyOf<V>(object owner, string property) =>
+        (V)owner.GetType().GetProperty(property)!.GetValue(owner)!;
 
     private static string Render(object? value) => value switch
     {

@@ -14,20 +14,21 @@ namespace Reference.Integration.Kafka;
 [Trait("Rule", "CTRL-DELETE-4")]
 public sealed class DelayedWrites
 {
-    private const sbyte OfTopic = 2, OfBroker = 4;
+    private const sbyte TopicResource = 2, BrokerResource = 4;
     private const int LongestDelayMs = 1000;
 
     [Fact]
     public async Task A_delayed_ISR_change_does_not_replace_the_leader_of_a_new_topic() => Assert.Contains(
-        "\"leader\":1", await ReadAfterDelay("\"isr\":[2]", "/brokers/topics/t/partitions/0/state",
+        "\"leader\":1",
+        await ReadAfterDelay("\"isr\":[2]", "/brokers/topics/t/partitions/0/state",
             client => Create(client, replicas: [2, 1], "delete")));
 
     [Fact]
-    public async Task A_delayed_change_of_settings_does_not_erase_the_settings_of_a_new_topic() => Assert.Contains(
-        "compact", await ReadAfterDelay("config_change_", "/config/topics/t", async client =>
+    public async Task A_delayed_change_of_settings_does_not_erase_the_settings_of_a_new_topic() =>
+        Assert.Contains("compact", await ReadAfterDelay("config_change_", "/config/topics/t", async client =>
         {
             await Create(client, replicas: [1], "delete");
-            while (await Alter(client, OfTopic, "t") == ErrorCode.UnknownTopicOrPartition) await Task.Yield();
+            while (await Alter(client, TopicResource, "t") == ErrorCode.UnknownTopicOrPartition) await Task.Yield();
         }));
 
     /// <summary>Delays a ZooKeeper write that contains the given text, and meanwhile starts to delete and recreate the
@@ -52,7 +53,7 @@ public sealed class DelayedWrites
         write.Released.SetResult();
         await Task.WhenAll(replacing, writing);
         // ZooKeeper carries out the writes of a session in order, so this request waits for the delayed write.
-        Assert.Equal(ErrorCode.None, await Alter(client, OfBroker, "2"));
+        Assert.Equal(ErrorCode.None, await Alter(client, BrokerResource, "2"));
 
         fetches.Released.SetResult();
         await using var reader =
@@ -87,7 +88,8 @@ public sealed class DelayedWrites
         return (await connection.Send(Apis.IncrementalAlterConfigs, request)).Results[0].Error;
     }
 
-    /// <summary>Holds back all messages that contain the given text, until the test releases them.</summary>
+    /// <summary>Holds back outgoing messages that contain the given text, until the test releases them. Only
+    /// connections opened by <see cref="ConnectAsync"/> are affected.</summary>
     private sealed class DelayingNetwork(string text) : INetwork
     {
         private readonly byte[] _text = Encoding.ASCII.GetBytes(text);

@@ -13,16 +13,16 @@ public sealed class IdleConnections : IDisposable, IRequestHandler
 {
     private const int MaxIdleMs = 600_000, StepMs = MaxIdleMs / 10;
 
-    private readonly HandClock _clock = new();
-    private readonly Reasons _reasons = new();
+    private readonly ManualClock _clock = new();
+    private readonly WarningLog _warnings = new();
     private readonly KafkaServer _server;
     private readonly int _port;
     private readonly TaskCompletionSource<Message?> _late = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public IdleConnections()
     {
-        var memory = new ClientMemory(16 * 1024 * 1024, "the limit", _clock, _reasons);
-        _server = new(TcpNetwork.Instance, this, 100_000, MaxIdleMs, memory, _clock, _reasons);
+        var memory = new ClientMemory(16 * 1024 * 1024, "the limit", _clock, _warnings);
+        _server = new(TcpNetwork.Instance, this, 100_000, MaxIdleMs, memory, _clock, _warnings);
         _port = _server.Listen(new(IPAddress.Loopback, 0)).Port;
         _ = _server.RunAsync();
     }
@@ -48,14 +48,14 @@ public sealed class IdleConnections : IDisposable, IRequestHandler
         {
             Assert.InRange(_clock.NowMs - began, 0, 100 * MaxIdleMs);
             await busy.Send(Apis.Metadata, new());
-            _clock.Pass(StepMs);
+            _clock.Advance(StepMs);
         }
         Assert.True(_clock.NowMs - began >= MaxIdleMs, $"the broker closed it after {_clock.NowMs - began} ms");
 
         for (var passed = 0; passed < 2 * MaxIdleMs; passed += StepMs)
         {
             await busy.Send(Apis.Metadata, new());
-            _clock.Pass(StepMs);
+            _clock.Advance(StepMs);
         }
         _late.SetResult(new JoinGroupResponse { MemberId = "late" });
         Assert.Equal("late", (await response).MemberId);

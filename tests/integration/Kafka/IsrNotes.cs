@@ -21,27 +21,33 @@ public sealed class IsrNotes
         await using var ensemble = TestEnsemble.Start();
         await using var reader =
             await ClientSession.ConnectAsync(ensemble.Connect, s => s with { SessionTimeoutMs = 20_000 });
-        await EnsembleFolders.MakeAsync(reader.Client);
+        await EnsembleFolders.CreateAsync(reader.Client);
         var state = new PartitionEntry(new(new(1), new(1), [new(1)], [], ControllerEpoch: 1, Version: 0));
-        foreach (var path in new[] { "/brokers/topics/t", "/brokers/topics/t/partitions",
-            "/brokers/topics/t/partitions/0" }) await reader.Client.CreateAsync(path, Blob.None);
+        var parents = new[] { "/brokers/topics/t", "/brokers/topics/t/partitions", "/brokers/topics/t/partitions/0" };
+        foreach (var path in parents) await reader.Client.CreateAsync(path, Blob.None);
         await reader.Client.CreateAsync(MetadataKey.Partition(Partition).Path, Blob.Wrap(ZnodeJson.Write(state, 0)));
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Assert.Empty(await reader.Client.GetChildrenAsync(MetadataKey.IsrChanges.Path, _ => told.TrySetResult()));
+        var notified = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Assert.Empty(await reader.Client.GetChildrenAsync(MetadataKey.IsrChanges.Path, _ => notified.TrySetResult()));
 
         var network = new BreakingNetwork("isr_change_");
         await using var session = new EnsembleSession(new() { Connect = ensemble.Connect, SessionTimeoutMs = 20_000 },
             network, SystemClock.Instance, NullLogger.Instance);
         session.Start();
-        var settings = new BrokerSettings { BrokerId = 1, Listener = ("127.0.0.1", 0), Advertised = ("127.0.0.1", 0),
-            LogDir = "", ZooKeeperConnect = ensemble.Connect };
-        var cluster = new BrokerCluster(settings, session, network, SystemClock.Instance, NullLogger.Instance,
-            CancellationToken.None);
-        Assert.Equal(1,
-            await cluster.WriteIsr(Partition,
-                new WriteIsr(new(1), [new(1), new(2)], [], 1, ExpectedVersion: 0, BrokerId.None, BrokerEpoch.Unknown)));
+        var settings = new BrokerSettings
+        {
+            BrokerId = 1,
+            Listener = ("127.0.0.1", 0),
+            Advertised = ("127.0.0.1", 0),
+            LogDir = "",
+            ZooKeeperConnect = ensemble.Connect,
+        };
+        var cluster = new BrokerCluster(
+            settings, session, network, SystemClock.Instance, NullLogger.Instance, CancellationToken.None);
+        var write =
+            new WriteIsr(new(1), [new(1), new(2)], [], 1, ExpectedVersion: 0, BrokerId.None, BrokerEpoch.Unknown);
+        Assert.Equal(1, await cluster.WriteIsr(Partition, write));
 
-        await told.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        await notified.Task.WaitAsync(TimeSpan.FromSeconds(60));
         Assert.True(network.HasBroken);
     }
 

@@ -18,7 +18,7 @@ public sealed class OwnGroupReader : IDisposable, IRequestHandler
 {
     private const string Host = "127.0.0.1", Topic = "topic", Range = "range";
     private const int BrokerId = 1, MemoryBytes = 16 * 1024 * 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private static readonly IClock Clock = SystemClock.Instance;
 
     private readonly KafkaServer _server;
@@ -43,8 +43,8 @@ public sealed class OwnGroupReader : IDisposable, IRequestHandler
         await using var reader =
             new GroupReader(cluster, Connect(), "group", new([Topic], [Range], HeartbeatMs: 10), new(), messages.Add);
 
-        using var patience = new CancellationTokenSource(Patience);
-        while (!_isEvicted) await reader.PollAsync().WaitAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(Limit);
+        while (!_isEvicted) await reader.PollAsync().WaitAsync(timeout.Token);
 
         Assert.Contains($"this member lost {new TopicPartition(Topic, 0)}", messages);
     }

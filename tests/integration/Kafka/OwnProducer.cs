@@ -29,17 +29,17 @@ public sealed class OwnProducer : IAsyncLifetime
     [Theory, InlineData(true), InlineData(false)]
     public async Task Lost_responses_cause_duplicates_only_without_idempotence(bool idempotent)
     {
-        using var honest = TestBroker.Client(_broker!.Port);
-        await new AdminClient(honest)
+        using var reliable = TestBroker.Client(_broker!.Port);
+        await new AdminClient(reliable)
             .CreateTopicsAsync(new CreatableTopic { Name = "t", PartitionCount = 1, ReplicationFactor = 1 });
-        var network = new LosesAnswers();
+        var network = new LossyNetwork();
         using var client = new ClusterClient(network, SystemClock.Instance, [("127.0.0.1", _broker.Port)], "forgetful");
         using var producer = new Producer(client, new() { Idempotent = idempotent, RetryBackoffMs = 1 });
         string[] sent = [.. Enumerable.Range(0, 50).Select(i => $"record {i}")];
         foreach (var value in sent)
             Assert.Equal(ErrorCode.None, (await producer.SendAsync("t", null, Encoding.UTF8.GetBytes(value))).Error);
 
-        var read = await ReadAll(honest, "t");
+        var read = await ReadAll(reliable, "t");
         Assert.True(network.Lost > 0, "no response was lost");
         Assert.Equal(sent, read.Distinct());
         Assert.Equal(idempotent, read.Count == sent.Length);
@@ -49,9 +49,13 @@ public sealed class OwnProducer : IAsyncLifetime
     public async Task A_producer_continues_after_a_refused_record()
     {
         using var client = TestBroker.Client(_broker!.Port);
-        await new AdminClient(client)
-            .CreateTopicsAsync(new CreatableTopic { Name = "small", PartitionCount = 1, ReplicationFactor = 1,
-                Configs = [new() { Name = "max.message.bytes", Value = "1000" }] });
+        await new AdminClient(client).CreateTopicsAsync(new CreatableTopic
+        {
+            Name = "small",
+            PartitionCount = 1,
+            ReplicationFactor = 1,
+            Configs = [new() { Name = "max.message.bytes", Value = "1000" }],
+        });
         using var producer = new Producer(client, new() { Idempotent = true });
         Assert.Equal(ErrorCode.None, (await producer.SendAsync("small", null, "before"u8.ToArray())).Error);
         Assert.Equal(ErrorCode.MessageTooLarge, (await producer.SendAsync("small", null, new byte[5000])).Error);
@@ -82,7 +86,7 @@ public sealed class OwnProducer : IAsyncLifetime
     /// response.</summary>
     /// <remarks>A retry needs three reads: versions, metadata and the response. So two attempts in a row never
     /// fail.</remarks>
-    private sealed class LosesAnswers : INetwork
+    private sealed class LossyNetwork : INetwork
     {
         private int _read;
 
@@ -93,21 +97,21 @@ public sealed class OwnProducer : IAsyncLifetime
         public async Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
             new Connection(this, await TcpNetwork.Instance.ConnectAsync(host, port, cancellation));
 
-        private bool LosesThis()
+        private bool ShouldLoseRead()
         {
             if (Interlocked.Increment(ref _read) % 7 != 0) return false;
             Lost++;
             return true;
         }
 
-        private sealed class Connection(LosesAnswers network, IConnection inner) : IConnection
+        private sealed class Connection(LossyNetwork network, IConnection inner) : IConnection
         {
             public IPEndPoint Remote => inner.Remote;
 
             public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
             {
                 var read = await inner.ReadAsync(buffer, cancellation);
-                if (read == 0 || !network.LosesThis()) return read;
+                if (read == 0 || !network.ShouldLoseRead()) return read;
                 inner.Abort();
                 throw new IOException("the test has dropped this response");
             }

@@ -10,7 +10,7 @@ public sealed class PartitionHandover
 {
     private const string Topic = "topic";
     private const int Partitions = 2;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     private static readonly GroupReaderSettings NoPeriodicCommits =
         new() { FromEarliest = true, AutoCommitMs = int.MaxValue };
@@ -52,8 +52,8 @@ public sealed class PartitionHandover
 
     private async Task PollUntil(Func<bool> isDone, params GroupReader[] members)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Limit);
         while (!isDone())
-            foreach (var member in members) _read.AddRange(await member.PollAsync().WaitAsync(patience.Token));
+            foreach (var member in members) _read.AddRange(await member.PollAsync().WaitAsync(timeout.Token));
     }
 }

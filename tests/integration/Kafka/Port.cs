@@ -17,18 +17,18 @@ public sealed class Port : IDisposable, IRequestHandler
 {
     private const int RequestMaxBytes = 100_000, MemoryBytes = 16 * 1024 * 1024, RecordsBytes = 1024 * 1024;
 
-    private readonly Reasons _reasons = new();
+    private readonly WarningLog _warnings = new();
     private readonly KafkaServer _server;
     private readonly int _port;
     private readonly Task _running;
     private readonly List<TaskCompletionSource<Message?>> _held = [];
-    private int _hold, _unread, _mostUnread;
+    private int _requestsToHold, _unread, _maxUnread;
 
     public Port()
     {
-        var memory = new ClientMemory(MemoryBytes, "the limit", SystemClock.Instance, _reasons);
-        _server = new(TcpNetwork.Instance, this, RequestMaxBytes, maxIdleMs: -1, memory, SystemClock.Instance,
-            _reasons);
+        var memory = new ClientMemory(MemoryBytes, "the limit", SystemClock.Instance, _warnings);
+        _server =
+            new(TcpNetwork.Instance, this, RequestMaxBytes, maxIdleMs: -1, memory, SystemClock.Instance, _warnings);
         _port = _server.Listen(new(IPAddress.Loopback, 0)).Port;
         _running = _server.RunAsync();
     }
@@ -40,9 +40,9 @@ public sealed class Port : IDisposable, IRequestHandler
         if (request is ApiVersionsRequest) return new(ApiVersionsAnswer.All());
         if (request is ProduceRequest { Acks: 0 }) return new((Message?)null);
         if (request is FetchRequest) return new(Records());
-        if (request is MetadataRequest m && _hold > 0)
+        if (request is MetadataRequest m && _requestsToHold > 0)
         {
-            _hold--;
+            _requestsToHold--;
             var held = new TaskCompletionSource<Message?>(TaskCreationOptions.RunContinuationsAsynchronously);
             lock (_held) _held.Add(held);
             return new(held.Task);
@@ -50,7 +50,7 @@ public sealed class Port : IDisposable, IRequestHandler
         return new(new MetadataResponse { ClusterId = (request as MetadataRequest)?.Topics?[0].Name });
     }
 
-    public static TheoryData<string, string> Nonsense() => new()
+    public static TheoryData<string, string> MalformedRequests() => new()
     {
         { "47455420", "a frame has 1195725856 bytes" },                              // GET …
         { "ffffffff", "negative length" },
@@ -64,15 +64,15 @@ public sealed class Port : IDisposable, IRequestHandler
         { "00000004" + "00030001", "4 bytes are expected" },
     };
 
-    [Theory, MemberData(nameof(Nonsense))]
+    [Theory, MemberData(nameof(MalformedRequests))]
     public async Task A_malformed_request_closes_only_its_own_connection(string hex, string reason)
     {
         using var good = await Connect();
         using var bad = new TcpClient();
         await bad.ConnectAsync(IPAddress.Loopback, _port);
         await bad.GetStream().WriteAsync(Convert.FromHexString(hex));
-        Assert.Equal(0, await ReadToEnd(bad));
-        Assert.Contains(reason, await _reasons.NextAsync(), StringComparison.Ordinal);
+        Assert.Equal(0, await ReadOnce(bad));
+        Assert.Contains(reason, await _warnings.NextAsync(), StringComparison.Ordinal);
         Assert.Equal("still there", (await good.Send(Apis.Metadata, Topic("still there"))).ClusterId);
     }
 
@@ -84,7 +84,7 @@ public sealed class Port : IDisposable, IRequestHandler
             await bad.ConnectAsync(IPAddress.Loopback, _port);
             await bad.GetStream().WriteAsync(Convert.FromHexString("0000000a0003"));
         }
-        Assert.Contains("the connection ended after", await _reasons.NextAsync(), StringComparison.Ordinal);
+        Assert.Contains("the connection ended after", await _warnings.NextAsync(), StringComparison.Ordinal);
         using var good = await Connect();
         Assert.Equal("x", (await good.Send(Apis.Metadata, Topic("x"))).ClusterId);
     }
@@ -97,15 +97,16 @@ public sealed class Port : IDisposable, IRequestHandler
         await client.GetStream().WriteAsync(Convert.FromHexString("0000000a" + "0012" + "0063" + "00000007" + "ffff"));
         var head = new byte[14];
         await client.GetStream().ReadExactlyAsync(head);
-        Assert.Equal((7, (short)35, Apis.All.Length),
-            (BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(4)), BinaryPrimitives.ReadInt16BigEndian(head.AsSpan(8)),
-                BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(10))));
+        var correlationId = BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(4));
+        var error = BinaryPrimitives.ReadInt16BigEndian(head.AsSpan(8));
+        var apiCount = BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(10));
+        Assert.Equal((7, (short)35, Apis.All.Length), (correlationId, error, apiCount));
     }
 
     [Fact]
     public async Task Responses_have_the_same_order_as_the_requests()
     {
-        _hold = 1;
+        _requestsToHold = 1;
         using var client = await Connect();
         var first = client.Send(Apis.Metadata, Topic("first"));
         var second = client.Send(Apis.Metadata, Topic("second"));
@@ -133,15 +134,18 @@ public sealed class Port : IDisposable, IRequestHandler
     public async Task A_produce_request_with_acks_0_gets_no_response()
     {
         using var client = await Connect();
-        await client.SendUnanswered(new() { Acks = 0,
-            Topics = [new() { Name = "t", Partitions = [new() { Records = new(new byte[50_000]) }] }] });
+        await client.SendWithoutAcks(new()
+        {
+            Acks = 0,
+            Topics = [new() { Name = "t", Partitions = [new() { Records = new(new byte[50_000]) }] }],
+        });
         Assert.Equal("next", (await client.Send(Apis.Metadata, Topic("next"))).ClusterId);
     }
 
     [Fact]
     public async Task Unfinished_requests_fail_when_their_connection_ends()
     {
-        _hold = 1;
+        _requestsToHold = 1;
         using var client = await Connect();
         var never = client.Send(Apis.Metadata, Topic("never"));
         _server.Dispose();
@@ -166,15 +170,15 @@ public sealed class Port : IDisposable, IRequestHandler
             Assert.Equal(i, BinaryPrimitives.ReadInt32BigEndian(read.AsSpan(4)));
             await client.GetStream().ReadExactlyAsync(read.AsMemory(0, BinaryPrimitives.ReadInt32BigEndian(read) - 4));
         }
-        Assert.Equal(1, _mostUnread);
+        Assert.Equal(1, _maxUnread);
     }
 
     private FetchResponse Records()
     {
         var partition = new FetchPartitionResult { Records = new(new byte[RecordsBytes]) };
         var response = new FetchResponse { Topics = [new() { Name = "t", Partitions = [partition] }] };
-        _mostUnread = Math.Max(_mostUnread, Interlocked.Increment(ref _unread));
-        response.Hold(new Held(this));
+        _maxUnread = Math.Max(_maxUnread, Interlocked.Increment(ref _unread));
+        response.Hold(new UnreadResponse(this));
         return response;
     }
 
@@ -191,7 +195,7 @@ public sealed class Port : IDisposable, IRequestHandler
         return writer.ToArray();
     }
 
-    private sealed class Held(Port port) : IDisposable
+    private sealed class UnreadResponse(Port port) : IDisposable
     {
         public void Dispose() => Interlocked.Decrement(ref port._unread);
     }
@@ -201,7 +205,7 @@ public sealed class Port : IDisposable, IRequestHandler
     private Task<KafkaConnection> Connect() =>
         KafkaConnection.ConnectAsync(TcpNetwork.Instance, "127.0.0.1", _port, "test", default);
 
-    private static async Task<int> ReadToEnd(TcpClient client)
+    private static async Task<int> ReadOnce(TcpClient client)
     {
         try
         {

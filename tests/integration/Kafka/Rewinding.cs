@@ -35,9 +35,9 @@ public sealed class Rewinding
 
         async Task<(int Partition, long Offset)> Read()
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
             while (true)
-                if (await consumer.PollAsync().WaitAsync(patience.Token) is [var record, ..])
+                if (await consumer.PollAsync().WaitAsync(timeout.Token) is [var record, ..])
                     return (record.Partition, record.Offset);
         }
     }

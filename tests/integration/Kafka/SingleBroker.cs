@@ -47,8 +47,9 @@ public sealed class SingleBroker : IAsyncLifetime
         {
             using var producer = new Producer(_client!, new() { Compression = codec });
             var deliveries = Enumerable.Range(0, 500)
-                .Select(i => producer.SendAsync("t", Encoding.UTF8.GetBytes($"key {i}"),
-                    Encoding.UTF8.GetBytes($"{codec} {i}"))).ToArray();
+                .Select(i =>
+                    producer.SendAsync("t", Encoding.UTF8.GetBytes($"key {i}"), Encoding.UTF8.GetBytes($"{codec} {i}")))
+                .ToArray();
             Assert.All(await Task.WhenAll(deliveries), d => Assert.Equal(ErrorCode.None, d.Error));
             sent += deliveries.Length;
         }
@@ -78,13 +79,13 @@ public sealed class SingleBroker : IAsyncLifetime
         // once.
         var topic = new CreatableTopic { Name = new('n', 245), PartitionCount = 2000, ReplicationFactor = 1 };
         var admin = new AdminClient(_client!, timeoutMs: 120_000);
-        Assert.Equal((ErrorCode.None, null), (await admin.CreateTopicsAsync(topic))[0] is var created
-            ? (created.Error, created.ErrorMessage) : default);
+        var created = (await admin.CreateTopicsAsync(topic))[0];
+        Assert.Equal((ErrorCode.None, null), (created.Error, created.ErrorMessage));
         Assert.Equal(2000, (await admin.MetadataAsync([topic.Name])).Topics[0].Partitions.Length);
         Assert.Equal(ErrorCode.None, (await admin.DeleteTopicsAsync(topic.Name))[0].Error);
-        Assert.Equal(ErrorCode.None,
-            (await admin.CreateTopicsAsync(new CreatableTopic { Name = topic.Name, PartitionCount = 1,
-                ReplicationFactor = 1 }))[0].Error);
+        var recreated = await admin.CreateTopicsAsync(
+            new CreatableTopic { Name = topic.Name, PartitionCount = 1, ReplicationFactor = 1 });
+        Assert.Equal(ErrorCode.None, recreated[0].Error);
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-7")]
@@ -93,18 +94,17 @@ public sealed class SingleBroker : IAsyncLifetime
         var admin = new AdminClient(_client!);
         foreach (var count in new[] { 10_001, 100_000, int.MaxValue })
         {
-            var refused =
-                (await admin.CreateTopicsAsync(new CreatableTopic { Name = "many", PartitionCount = count,
-                    ReplicationFactor = 1 }))[0];
+            var topic = new CreatableTopic { Name = "many", PartitionCount = count, ReplicationFactor = 1 };
+            var refused = (await admin.CreateTopicsAsync(topic))[0];
             Assert.Equal(ErrorCode.InvalidPartitions, refused.Error);
             Assert.Contains("at most 10000 (max.partitions.per.topic)", refused.ErrorMessage, StringComparison.Ordinal);
         }
-        Assert.Equal(ErrorCode.None,
-            (await admin.CreateTopicsAsync(new CreatableTopic { Name = "many", PartitionCount = 1,
-                ReplicationFactor = 1 }))[0].Error);
-        Assert.Equal(ErrorCode.InvalidPartitions,
-            (await admin.CreatePartitionsAsync(new CreatePartitionsTopic { Name = "many",
-                Count = int.MaxValue }))[0].Error);
+        var created = await admin.CreateTopicsAsync(
+            new CreatableTopic { Name = "many", PartitionCount = 1, ReplicationFactor = 1 });
+        Assert.Equal(ErrorCode.None, created[0].Error);
+        var extended =
+            await admin.CreatePartitionsAsync(new CreatePartitionsTopic { Name = "many", Count = int.MaxValue });
+        Assert.Equal(ErrorCode.InvalidPartitions, extended[0].Error);
     }
 
     [Fact]
@@ -129,16 +129,19 @@ public sealed class SingleBroker : IAsyncLifetime
         {
             await using (await TestBroker.StartAsync(7, zooKeeper, folder: folder))
             {
-                await Refused(() => TestBroker.StartAsync(7, zooKeeper, folder: folder), "is in use");
-                await Refused(() => TestBroker.StartAsync(8, zooKeeper, s => s
-                    with { Listener = ("127.0.0.1", _broker!.Port) }), $"port {_broker!.Port}");
-                await Refused(() => TestBroker.StartAsync(1, zooKeeper), "broker.id=1");
+                await AssertRefused(() => TestBroker.StartAsync(7, zooKeeper, folder: folder), "is in use");
+                await AssertRefused(
+                    () => TestBroker.StartAsync(8, zooKeeper, s => s with { Listener = ("127.0.0.1", _broker!.Port) }),
+                    $"port {_broker!.Port}");
+                await AssertRefused(() => TestBroker.StartAsync(1, zooKeeper), "broker.id=1");
             }
-            await Refused(() => TestBroker.StartAsync(8, zooKeeper, folder: folder), "belongs to broker 7");
-            await using (await TestBroker.StartAsync(8, $"{zooKeeper}/another")) await Refused(() =>
-                TestBroker.StartAsync(7, $"{zooKeeper}/another", folder: folder), "cluster");
-            await Refused(() => TestBroker.StartAsync(9, $"127.0.0.1:{Ports.Free()}",
-                s => s with { ZooKeeperConnectionTimeoutMs = 300 }), "zookeeper.connect");
+            await AssertRefused(() => TestBroker.StartAsync(8, zooKeeper, folder: folder), "belongs to broker 7");
+            await using (await TestBroker.StartAsync(8, $"{zooKeeper}/another"))
+                await AssertRefused(() => TestBroker.StartAsync(7, $"{zooKeeper}/another", folder: folder), "cluster");
+            await AssertRefused(
+                () => TestBroker.StartAsync(
+                    9, $"127.0.0.1:{Ports.Free()}", s => s with { ZooKeeperConnectionTimeoutMs = 300 }),
+                "zookeeper.connect");
         }
         finally
         {
@@ -152,34 +155,34 @@ public sealed class SingleBroker : IAsyncLifetime
         var folder = Directory.CreateTempSubdirectory("broker-").FullName;
         var at = $"{_zooKeeper!.Connect}/again";
         string? cluster = null;
-        for (var life = 0; life < 3; life++)
+        for (var incarnation = 0; incarnation < 3; incarnation++)
         {
             var broker = await TestBroker.StartAsync(3, at, folder: folder);
             using (var client = TestBroker.Client(broker.Port))
             {
                 using var producer = new Producer(client, new());
-                Assert.Equal((ErrorCode.None, (long)life),
-                    (await producer.SendAsync("kept", null, "x"u8.ToArray())) is var d ? (d.Error, d.Offset) : default);
+                var delivery = await producer.SendAsync("kept", null, "x"u8.ToArray());
+                Assert.Equal((ErrorCode.None, (long)incarnation), (delivery.Error, delivery.Offset));
                 var metadata = await new AdminClient(client).MetadataAsync();
                 Assert.NotEmpty(metadata.ClusterId!);
                 Assert.Equal(cluster ??= metadata.ClusterId, metadata.ClusterId);
             }
-            if (life == 1) await broker.DisposeAsync();
+            if (incarnation == 1) await broker.DisposeAsync();
             else await broker.StopAsync();
         }
         Directory.Delete(folder, recursive: true);
     }
 
-    private static async Task Refused(Func<Task<TestBroker>> start, string saying)
+    private static async Task AssertRefused(Func<Task<TestBroker>> start, string expectedText)
     {
         var refused = await Assert.ThrowsAsync<UserError>(start);
-        Assert.Contains(saying, refused.Message, StringComparison.Ordinal);
+        Assert.Contains(expectedText, refused.Message, StringComparison.Ordinal);
     }
 
     private static async Task<BufferedCommandResult> Kcat(string input, params string[] arguments)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         return await Cli.Wrap("kcat").WithArguments(arguments).WithStandardInputPipe(PipeSource.FromString(input))
-            .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync(patience.Token);
+            .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync(timeout.Token);
     }
 }

@@ -39,13 +39,13 @@ internal sealed class TestBroker : IAsyncDisposable
             GroupInitialRebalanceDelayMs = 0,
         };
         var disk = new FileDisk(data);
-        var logs = log
-            ?? LoggerFactory.Create(b => b.AddSimpleConsole(o => o.SingleLine = true)
-                .SetMinimumLevel(Environment.GetEnvironmentVariable("BROKER_LOG") is { } level
-                    ? Enum.Parse<LogLevel>(level) : LogLevel.Warning));
-        var broker =
-            new TestBroker(new(change?.Invoke(settings) ?? settings, network ?? TcpNetwork.Instance, disk,
-                SystemClock.Instance, logs, BrokerObservers.None), disk, data, folder is null);
+        var logs = log ?? LoggerFactory.Create(b => b.AddSimpleConsole(o => o.SingleLine = true).SetMinimumLevel(
+            Environment.GetEnvironmentVariable("BROKER_LOG") is { } level
+                ? Enum.Parse<LogLevel>(level)
+                : LogLevel.Warning));
+        var kafkaBroker = new KafkaBroker(change?.Invoke(settings) ?? settings, network ?? TcpNetwork.Instance,
+            disk, SystemClock.Instance, logs, BrokerObservers.None);
+        var broker = new TestBroker(kafkaBroker, disk, data, folder is null);
         try
         {
             await broker.Broker.StartAsync();

@@ -33,8 +33,8 @@ internal sealed class TestEnsemble : IAsyncDisposable
                 MinSessionTimeout = 400,
             };
             var disk = new FileDisk(settings.DataDir);
-            var server = EnsembleServer.Open(settings, TcpNetwork.Instance, disk, SystemClock.Instance,
-                NullLoggerFactory.Instance);
+            var server = EnsembleServer.Open(
+                settings, TcpNetwork.Instance, disk, SystemClock.Instance, NullLoggerFactory.Instance);
             ensemble._servers.Add((server, disk, server.RunAsync()));
         }
         return ensemble;

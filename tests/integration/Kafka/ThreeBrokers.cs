@@ -15,9 +15,9 @@ public sealed class ThreeBrokers : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _ensemble = TestEnsemble.Start();
-        _brokers.AddRange(await Task.WhenAll(Enumerable.Range(1, 3)
-            .Select(id => TestBroker.StartAsync(id, _ensemble.Connect, s => s
-                with { DefaultReplicationFactor = 3, NumPartitions = 3, MinInsyncReplicas = 2 }))));
+        _brokers.AddRange(await Task.WhenAll(Enumerable.Range(1, 3).Select(id => TestBroker.StartAsync(
+            id, _ensemble.Connect,
+            s => s with { DefaultReplicationFactor = 3, NumPartitions = 3, MinInsyncReplicas = 2 }))));
         _client = TestBroker.Client(_brokers.Select(b => b.Port));
     }
 
@@ -32,9 +32,9 @@ public sealed class ThreeBrokers : IAsyncLifetime
     public async Task All_acknowledged_records_can_be_read_after_a_broker_has_stopped()
     {
         var admin = new AdminClient(_client!);
-        Assert.Equal(ErrorCode.None,
-            (await admin.CreateTopicsAsync(new CreatableTopic { Name = "t", PartitionCount = 3,
-                ReplicationFactor = 3 }))[0].Error);
+        var created =
+            await admin.CreateTopicsAsync(new CreatableTopic { Name = "t", PartitionCount = 3, ReplicationFactor = 3 });
+        Assert.Equal(ErrorCode.None, created[0].Error);
         using var producer = new Producer(_client!, new());
         var acknowledged = new List<(int Partition, long Offset, string Value)>();
         for (var round = 0; round < 3; round++)
@@ -42,8 +42,8 @@ public sealed class ThreeBrokers : IAsyncLifetime
             var sent = Enumerable.Range(0, 300).Select(async i =>
             {
                 var value = $"round {round} record {i}";
-                var delivery = await producer.SendAsync("t", Encoding.UTF8.GetBytes($"key {i % 10}"),
-                    Encoding.UTF8.GetBytes(value));
+                var delivery = await producer.SendAsync(
+                    "t", Encoding.UTF8.GetBytes($"key {i % 10}"), Encoding.UTF8.GetBytes(value));
                 Assert.Equal(ErrorCode.None, delivery.Error);
                 lock (acknowledged) acknowledged.Add((delivery.Partition, delivery.Offset, value));
             }).ToArray();
@@ -63,10 +63,10 @@ public sealed class ThreeBrokers : IAsyncLifetime
     [Fact, Trait("Rule", "REPL-IDEM-7")]
     public async Task Brokers_give_no_producer_id_twice()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (_client!.Brokers.Count < 3)
         {
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
             await _client.RefreshAsync([]);
         }
         var answers = await Task.WhenAll(Enumerable.Range(0, 2400).Select(async i =>
@@ -75,9 +75,9 @@ public sealed class ThreeBrokers : IAsyncLifetime
         Assert.All(answers, a => Assert.Equal((ErrorCode.None, (short)0), (a.Error, a.ProducerEpoch)));
         Assert.Equal(answers.Length, answers.Select(a => a.ProducerId).Distinct().Count());
         Assert.Equal([0L, 1000L, 2000L], answers.Select(a => a.ProducerId / 1000 * 1000).Distinct().Order());
-        var refused = await (await _client.ConnectionTo(1))
-            .Send(Apis.InitProducerId,
-                new InitProducerIdRequest { TransactionalId = "t", TransactionTimeoutMs = 1000 });
+        var connection = await _client.ConnectionTo(1);
+        var refused = await connection.Send(Apis.InitProducerId,
+            new InitProducerIdRequest { TransactionalId = "t", TransactionTimeoutMs = 1000 });
         Assert.Equal((ErrorCode.UnsupportedVersion, -1L), (refused.Error, refused.ProducerId));
     }
 
@@ -90,13 +90,22 @@ public sealed class ThreeBrokers : IAsyncLifetime
             new CreatableTopic { Name = "too-many", PartitionCount = 1, ReplicationFactor = 4 },
             new CreatableTopic { Name = "bad name", PartitionCount = 1, ReplicationFactor = 1 },
             new CreatableTopic { Name = "none", PartitionCount = 0, ReplicationFactor = 1 },
-            new CreatableTopic { Name = "bad-config", PartitionCount = 1, ReplicationFactor = 1,
-                Configs = [new() { Name = "no.such", Value = "1" }] });
-        Assert.Equal([ErrorCode.None, ErrorCode.InvalidReplicationFactor, ErrorCode.InvalidTopicException,
-            ErrorCode.InvalidPartitions, ErrorCode.InvalidConfig], results.Select(r => r.Error));
-        Assert.Equal(ErrorCode.TopicAlreadyExists,
-            (await admin.CreateTopicsAsync(new CreatableTopic { Name = "grows", PartitionCount = 1,
-                ReplicationFactor = 3 }))[0].Error);
+            new CreatableTopic
+            {
+                Name = "bad-config",
+                PartitionCount = 1,
+                ReplicationFactor = 1,
+                Configs = [new() { Name = "no.such", Value = "1" }],
+            });
+        Assert.Equal(
+            [
+                ErrorCode.None, ErrorCode.InvalidReplicationFactor, ErrorCode.InvalidTopicException,
+                ErrorCode.InvalidPartitions, ErrorCode.InvalidConfig,
+            ],
+            results.Select(r => r.Error));
+        var duplicate = await admin.CreateTopicsAsync(
+            new CreatableTopic { Name = "grows", PartitionCount = 1, ReplicationFactor = 3 });
+        Assert.Equal(ErrorCode.TopicAlreadyExists, duplicate[0].Error);
         Assert.Equal(ErrorCode.None,
             (await admin.CreatePartitionsAsync(new CreatePartitionsTopic { Name = "grows", Count = 4 }))[0].Error);
         Assert.Equal(ErrorCode.InvalidPartitions,

@@ -68,7 +68,7 @@ public sealed class AdminPortTests : IMonitored, IAsyncLifetime
     [Fact]
     public async Task Idle_connections_make_room_for_a_health_check()
     {
-        var idle = Enumerable.Range(0, AdminConnections.Most).Select(_ => new TcpClient()).ToList();
+        var idle = Enumerable.Range(0, AdminConnections.MaxConnections).Select(_ => new TcpClient()).ToList();
         foreach (var client in idle) await client.ConnectAsync(Address);
 
         Assert.Equal((200, "ok\n"), await Get("/health"));
@@ -80,8 +80,10 @@ public sealed class AdminPortTests : IMonitored, IAsyncLifetime
     public async Task A_port_that_is_in_use_is_reported_in_one_line()
     {
         var error = await Assert.ThrowsAsync<UserError>(() => Open(Address));
-        Assert.Equal($"the admin port {Address} is in use by another process: stop that process, or choose another "
-            + "admin.serverPort", error.Message);
+        Assert.Equal(
+            $"the admin port {Address} is in use by another process: stop that process, or choose another "
+                + "admin.serverPort",
+            error.Message);
     }
 
     [Fact]

@@ -7,15 +7,17 @@ namespace Reference.Integration.Operating;
 /// <summary>Runs a program while a test goes on. Disposing this object kills the program and its children.</summary>
 /// <remarks>This class also reads the program's standard error, because Prometheus exits during startup if nothing
 /// reads that stream.</remarks>
-internal sealed class Background : IAsyncDisposable
+internal sealed class BackgroundProcess : IAsyncDisposable
 {
     private readonly CancellationTokenSource _kill = new();
     private readonly ConcurrentQueue<string> _lines = [];
     private readonly Task _running;
 
-    public Background(string program, params string[] arguments) => _running = Cli.Wrap(program)
-        .WithArguments(arguments).WithStandardOutputPipe(PipeTarget.ToDelegate(_lines.Enqueue))
-        .WithStandardErrorPipe(PipeTarget.ToDelegate(_lines.Enqueue)).ExecuteAsync(_kill.Token).Task;
+    public BackgroundProcess(string program, params string[] arguments) => _running = Cli.Wrap(program)
+        .WithArguments(arguments)
+        .WithStandardOutputPipe(PipeTarget.ToDelegate(_lines.Enqueue))
+        .WithStandardErrorPipe(PipeTarget.ToDelegate(_lines.Enqueue))
+        .ExecuteAsync(_kill.Token).Task;
 
     /// <summary>Waits until the program has printed a text that matches a regular expression, and returns this text.
     /// The test fails if the program ends first.</summary>

@@ -14,13 +14,13 @@ public sealed class Deployment
         var manifests = File.ReadAllText(Installed.InRepository($"deploy/kubernetes/{server}.yaml"));
 
         Assert.Equal("ConfigMap\nService\nPodDisruptionBudget\nStatefulSet\n",
-            Operator.Succeeded(await Installed.Run(Installed.Node, manifests, script)));
+            Operator.AssertSuccess(await Installed.Run(Installed.Node, manifests, script)));
         var broken = await Installed.Run(Installed.Node, manifests.Replace("replicas: 3", "replicas: many"), script);
         Assert.Contains("replicas must be integer", broken.StandardError);
     }
 
     [InstalledFact(Installed.Compose)]
-    public async Task The_compose_file_matches_its_schema() => Operator.Succeeded(await Installed.Run(
+    public async Task The_compose_file_matches_its_schema() => Operator.AssertSuccess(await Installed.Run(
         Installed.Compose, "", "-f", Installed.InRepository("deploy/compose/compose.yaml"), "config"));
 
     [Theory]
@@ -32,7 +32,7 @@ public sealed class Deployment
         Assert.Equal("0.0.0.0:8080", $"{BrokerSettings.From(SettingsIn(broker, "broker.id=1")).AdminAddress}");
     }
 
-    private static Properties SettingsIn(string file, params string[] more) => Properties.Parse(file,
+    private static Properties SettingsIn(string file, params string[] extraLines) => Properties.Parse(file,
         File.ReadLines(Installed.InRepository($"deploy/{file}")).TakeWhile(line => line != "---")
-            .Where(line => line.Contains('=')).Concat(more));
+            .Where(line => line.Contains('=')).Concat(extraLines));
 }

@@ -22,13 +22,13 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
         await Cluster.Run("consume --topic counted --from-beginning --max-messages 100");
         await Cluster.Run("groups --reset-offsets --group g --topic counted --to-offset 30 --execute");
 
-        Assert.Equal(100, await Cluster.Sum(Topics + "messagesin_total", label));
-        Assert.Equal(100, await Cluster.Sum(Topics + "messagesout_total", label));
-        var bytes = await Cluster.Sum(Topics + "bytesin_total", label);
-        Assert.Equal(bytes, await Cluster.Sum(Topics + "bytesout_total", label));
-        Assert.Equal(3 * bytes, await Cluster.Sum("kafka_log_log_size", label));
-        Assert.NotEqual(0, await Cluster.Sum("kafka_network_requestmetrics_totaltimems", "\"Produce\""));
-        await Operator.Until(async () => await Cluster.Sum("kafka_consumergroup_lag", label) == 70);
+        Assert.Equal(100, await Cluster.SumMetric(Topics + "messagesin_total", label));
+        Assert.Equal(100, await Cluster.SumMetric(Topics + "messagesout_total", label));
+        var bytes = await Cluster.SumMetric(Topics + "bytesin_total", label);
+        Assert.Equal(bytes, await Cluster.SumMetric(Topics + "bytesout_total", label));
+        Assert.Equal(3 * bytes, await Cluster.SumMetric("kafka_log_log_size", label));
+        Assert.NotEqual(0, await Cluster.SumMetric("kafka_network_requestmetrics_totaltimems", "\"Produce\""));
+        await Operator.Until(async () => await Cluster.SumMetric("kafka_consumergroup_lag", label) == 70);
         var state = JsonNode.Parse(await Cluster.Brokers.First().Page("/state"))!;
         var replica = state["replicas"]!.AsArray().Single(r => (string?)r!["topic"] == "counted")!;
         Assert.Equal(100, (int)replica["logEndOffset"]!);
@@ -47,7 +47,7 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
         Assert.Contains($"zk_current_epoch\t{epoch}\n", mntr);
         Assert.Matches(@"zk_cnt_fsynctime\t[1-9]", mntr);
         Assert.Contains("zk_p99_quorum_ack_latency\t", mntr);
-        Assert.NotEqual(0, await Cluster.Sum("request_latency_count", "\"create\""));
+        Assert.NotEqual(0, await Cluster.SumMetric("request_latency_count", "\"create\""));
     }
 
     [Fact]
@@ -57,21 +57,24 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
         using var client = ClusterProbe.Client(Cluster.Bootstrap);
         var before = await ClusterSnapshot.TakeAsync(client, Cluster.EnsembleAddresses);
         var victim = Cluster.Brokers.First(b => b.Id != before.Metadata!.ControllerId);
-        var elections = await Cluster.Sum(Elections);
+        var elections = await Cluster.SumMetric(Elections);
 
         await WhileKilled(victim, async () =>
         {
-            await Operator.Until(async () => await Cluster.Sum(Replicas + "underreplicatedpartitions") >= 3);
-            await Operator.Until(async () => await Cluster.Sum(Elections) > elections);
-            await Operator.Until(async () => Regex.IsMatch(string.Join(';',
-                ClusterChanges.Between(before, await ClusterSnapshot.TakeAsync(client, Cluster.EnsembleAddresses))),
-                $"broker {victim.Id} has left the cluster.* now leads "));
-            Assert.NotEqual(0, await Cluster.Sum(Replicas + "isrshrinks_total"));
+            await Operator.Until(async () => await Cluster.SumMetric(Replicas + "underreplicatedpartitions") >= 3);
+            await Operator.Until(async () => await Cluster.SumMetric(Elections) > elections);
+            await Operator.Until(async () =>
+            {
+                var now = await ClusterSnapshot.TakeAsync(client, Cluster.EnsembleAddresses);
+                var changes = string.Join(';', ClusterChanges.Between(before, now));
+                return Regex.IsMatch(changes, $"broker {victim.Id} has left the cluster.* now leads ");
+            });
+            Assert.NotEqual(0, await Cluster.SumMetric(Replicas + "isrshrinks_total"));
         });
 
-        await Operator.Until(async () => await Cluster.Sum(Replicas + "underreplicatedpartitions") == 0);
-        Assert.NotEqual(0, await Cluster.Sum(Replicas + "isrexpands_total"));
-        Assert.Equal(0, await Cluster.Sum("kafka_controller_controllerstats_uncleanleaderelections_total"));
+        await Operator.Until(async () => await Cluster.SumMetric(Replicas + "underreplicatedpartitions") == 0);
+        Assert.NotEqual(0, await Cluster.SumMetric(Replicas + "isrexpands_total"));
+        Assert.Equal(0, await Cluster.SumMetric("kafka_controller_controllerstats_uncleanleaderelections_total"));
     }
 
     [InstalledFact(Installed.Prometheus)]
@@ -81,8 +84,10 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
         foreach (var file in (string[])["prometheus.yml", "alerts.yml"])
             File.WriteAllText(folder.At(file), ForThisCluster(Installed.InRepository($"deploy/prometheus/{file}")));
         var address = $"127.0.0.1:{LocalCluster.FreePorts(1)}";
-        await using var prometheus = new Background(Installed.Prometheus, "--config.file", folder.At("prometheus.yml"),
-            "--storage.tsdb.path", folder.At("data"), "--web.listen-address", address);
+        await using var prometheus = new BackgroundProcess(Installed.Prometheus,
+            "--config.file", folder.At("prometheus.yml"),
+            "--storage.tsdb.path", folder.At("data"),
+            "--web.listen-address", address);
         await prometheus.UntilItPrints("Server is ready");
         await Cluster.Run("produce --topic scraped", Operator.Lines(100));
         await Until("sum(up) == 6 and absent(ALERTS{alertname=~'BrokerDown|UnderReplicatedPartitions'})");
@@ -94,9 +99,12 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
             await Until("ALERTS{alertname='UnderReplicatedPartitions',alertstate='firing'}");
         });
 
-        Task Until(string query) => Operator.Until(async () => JsonNode.Parse(await Operator.Http.GetStringAsync(
-            $"http://{address}/api/v1/query?query={Uri.EscapeDataString(query)}"))!["data"]!["result"]
-            is JsonArray { Count: > 0 });
+        Task Until(string query) => Operator.Until(async () =>
+        {
+            var url = $"http://{address}/api/v1/query?query={Uri.EscapeDataString(query)}";
+            var response = JsonNode.Parse(await Operator.Http.GetStringAsync(url))!;
+            return response["data"]!["result"] is JsonArray { Count: > 0 };
+        });
     }
 
     /// <summary>Returns the text of a Prometheus configuration file, with the test cluster's ports and with all time
@@ -118,7 +126,7 @@ public sealed class Monitoring(LocalClusterFixture fixture) : IClassFixture<Loca
         }
         finally
         {
-            await fixture.ServingAsync();
+            await fixture.EnsureServingAsync();
             await Operator.UntilReady(Cluster.Processes.Select(p => p.AdminUrl));
         }
     }

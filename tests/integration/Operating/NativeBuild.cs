@@ -10,7 +10,7 @@ namespace Reference.Integration.Operating;
 
 /// <summary>Builds the native executable with <c>dotnet publish</c>. The build runs only once, and the tests share the
 /// result.</summary>
-public sealed class Published : IDisposable
+public sealed class NativeBuild : IDisposable
 {
     public const string Name = "native executable";
 
@@ -20,15 +20,18 @@ public sealed class Published : IDisposable
     /// <summary>Starts to compile the program to a native executable, in a low-priority process. Later calls return the
     /// same task.</summary>
     public static Task<BufferedCommandResult> Start() => _publishing ??= Cli.Wrap("nice")
-        .WithArguments(["-n", "10", "dotnet", "publish", Installed.InRepository("src/Reference"),
-            "--disable-build-servers", "-o", (_folder = new()).Path])
+        .WithArguments(
+        [
+            "-n", "10", "dotnet", "publish", Installed.InRepository("src/Reference"),
+            "--disable-build-servers", "-o", (_folder = new()).Path,
+        ])
         .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync().Task;
 
-    /// <summary>Publishes the program, and returns the path of the executable. The test fails if publishing prints a
+    /// <summary>Waits until the native executable is built, and returns its path. The test fails if the build prints a
     /// warning or creates more than one file.</summary>
     public async Task<string> FileAsync()
     {
-        Assert.DoesNotContain("warning", Operator.Succeeded(await Start()));
+        Assert.DoesNotContain("warning", Operator.AssertSuccess(await Start()));
         return Assert.Single(Directory.GetFileSystemEntries(_folder!.Path));
     }
 
@@ -41,14 +44,14 @@ public sealed class Published : IDisposable
 
 /// <summary>Runs the tests of the native executable after all other tests. Compiling the executable takes minutes, so
 /// the compiler runs in the background during the other tests.</summary>
-[CollectionDefinition(Published.Name, DisableParallelization = true)]
-public sealed class NativeTestsLast : ITestCollectionOrderer, ICollectionFixture<Published>
+[CollectionDefinition(NativeBuild.Name, DisableParallelization = true)]
+public sealed class NativeTestsLast : ITestCollectionOrderer, ICollectionFixture<NativeBuild>
 {
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections)
     {
-        var ordered = testCollections.OrderBy(collection => collection.DisplayName == Published.Name).ToList();
-        if (ordered is [.., { DisplayName: Published.Name }] && Installed.Missing(Installed.Gcc) is null)
-            _ = Published.Start();
+        var ordered = testCollections.OrderBy(collection => collection.DisplayName == NativeBuild.Name).ToList();
+        if (ordered is [.., { DisplayName: NativeBuild.Name }] && Installed.SkipReason(Installed.Gcc) is null)
+            _ = NativeBuild.Start();
         return ordered;
     }
 }

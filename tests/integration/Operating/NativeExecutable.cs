@@ -6,16 +6,16 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Operating;
 
-[Collection(Published.Name)]
-public sealed class NativeExecutable(Published published) : IDisposable
+[Collection(NativeBuild.Name)]
+public sealed class NativeExecutable(NativeBuild build) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
     [InstalledFact(Installed.Gcc)]
     public async Task The_demo_loses_nothing_and_its_traces_replay_in_the_other_build()
     {
-        Operator.Succeeded(await Run("demo", "--dir", _folder.Path));
-        Operator.Succeeded(await Installed.Run(ClusterProcess.OwnProgram, "", "replay",
+        Operator.AssertSuccess(await Run("demo", "--dir", _folder.Path));
+        Operator.AssertSuccess(await Installed.Run(ClusterProcess.OwnProgram, "", "replay",
             _folder.At("broker-1/trace.1"), _folder.At("ensemble-1/trace.1")));
     }
 
@@ -23,7 +23,7 @@ public sealed class NativeExecutable(Published published) : IDisposable
     public async Task A_native_cluster_serves_kcat_zkCli_and_metrics_without_dotnet_or_OpenSSL()
     {
         var layout = LocalCluster.OnFreePorts(_folder.Path);
-        await using var cluster = new Background(await published.FileAsync(), "cluster", "--dir", _folder.Path,
+        await using var cluster = new BackgroundProcess(await build.FileAsync(), "cluster", "--dir", _folder.Path,
             "--ports", $"{layout.Brokers.First().Port}", "--ensemble-ports", $"{layout.Ensemble.First().Port}");
         await cluster.UntilItPrints("^bootstrap: ");
 
@@ -32,9 +32,10 @@ public sealed class NativeExecutable(Published published) : IDisposable
         Assert.Contains("broker 3", await Operator.Http.GetStringAsync(page + "live/state"));
 
         string[] topic = ["-b", layout.Bootstrap, "-t", "numbers"];
-        Operator.Succeeded(await Installed.Run(Installed.Kcat, Operator.Lines(1000), [.. topic, "-P", "-z", "zstd"]));
+        Operator.AssertSuccess(
+            await Installed.Run(Installed.Kcat, Operator.Lines(1000), [.. topic, "-P", "-z", "zstd"]));
         var read = await Installed.Run(Installed.Kcat, "", [.. topic, "-C", "-e", "-q"]);
-        Assert.Equal(Operator.Lines(1000), Operator.Succeeded(read));
+        Assert.Equal(Operator.Lines(1000), Operator.AssertSuccess(read));
         var listed = await Installed.Run(Installed.ZkCli, "addauth digest a:b\nls /brokers/ids\nquit\n",
             "-server", layout.EnsembleAddresses);
         Assert.Contains("[1, 2, 3]", listed.StandardOutput);
@@ -50,14 +51,14 @@ public sealed class NativeExecutable(Published published) : IDisposable
     [InstalledFact(Installed.Gcc)]
     public async Task The_explorer_reaches_a_fixpoint()
     {
-        Operator.Succeeded(await Run("explore", "oracle-2", "--json", _folder.At("result.json")));
+        Operator.AssertSuccess(await Run("explore", "oracle-2", "--json", _folder.At("result.json")));
         Assert.True((bool)JsonNode.Parse(File.ReadAllText(_folder.At("result.json")))!["fixpoint"]!);
     }
 
     [InstalledFact(Installed.Gcc)]
     public async Task Known_bugs_are_found_saved_and_replayed()
     {
-        Operator.Succeeded(await Run("zoo", "A1", "D1", "E1", "--folder", _folder.Path));
+        Operator.AssertSuccess(await Run("zoo", "A1", "D1", "E1", "--folder", _folder.Path));
         Assert.Contains("the run still breaks", (await Run("replay", _folder.At("A1.json"))).StandardOutput);
     }
 
@@ -68,5 +69,5 @@ public sealed class NativeExecutable(Published published) : IDisposable
     public void Dispose() => _folder.Dispose();
 
     private async Task<BufferedCommandResult> Run(params string[] arguments) =>
-        await Installed.Run(await published.FileAsync(), "", arguments);
+        await Installed.Run(await build.FileAsync(), "", arguments);
 }

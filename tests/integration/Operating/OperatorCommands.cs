@@ -39,20 +39,20 @@ public sealed class OperatorCommands(LocalClusterFixture fixture)
     public async Task A_group_with_members_is_described_but_neither_reset_nor_deleted()
     {
         await Cluster.Run($"produce --topic {_name}", "hello\n");
-        await using var member = new Background(ClusterProcess.OwnProgram,
+        await using var member = new BackgroundProcess(ClusterProcess.OwnProgram,
             $"consume --topic {_name} --group {_name} --bootstrap-server {Cluster.Bootstrap}".Split(' '));
         await Operator.Until(async () =>
-            (await Cluster.Try($"groups --describe --state --group {_name}")).StandardOutput.Contains("Stable"));
+            (await Cluster.TryRun($"groups --describe --state --group {_name}")).StandardOutput.Contains("Stable"));
 
         Assert.Contains($"{_name}(0)", await Cluster.Run($"groups --describe --members --verbose --group {_name}"));
-        await Refused($"{Reset} --topic {_name} --to-earliest --execute", 1, "has active members");
-        await Refused($"groups --delete --group {_name}", 1, "has active members");
+        await AssertRefused($"{Reset} --topic {_name} --to-earliest --execute", 1, "has active members");
+        await AssertRefused($"groups --delete --group {_name}", 1, "has active members");
     }
 
     [Fact]
     public async Task The_live_view_tells_what_has_happened()
     {
-        await using var watch = new Background(ClusterProcess.OwnProgram,
+        await using var watch = new BackgroundProcess(ClusterProcess.OwnProgram,
             $"status --watch --bootstrap-server {Cluster.Bootstrap} --ensemble {Cluster.EnsembleAddresses}".Split(' '));
         await watch.UntilItPrints("controller");
         await Cluster.Run($"topics --create --topic {_name}");
@@ -84,11 +84,11 @@ public sealed class OperatorCommands(LocalClusterFixture fixture)
     [InlineData("plan --throughput fast", 2, "must be a size")]
     [InlineData("plan --throughput 1MB --replication-factor 4", 2, "the cluster has 3")]
     public Task A_mistake_is_reported_in_one_line(string command, int exitCode, string advice) =>
-        Refused(command, exitCode, advice);
+        AssertRefused(command, exitCode, advice);
 
-    private async Task Refused(string command, int exitCode, string advice)
+    private async Task AssertRefused(string command, int exitCode, string advice)
     {
-        var ran = await Cluster.Try(command);
+        var ran = await Cluster.TryRun(command);
         Assert.Contains(advice, Assert.Single(ran.StandardError.Trim().Split('\n')));
         Assert.Equal(exitCode, ran.ExitCode);
     }

@@ -8,10 +8,10 @@ public sealed class PartitionPlanTests
     [InlineData(30, 100, 7)]
     [InlineData(100, 45, 5)]
     [InlineData(500, 500, 1)]
-    public async Task The_slower_of_producer_and_consumer_decides_the_least_number(double p, double c, int least)
+    public async Task The_slower_of_producer_and_consumer_sets_the_minimum_partitions(double p, double c, int min)
     {
         var plan = await PartitionPlan.FindAsync(200, 3, n => Task.FromResult(new Throughput(n, n * p, n * c)));
-        Assert.Equal((least, true), (plan.AtLeast, plan.IsReached));
+        Assert.Equal((min, true), (plan.MinPartitions, plan.IsReached));
     }
 
     [Fact]

@@ -19,7 +19,8 @@ public sealed class LiveView(BrowserFixture browser) : IClassFixture<BrowserFixt
     public async Task The_view_shows_the_successor_of_a_killed_leader_and_the_simulator_continues_before_the_kill()
     {
         var layout = LocalCluster.OnFreePorts(_folder.Path);
-        await using var cluster = new Background(ClusterProcess.OwnProgram, "cluster", "--trace", "--dir", _folder.Path,
+        await using var cluster = new BackgroundProcess(ClusterProcess.OwnProgram,
+            "cluster", "--trace", "--dir", _folder.Path,
             "--ports", $"{layout.Brokers.First().Port}", "--ensemble-ports", $"{layout.Ensemble.First().Port}");
         await using var tab = await browser.OpenAsync(await cluster.UntilItPrints("(?<=^live view: ).*"));
         await layout.Run("produce --topic orders", Operator.Lines(100));
@@ -76,6 +77,9 @@ public sealed class LiveView(BrowserFixture browser) : IClassFixture<BrowserFixt
     private static async Task<HttpStatusCode> Kill(PageServer page, string token) =>
         (await Operator.Http.PostAsync($"{page.Url}/live/kill?process=server+1&token={token}", null)).StatusCode;
 
-    private static Task UntilFirstServer(PageServer page, string status) => Operator.Until(async () => status
-        == LiveReport.Parse(await Operator.Http.GetStringAsync($"{page.Url}/live/state"))!.Moment.Processes[0].Status);
+    private static Task UntilFirstServer(PageServer page, string status) => Operator.Until(async () =>
+    {
+        var report = LiveReport.Parse(await Operator.Http.GetStringAsync($"{page.Url}/live/state"))!;
+        return status == report.Moment.Processes[0].Status;
+    });
 }

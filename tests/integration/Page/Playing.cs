@@ -10,7 +10,7 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
     private const string AtRisk = "A committed transaction can be lost.", Lost = "A committed transaction is lost.";
 
     [InstalledFact(Installed.Chromium)]
-    public async Task The_finding_is_there_before_any_script_has_run()
+    public async Task The_start_page_shows_its_counterexample_without_scripts()
     {
         await using var tab = await browser.OpenAsync(runsScripts: false);
         await tab.Shows("h1", AtRisk);

@@ -3,8 +3,8 @@ using Microsoft.Playwright;
 
 namespace Reference.Integration.Page;
 
-/// <summary>A tab of the browser. When the tab is closed, the test fails if the console has shown an error, or if the
-/// web page has sent a request to another server.</summary>
+/// <summary>A browser tab. Disposing the tab fails the test if the web page has reported an error, or has sent a
+/// request outside its own site.</summary>
 public sealed class Tab : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _problems = [];

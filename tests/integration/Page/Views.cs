@@ -21,8 +21,9 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
     public async Task Every_view_of_the_exported_page_is_accessible_on_a_phone_from_another_web_server()
     {
         using var folder = new TemporaryFolder();
-        Operator.Succeeded(await Installed.Run(ClusterProcess.OwnProgram, "", "page", "--export", folder.At("a/b")));
-        await using var server = new Background(
+        Operator.AssertSuccess(
+            await Installed.Run(ClusterProcess.OwnProgram, "", "page", "--export", folder.At("a/b")));
+        await using var server = new BackgroundProcess(
             Installed.Python, "-u", "-m", "http.server", "0", "--bind", "127.0.0.1", "--directory", folder.Path);
         var site = await server.UntilItPrints(@"http://[\d.:]+/") + "a/b/";
         await using var tab = await browser.OpenAsync(site, isPhone: true);
@@ -48,7 +49,7 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
         await tab.Shows(".kick", "Broken in step");
     }
 
-    [InstalledTheory(Installed.Inter), InlineData(false), InlineData(true)]
+    [InstalledTheory(Installed.InterFont), InlineData(false), InlineData(true)]
     public async Task The_start_page_looks_like_its_saved_screenshots(bool isPhone)
     {
         await using var tab = await browser.OpenAsync(isPhone: isPhone);
@@ -60,8 +61,9 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
             var now = await tab.Page.ScreenshotAsync(new() { Path = Installed.InRepository($"artifacts/{name}") });
             if (!LookAlike(File.ReadAllBytes(Installed.InRepository($"docs/{name}")), now)) changed.Add(name);
         }
-        Assert.True(changed is [], $"{string.Join(" and ", changed)} changed. If the new screenshots in artifacts/page "
-            + "look right, copy them to docs/page.");
+        Assert.True(changed is [],
+            $"{string.Join(" and ", changed)} changed. "
+                + "If the new screenshots in artifacts/page look right, copy them to docs/page.");
     }
 
     [Theory]

@@ -20,7 +20,8 @@ public class BadBatches
 
     public static TheoryData<Compression> RealCodecs => [.. Enum.GetValues<Compression>()[1..]];
 
-    private static async Task<(BrokersOnLoopback All, KafkaConnection Leader)> One(params (string, string)[] topic)
+    private static async Task<(BrokersOnLoopback All, KafkaConnection Leader)> StartLeader(
+        params (string, string)[] topic)
     {
         var all = new BrokersOnLoopback
         {
@@ -28,18 +29,18 @@ public class BadBatches
         };
         foreach (var (name, value) in topic) all.TopicOverrides[name] = value;
         all.Start(1);
-        await all.Tell(T0, leader: 1, epoch: 0, isr: [1], replicas: [1]);
+        await all.SetLeader(T0, leader: 1, epoch: 0, isr: [1], replicas: [1]);
         return (all, await all.Connect(1));
     }
 
     private static Task<ProducePartitionResult> Produce(KafkaConnection leader, byte[] batch) =>
         ReplicationTests.Produce(leader, ReplicationTests.Request(T0, -1, batch)).WaitAsync(Limit);
 
-    private static async Task<(long Offset, long Timestamp)> At(KafkaConnection leader, long timestamp)
+    private static async Task<(long Offset, long Timestamp)> OffsetAt(KafkaConnection leader, long timestamp)
     {
         var asked = new ListOffsetsTopic { Name = "t", Partitions = [new() { Timestamp = timestamp }] };
-        using var response = await leader.Send(Apis.ListOffsets, new ListOffsetsRequest { Topics = [asked] })
-            .WaitAsync(Limit);
+        using var response =
+            await leader.Send(Apis.ListOffsets, new ListOffsetsRequest { Topics = [asked] }).WaitAsync(Limit);
         var found = response.Topics[0].Partitions[0];
         return (found.Offset, found.Timestamp);
     }
@@ -47,7 +48,7 @@ public class BadBatches
     [Theory, MemberData(nameof(RealCodecs)), Trait("Rule", "LOG-BATCH-2")]
     public async Task A_batch_that_cannot_be_decompressed_is_refused(Compression codec)
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         var good =
@@ -64,28 +65,28 @@ public class BadBatches
     [Theory, MemberData(nameof(Codecs)), Trait("Rule", "LOG-BATCH-2")]
     public async Task The_leader_checks_each_record_even_in_a_compressed_batch(Compression codec)
     {
-        var (all, leader) = await One(("cleanup.policy", "compact"));
+        var (all, leader) = await StartLeader(("cleanup.policy", "compact"));
         await using var _ = all;
         using var __ = leader;
         var value = new byte[200_000];
         var (first, second) = (Batches.Record(0, 0, "a", value), Batches.Record(1, 0, "b", value));
-        await Refused("fewer records than the batch says", first);
-        await Refused("more records than the batch says", first, second, Batches.Record(2, 0, "c", value));
-        await Refused("a gap between offsets", first, Batches.Record(2, 0, "b", value));
-        await Refused("the same offset twice", first, Batches.Record(0, 0, "b", value));
-        await Refused("a length that is too large", first, Batches.Record(1, 0, "b", value, lengthOff: 1));
-        await Refused("a length that is too small", Batches.Record(0, 0, "a", value, lengthOff: -1), second);
-        await Refused("bytes behind the last record", first, second, [0]);
-        await Refused("no key, on a compacted topic", first, Batches.Record(1, 0, null, value));
+        await AssertRefused("fewer records than the batch says", first);
+        await AssertRefused("more records than the batch says", first, second, Batches.Record(2, 0, "c", value));
+        await AssertRefused("a gap between offsets", first, Batches.Record(2, 0, "b", value));
+        await AssertRefused("the same offset twice", first, Batches.Record(0, 0, "b", value));
+        await AssertRefused("a length that is too large", first, Batches.Record(1, 0, "b", value, lengthError: 1));
+        await AssertRefused("a length that is too small", Batches.Record(0, 0, "a", value, lengthError: -1), second);
+        await AssertRefused("bytes behind the last record", first, second, [0]);
+        await AssertRefused("no key, on a compacted topic", first, Batches.Record(1, 0, null, value));
         Assert.Equal(0, (await Produce(leader, Batch(first, second))).BaseOffset);
 
         byte[] Batch(params byte[][] records) =>
             Batches.Of(0, -1, 1000, 1000, 2, codec, Batches.Compress(codec, records));
 
-        async Task Refused(string what, params byte[][] records)
+        async Task AssertRefused(string text, params byte[][] records)
         {
             var refused = await Produce(leader, Batch(records));
-            Assert.True(refused.Error == ErrorCode.InvalidRecord, $"{what}: {refused.Error}");
+            Assert.True(refused.Error == ErrorCode.InvalidRecord, $"{text}: {refused.Error}");
             Assert.NotNull(refused.ErrorMessage);
         }
     }
@@ -96,7 +97,7 @@ public class BadBatches
     [InlineData(Compression.Zstd)]
     public async Task A_small_batch_that_expands_to_more_than_64_MiB_is_refused(Compression codec)
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         var records = Batches.Compress(codec, Batches.Record(0, 0, "k", new byte[64 * 1024 * 1024]));
@@ -106,9 +107,9 @@ public class BadBatches
     }
 
     [Fact, Trait("Rule", "LOG-BATCH-3")]
-    public async Task A_snappy_block_that_claims_2_GiB_allocates_no_memory()
+    public async Task A_snappy_block_that_claims_2_GiB_causes_no_large_allocation()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         var claims = Batches.Of(0, -1, 1000, 1000, 1, Compression.Snappy, [0xFF, 0xFF, 0xFF, 0xFF, 0x07, 0, 1]);
@@ -122,7 +123,7 @@ public class BadBatches
     [Theory, MemberData(nameof(Codecs)), Trait("Rule", "LOG-BATCH-4")]
     public async Task The_leader_computes_a_missing_greatest_timestamp(Compression codec)
     {
-        var (all, leader) = await One(("retention.ms", "-1"));
+        var (all, leader) = await StartLeader(("retention.ms", "-1"));
         await using var _ = all;
         using var __ = leader;
         var old = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds();
@@ -130,9 +131,9 @@ public class BadBatches
             [Batches.Record(0, 0, null, [1]), Batches.Record(1, 20, null, [2]), Batches.Record(2, 10, null, [3])];
         var batch = Batches.Of(0, -1, old, -1, records.Length, codec, Batches.Compress(codec, records));
         Assert.Equal(ErrorCode.None, (await Produce(leader, batch)).Error);
-        Assert.Equal((0, old), await At(leader, old - 5));
-        Assert.Equal((1, old + 20), await At(leader, old + 15));
-        Assert.Equal((-1, -1), await At(leader, old + 21));
+        Assert.Equal((0, old), await OffsetAt(leader, old - 5));
+        Assert.Equal((1, old + 20), await OffsetAt(leader, old + 15));
+        Assert.Equal((-1, -1), await OffsetAt(leader, old + 21));
 
         all.TopicOverrides["retention.ms"] = "60000";
         all.Brokers[1].Partitions.OnClusterChanged();
@@ -142,7 +143,7 @@ public class BadBatches
     [Fact, Trait("Rule", "LOG-RETAIN-1")]
     public async Task Records_without_timestamps_are_as_old_as_their_file()
     {
-        var (all, leader) = await One(("retention.ms", "60000"));
+        var (all, leader) = await StartLeader(("retention.ms", "60000"));
         await using var _ = all;
         using var __ = leader;
         var batch = Batches.Of(0, -1, -1, -1, 1, Compression.None, Batches.Record(0, 0, null, [1]));
@@ -154,35 +155,35 @@ public class BadBatches
     [Theory, MemberData(nameof(RealCodecs)), Trait("Rule", "LOG-READ-3")]
     public async Task A_bad_batch_in_the_log_does_not_stop_the_broker(Compression codec)
     {
-        var (all, leader) =
-            await One(("cleanup.policy", "compact"), ("segment.bytes", "400"), ("min.cleanable.dirty.ratio", "0.01"));
+        var (all, leader) = await StartLeader(
+            ("cleanup.policy", "compact"), ("segment.bytes", "400"), ("min.cleanable.dirty.ratio", "0.01"));
         await using var _ = all;
         leader.Dispose();
-        await all.StopAsync(1, inOrder: true);
-        Write(all.FolderOf(1), Batches.Of(1, 0, 2000, 2000, 1, codec, [1, 2, 3, 4, 5, 6, 7, 8, 9]));
+        await all.StopAsync(1, cleanly: true);
+        WriteLogWith(all.FolderOf(1), Batches.Of(1, 0, 2000, 2000, 1, codec, [1, 2, 3, 4, 5, 6, 7, 8, 9]));
 
         var broker = all.Start(1);
-        await all.Tell(T0, leader: 1, epoch: 1, isr: [1], replicas: [1]);
+        await all.SetLeader(T0, leader: 1, epoch: 1, isr: [1], replicas: [1]);
         using var again = await all.Connect(1);
-        Assert.Equal((2, 3002), await At(again, 1500));
-        await BrokersOnLoopback.Until(() => Said("compacted up to").Any());
+        Assert.Equal((2, 3002), await OffsetAt(again, 1500));
+        await BrokersOnLoopback.Until(() => LinesWith("compacted up to").Any());
         Assert.False(broker.Partitions.Completion.IsCompleted);
         Assert.Equal(60, (await Produce(again, Keyed(0, "a", 4000))).BaseOffset);
-        Assert.Contains(FirstSegment, Assert.Single(Said("at offset 1 ")), StringComparison.Ordinal);
+        Assert.Contains(FirstSegment, Assert.Single(LinesWith("at offset 1 ")), StringComparison.Ordinal);
 
-        IEnumerable<string> Said(string what) =>
-            broker.Said.ToArray().Where(line => line.Contains(what, StringComparison.Ordinal));
+        IEnumerable<string> LinesWith(string text) =>
+            broker.Logged.ToArray().Where(line => line.Contains(text, StringComparison.Ordinal));
     }
 
     private const string FirstSegment = "t-0/00000000000000000000.log";
 
     /// <summary>Writes a partition log with 60 records, and puts the given invalid batch at offset 1.</summary>
-    private static void Write(string folder, byte[] bad)
+    private static void WriteLogWith(string folder, byte[] bad)
     {
         using var disk = new FileDisk(folder);
         var settings = new LogSettings { SegmentBytes = 400 };
         using var log =
-            PartitionLog.Open(disk, SystemClock.Instance, "t-0", settings, true, 0, 0, new LogOnDisk.Lines());
+            PartitionLog.Open(disk, SystemClock.Instance, "t-0", settings, true, 0, 0, new LogOnDisk.LineLogger());
         log.Append(Keyed(0, "a", 1000));
         log.Append(bad);
         log.Append(Keyed(2, "b", 3002));

@@ -39,17 +39,23 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
 
     public OneBroker Start(int id)
     {
-        var settings =
-            Adjust(new() { BrokerId = id, Listener = ("127.0.0.1", 0), Advertised = ("127.0.0.1", 0),
-                LogDir = FolderOf(id), ZooKeeperConnect = "", MinInsyncReplicas = 2 });
+        var settings = Adjust(new()
+        {
+            BrokerId = id,
+            Listener = ("127.0.0.1", 0),
+            Advertised = ("127.0.0.1", 0),
+            LogDir = FolderOf(id),
+            ZooKeeperConnect = "",
+            MinInsyncReplicas = 2,
+        });
         return _brokers[id] = new(this, settings);
     }
 
-    public async Task StopAsync(int id, bool inOrder)
+    public async Task StopAsync(int id, bool cleanly)
     {
         var broker = _brokers[id];
         _brokers.Remove(id);
-        await broker.StopAsync(inOrder);
+        await broker.StopAsync(cleanly);
     }
 
     public PartitionState StateOf(PartitionId id)
@@ -57,15 +63,16 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
         lock (_states) return _states[id];
     }
 
-    /// <summary>Sends a partition's new leader and ISR to the running brokers, as a controller does. Returns each
-    /// broker's error code.</summary>
-    public async Task<Dictionary<int, ErrorCode>> Tell(PartitionId id, int leader, int epoch, int[] isr, int[] replicas)
+    /// <summary>Stores a partition's new leader and ISR, and sends them to the running brokers in
+    /// <paramref name="replicas"/>, as a controller does. Returns each broker's error code.</summary>
+    public async Task<Dictionary<int, ErrorCode>> SetLeader(
+        PartitionId id, int leader, int epoch, int[] isr, int[] replicas)
     {
         lock (_states)
         {
             var version = _states.TryGetValue(id, out var before) ? before.Version + 1 : 0;
-            _states[id] = new(new(leader), new(epoch), BrokerSet.Of(isr.Select(b => new BrokerId(b))), BrokerSet.Empty,
-                1, version);
+            _states[id] = new(
+                new(leader), new(epoch), BrokerSet.Of(isr.Select(b => new BrokerId(b))), BrokerSet.Empty, 1, version);
         }
         var errors = new Dictionary<int, ErrorCode>();
         foreach (var broker in replicas.Where(_brokers.ContainsKey))
@@ -78,8 +85,18 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
                     {
                         Name = id.Topic,
                         Partitions =
-                            [new() { Index = id.Partition, ControllerEpoch = 1, Leader = leader, LeaderEpoch = epoch,
-                                Isr = isr, Replicas = replicas, ZkVersion = StateOf(id).Version }],
+                        [
+                            new()
+                            {
+                                Index = id.Partition,
+                                ControllerEpoch = 1,
+                                Leader = leader,
+                                LeaderEpoch = epoch,
+                                Isr = isr,
+                                Replicas = replicas,
+                                ZkVersion = StateOf(id).Version,
+                            },
+                        ],
                     },
                 ],
             });
@@ -93,23 +110,23 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var id in _brokers.Keys.ToArray()) await StopAsync(id, inOrder: true);
+        foreach (var id in _brokers.Keys.ToArray()) await StopAsync(id, cleanly: true);
         Directory.Delete(_root, recursive: true);
     }
 
     /// <summary>Waits until a condition is true. The test fails if this takes more than 60 s.</summary>
     public static async Task Until(Func<bool> holds)
     {
-        var patience = DateTime.UtcNow.AddSeconds(60);
+        var deadline = DateTime.UtcNow.AddSeconds(60);
         while (!holds())
         {
-            Assert.True(DateTime.UtcNow < patience, "the condition wasn't true within 60 s");
+            Assert.True(DateTime.UtcNow < deadline, "the condition wasn't true within 60 s");
             await Task.Delay(5);
         }
     }
 
     /// <summary>The offsets and the size of a partition's log at one moment.</summary>
-    internal sealed record LogFacts(long StartOffset, long EndOffset, long RecoveryPoint, long Size,
+    internal sealed record LogSummary(long StartOffset, long EndOffset, long RecoveryPoint, long Size,
         IReadOnlyList<SegmentShape> Shapes);
 
     internal sealed class OneBroker : ICluster, IRequestHandler
@@ -124,18 +141,18 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
         {
             (_all, _settings) = (all, settings);
             _disk = new(settings.LogDir);
-            var disk = new TroubledDisk(_disk)
+            var disk = new FaultyDisk(_disk)
             {
-                HasNoRoom = path => all.HasNoRoomToCompact
-                    && path.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal),
+                HasNoRoom = path =>
+                    all.HasNoRoomToCompact && path.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal),
                 BackgroundFlushesWaitFor = all.BackgroundFlushesWaitFor,
             };
-            Folder = LogFolder.Open(disk, SystemClock.Instance, topic => LogSettings.Of(ConfigOf(topic)), "this boot",
-                Said);
-            Partitions = new(settings, Folder, this, SystemClock.Instance, Said, (_, _) => []);
-            var memory = new ClientMemory(256 * 1024 * 1024, "the limit", SystemClock.Instance, Said);
-            _server = new(TcpNetwork.Instance, this, 100 * 1024 * 1024, maxIdleMs: -1, memory, SystemClock.Instance,
-                Said);
+            Folder = LogFolder.Open(
+                disk, SystemClock.Instance, topic => LogSettings.Of(ConfigOf(topic)), "this boot", Logged);
+            Partitions = new(settings, Folder, this, SystemClock.Instance, Logged, (_, _) => []);
+            var memory = new ClientMemory(256 * 1024 * 1024, "the limit", SystemClock.Instance, Logged);
+            _server =
+                new(TcpNetwork.Instance, this, 100 * 1024 * 1024, maxIdleMs: -1, memory, SystemClock.Instance, Logged);
             Port = _server.Listen(new(IPAddress.Loopback, 0)).Port;
             _serving = _server.RunAsync();
         }
@@ -144,7 +161,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
 
         public LogFolder Folder { get; }
 
-        public LogOnDisk.Lines Said { get; } = new();
+        public LogOnDisk.LineLogger Logged { get; } = new();
 
         public HostedPartitions Partitions { get; }
 
@@ -154,22 +171,25 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
 
         public string FolderPath => _settings.LogDir;
 
-        public LogFacts LogOf(PartitionId id) => Ask(id, partition =>
-            new LogFacts(partition.Log.StartOffset, partition.Log.EndOffset, partition.Log.RecoveryPoint,
-                partition.Log.Size, partition.Log.Shapes));
+        public LogSummary LogOf(PartitionId id) => ReadInLoop(id, partition => new LogSummary(
+            partition.Log.StartOffset,
+            partition.Log.EndOffset,
+            partition.Log.RecoveryPoint,
+            partition.Log.Size,
+            partition.Log.Shapes));
 
-        public ReplicaState ReplicaOf(PartitionId id) => Ask(id, partition => partition.State);
+        public ReplicaState ReplicaOf(PartitionId id) => ReadInLoop(id, partition => partition.State);
 
-        public BrokerEpoch RegistrationOf(BrokerId broker) =>
-            _all._brokers.TryGetValue(broker.Value, out var there) ? there.SelfEpoch : BrokerEpoch.Unknown;
+        public BrokerEpoch BrokerEpochOf(BrokerId broker) =>
+            _all._brokers.TryGetValue(broker.Value, out var other) ? other.SelfEpoch : BrokerEpoch.Unknown;
 
         public TopicSettings ConfigOf(string topic) =>
             TopicSettings.Of(_settings, _all.TopicOverrides.ToImmutableSortedDictionary());
 
         public Task<KafkaConnection> Connect(BrokerId broker, CancellationToken cancellation) =>
-            _all._brokers.TryGetValue(broker.Value, out var there)
-                ? KafkaConnection.ConnectAsync(TcpNetwork.Instance, "127.0.0.1", there.Port, $"broker-{Self}",
-                    cancellation)
+            _all._brokers.TryGetValue(broker.Value, out var other)
+                ? KafkaConnection.ConnectAsync(
+                    TcpNetwork.Instance, "127.0.0.1", other.Port, $"broker-{Self}", cancellation)
                 : Task.FromException<KafkaConnection>(new IOException($"broker {broker} isn't known"));
 
         public Task<int?> WriteIsr(PartitionId partition, WriteIsr order)
@@ -200,23 +220,23 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
             _ => throw new MalformedRequestException($"{api.Key} isn't supported by this test"),
         };
 
-        public async Task StopAsync(bool inOrder)
+        public async Task StopAsync(bool cleanly)
         {
             _server.Dispose();
             await _serving;
-            // throws the error that stopped the partitions
+            // If an error has stopped the partitions, the await rethrows the error.
             if (Partitions.Completion.IsFaulted) await Partitions.Completion;
-            else if (inOrder) await Partitions.Close();
+            else if (cleanly) await Partitions.Close();
             else await Partitions.AbandonAsync();
             _disk.Dispose();
         }
 
         /// <summary>Runs a function in the event loop that owns the partitions, and returns the result. Other threads
         /// must not use the partitions.</summary>
-        private T Ask<T>(PartitionId id, Func<HostedPartition, T> ask)
+        private T ReadInLoop<T>(PartitionId id, Func<HostedPartition, T> read)
         {
             T answer = default!;
-            Partitions.Do(() => answer = ask(Partitions.Find(id)!)).GetAwaiter().GetResult();
+            Partitions.Do(() => answer = read(Partitions.Find(id)!)).GetAwaiter().GetResult();
             return answer;
         }
 
@@ -232,9 +252,8 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
             {
                 return new()
                 {
-                    Brokers =
-                        [.. _all._brokers.Select(broker =>
-                            new MetadataBroker { NodeId = broker.Key, Host = "127.0.0.1", Port = broker.Value.Port })],
+                    Brokers = [.. _all._brokers.Select(broker =>
+                        new MetadataBroker { NodeId = broker.Key, Host = "127.0.0.1", Port = broker.Value.Port })],
                     ClusterId = "on-loopback",
                     ControllerId = _settings.BrokerId,
                     Topics =

@@ -6,30 +6,34 @@ namespace Reference.Integration.Partitions;
 
 public class FetchSessionsTests
 {
-    private static FetchRequest Open(int replica = -1, int session = 0) =>
-        new() { ReplicaId = replica, SessionId = session, SessionEpoch = 0,
-            Topics = [new() { Name = "t", Partitions = [new()] }] };
+    private static FetchRequest Open(int replica = -1, int session = 0) => new()
+    {
+        ReplicaId = replica,
+        SessionId = session,
+        SessionEpoch = 0,
+        Topics = [new() { Name = "t", Partitions = [new()] }],
+    };
 
     [Fact, Trait("Rule", "FETCH-SESSION-3")]
     public void A_new_session_replaces_one_that_was_unused_for_two_minutes()
     {
         var sessions = new FetchSessions(slots: 1);
-        var first = sessions.For(Open(), 0).Session!.Id;
+        var first = sessions.FindOrCreate(Open(), 0).Session!.Id;
         Assert.NotEqual(0, first);
-        Assert.Equal(0, sessions.For(Open(), 119_999).Session!.Id);
-        Assert.NotEqual(0, sessions.For(Open(), 120_000).Session!.Id);
+        Assert.Equal(0, sessions.FindOrCreate(Open(), 119_999).Session!.Id);
+        Assert.NotEqual(0, sessions.FindOrCreate(Open(), 120_000).Session!.Id);
         Assert.Equal(ErrorCode.FetchSessionIdNotFound,
-            sessions.For(new() { SessionId = first, SessionEpoch = 1 }, 120_001).Error);
+            sessions.FindOrCreate(new() { SessionId = first, SessionEpoch = 1 }, 120_001).Error);
     }
 
     [Fact, Trait("Rule", "FETCH-SESSION-3")]
     public void A_follower_can_take_a_session_slot_from_a_consumer_but_not_vice_versa()
     {
         var sessions = new FetchSessions(slots: 1);
-        Assert.NotEqual(0, sessions.For(Open(), 0).Session!.Id);
-        Assert.NotEqual(0, sessions.For(Open(replica: 2), 1).Session!.Id);
-        Assert.Equal(0, sessions.For(Open(replica: 3), 2).Session!.Id);
-        Assert.Equal(0, sessions.For(Open(), 3).Session!.Id);
+        Assert.NotEqual(0, sessions.FindOrCreate(Open(), 0).Session!.Id);
+        Assert.NotEqual(0, sessions.FindOrCreate(Open(replica: 2), 1).Session!.Id);
+        Assert.Equal(0, sessions.FindOrCreate(Open(replica: 3), 2).Session!.Id);
+        Assert.Equal(0, sessions.FindOrCreate(Open(), 3).Session!.Id);
     }
 
     [Theory, Trait("Rule", "FETCH-SESSION-3")]
@@ -38,36 +42,37 @@ public class FetchSessionsTests
     public void A_follower_evicts_an_active_consumer_only_if_no_session_is_stale(long nowMs, ErrorCode error)
     {
         var sessions = new FetchSessions(slots: 2);
-        sessions.For(Open(replica: 2), 0);
-        var consumer = sessions.For(Open(), 119_000).Session!.Id;
+        sessions.FindOrCreate(Open(replica: 2), 0);
+        var consumer = sessions.FindOrCreate(Open(), 119_000).Session!.Id;
 
-        Assert.NotEqual(0, sessions.For(Open(replica: 3), nowMs).Session!.Id);
+        Assert.NotEqual(0, sessions.FindOrCreate(Open(replica: 3), nowMs).Session!.Id);
 
-        Assert.Equal(error, sessions.For(new() { SessionId = consumer, SessionEpoch = 1 }, nowMs).Error);
+        Assert.Equal(error, sessions.FindOrCreate(new() { SessionId = consumer, SessionEpoch = 1 }, nowMs).Error);
     }
 
     [Fact, Trait("Rule", "FETCH-SESSION-3")]
     public void A_fetch_without_partitions_evicts_no_session()
     {
         var sessions = new FetchSessions(slots: 1);
-        var consumer = sessions.For(Open(), 0).Session!.Id;
+        var consumer = sessions.FindOrCreate(Open(), 0).Session!.Id;
 
-        Assert.Equal(0, sessions.For(new() { ReplicaId = 2, SessionEpoch = 0 }, 1).Session!.Id);
+        Assert.Equal(0, sessions.FindOrCreate(new() { ReplicaId = 2, SessionEpoch = 0 }, 1).Session!.Id);
 
-        Assert.Equal(ErrorCode.None, sessions.For(new() { SessionId = consumer, SessionEpoch = 1 }, 2).Error);
+        Assert.Equal(ErrorCode.None, sessions.FindOrCreate(new() { SessionId = consumer, SessionEpoch = 1 }, 2).Error);
     }
 
     [Fact, Trait("Rule", "FETCH-SESSION-1")]
     public void Session_epochs_count_up_and_epoch_minus_1_ends_the_session()
     {
         var sessions = new FetchSessions(slots: 2);
-        var id = sessions.For(Open(), 0).Session!.Id;
+        var id = sessions.FindOrCreate(Open(), 0).Session!.Id;
         for (var epoch = 1; epoch < 4; epoch++)
-            Assert.Equal(ErrorCode.None, sessions.For(new() { SessionId = id, SessionEpoch = epoch }, 1).Error);
+            Assert.Equal(ErrorCode.None,
+                sessions.FindOrCreate(new() { SessionId = id, SessionEpoch = epoch }, 1).Error);
         Assert.Equal(ErrorCode.InvalidFetchSessionEpoch,
-            sessions.For(new() { SessionId = id, SessionEpoch = 3 }, 1).Error);
-        Assert.Equal(0, sessions.For(new() { SessionId = id, SessionEpoch = -1 }, 1).Session!.Id);
+            sessions.FindOrCreate(new() { SessionId = id, SessionEpoch = 3 }, 1).Error);
+        Assert.Equal(0, sessions.FindOrCreate(new() { SessionId = id, SessionEpoch = -1 }, 1).Session!.Id);
         Assert.Equal(ErrorCode.FetchSessionIdNotFound,
-            sessions.For(new() { SessionId = id, SessionEpoch = 4 }, 1).Error);
+            sessions.FindOrCreate(new() { SessionId = id, SessionEpoch = 4 }, 1).Error);
     }
 }

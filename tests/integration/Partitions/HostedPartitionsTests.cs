@@ -13,11 +13,12 @@ public class HostedPartitionsTests
 {
     private static readonly PartitionId T0 = new("t", 0), T1 = new("t", 1);
 
-    private static async Task<(BrokersOnLoopback All, KafkaConnection Leader)> One()
+    private static async Task<(BrokersOnLoopback All, KafkaConnection Leader)> StartLeader()
     {
         var all = new BrokersOnLoopback { Adjust = settings => settings with { MinInsyncReplicas = 1 } };
         all.Start(1);
-        foreach (var id in (PartitionId[])[T0, T1]) await all.Tell(id, leader: 1, epoch: 3, isr: [1], replicas: [1]);
+        foreach (var id in (PartitionId[])[T0, T1])
+            await all.SetLeader(id, leader: 1, epoch: 3, isr: [1], replicas: [1]);
         return (all, await all.Connect(1));
     }
 
@@ -25,18 +26,26 @@ public class HostedPartitionsTests
     {
         MaxWaitMs = 0,
         MinBytes = 1,
-        Topics =
-            [.. wanted.Select(want =>
-                new FetchTopic { Name = want.Id.Topic,
-                    Partitions =
-                    [new() { Index = want.Id.Partition, FetchOffset = want.Offset, CurrentLeaderEpoch = want.Epoch,
-                        MaxBytes = 1_000_000 }] })],
+        Topics = [.. wanted.Select(want => new FetchTopic
+        {
+            Name = want.Id.Topic,
+            Partitions =
+            [
+                new()
+                {
+                    Index = want.Id.Partition,
+                    FetchOffset = want.Offset,
+                    CurrentLeaderEpoch = want.Epoch,
+                    MaxBytes = 1_000_000,
+                },
+            ],
+        })],
     };
 
     [Fact, Trait("Rule", "FETCH-READ-1")]
     public async Task A_fetch_returns_the_first_batch_even_if_it_exceeds_max_bytes()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, 1, "one"));
@@ -44,10 +53,10 @@ public class HostedPartitionsTests
         var request = Fetch((T0, 0, -1), (T1, 0, -1));
         request.MaxBytes = 1;
         using var response = await leader.Send(Apis.Fetch, request);
-        Assert.Equal([T0.Partition, T1.Partition], response.Topics.SelectMany(topic => topic.Partitions)
-            .Select(partition => partition.Index));
-        Assert.Equal([true, false], response.Topics.SelectMany(topic => topic.Partitions)
-            .Select(partition => partition.Records.Length > 0));
+        Assert.Equal([T0.Partition, T1.Partition],
+            response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Index));
+        Assert.Equal([true, false],
+            response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Records.Length > 0));
     }
 
     [Theory]
@@ -55,10 +64,10 @@ public class HostedPartitionsTests
     [InlineData(0, 2, ErrorCode.FencedLeaderEpoch)]
     [InlineData(0, 4, ErrorCode.UnknownLeaderEpoch)]
     [InlineData(0, 3, ErrorCode.None)]
-    public async Task An_impossible_fetch_is_rejected_immediately_with_the_reason(long offset, int epoch,
-        ErrorCode error)
+    public async Task An_impossible_fetch_is_rejected_immediately_with_the_reason(
+        long offset, int epoch, ErrorCode error)
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, 1, "one"));
@@ -71,7 +80,7 @@ public class HostedPartitionsTests
     [Fact, Trait("Rule", "FETCH-WAIT-1")]
     public async Task A_waiting_fetch_returns_new_records()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         using var producer = await all.Connect(1);
@@ -80,15 +89,15 @@ public class HostedPartitionsTests
         var answer = leader.Send(Apis.Fetch, request);
         await ReplicationTests.Produce(producer, ReplicationTests.Batch(T1, 1, "here"));
         using var response = await answer;
-        var records = response.Topics.SelectMany(topic => topic.Partitions)
-            .Single(partition => partition.Index == 1).Records;
+        var records =
+            response.Topics.SelectMany(topic => topic.Partitions).Single(partition => partition.Index == 1).Records;
         Assert.Equal(Batches.Of(0, 3, 1000, "here"), records.Memory.ToArray());
     }
 
     [Fact, Trait("Rule", "FETCH-WAIT-1")]
     public async Task A_fetch_waits_for_min_bytes_but_not_longer_than_max_wait_ms()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         using var producer = await all.Connect(1);
@@ -110,7 +119,7 @@ public class HostedPartitionsTests
     [Fact, Trait("Rule", "FETCH-SESSION-1"), Trait("Rule", "FETCH-SESSION-2")]
     public async Task A_fetch_session_returns_only_changes()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         var open = Fetch((T0, 0, -1), (T1, 0, -1));
@@ -134,15 +143,21 @@ public class HostedPartitionsTests
         next.SessionId++;
         using (var response = await leader.Send(Apis.Fetch, next))
             Assert.Equal(ErrorCode.FetchSessionIdNotFound, response.Error);
-        var forget = new FetchRequest { SessionId = session, SessionEpoch = 2, MinBytes = 1, MaxWaitMs = 0,
-            ForgottenTopics = [new() { Name = "t", Partitions = [1] }] };
+        var forget = new FetchRequest
+        {
+            SessionId = session,
+            SessionEpoch = 2,
+            MinBytes = 1,
+            MaxWaitMs = 0,
+            ForgottenTopics = [new() { Name = "t", Partitions = [1] }],
+        };
         using (var response = await leader.Send(Apis.Fetch, forget)) Assert.Empty(response.Topics);
     }
 
     [Fact, Trait("Rule", "FETCH-SESSION-2")]
     public async Task A_fetch_that_waits_for_min_bytes_omits_no_change_and_skips_no_partition()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         var request = Fetch((T0, 0, -1), (T1, 0, -1));
@@ -169,23 +184,23 @@ public class HostedPartitionsTests
     [Fact]
     public async Task Offsets_can_be_found_by_timestamp()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, 1, "at 1000", "at 1001"));
-        async Task<(long, long)> At(long timestamp)
+        async Task<(long, long)> OffsetAt(long timestamp)
         {
-            using var response =
-                await leader.Send(Apis.ListOffsets,
-                    new ListOffsetsRequest { Topics = [
-                        new() { Name = "t", Partitions = [new() { Index = 0, Timestamp = timestamp }] }] });
+            using var response = await leader.Send(Apis.ListOffsets, new ListOffsetsRequest
+            {
+                Topics = [new() { Name = "t", Partitions = [new() { Index = 0, Timestamp = timestamp }] }],
+            });
             Assert.Equal(ErrorCode.None, response.Topics[0].Partitions[0].Error);
             return (response.Topics[0].Partitions[0].Offset, response.Topics[0].Partitions[0].Timestamp);
         }
-        Assert.Equal((2, -1), await At(-1));
-        Assert.Equal((0, -1), await At(-2));
-        Assert.Equal((1, 1001), await At(1001));
-        Assert.Equal((-1, -1), await At(1002));
+        Assert.Equal((2, -1), await OffsetAt(-1));
+        Assert.Equal((0, -1), await OffsetAt(-2));
+        Assert.Equal((1, 1001), await OffsetAt(1001));
+        Assert.Equal((-1, -1), await OffsetAt(1002));
     }
 
     [Theory, Trait("Rule", "FETCH-READ-2")]
@@ -194,10 +209,10 @@ public class HostedPartitionsTests
     [InlineData("zstd", 9, ErrorCode.UnsupportedCompressionType)]
     [InlineData("zstd", 10, ErrorCode.None)]
     [InlineData("gzip", 4, ErrorCode.None)]
-    public async Task Only_topics_with_zstd_compression_refuse_old_clients(string compressionType, short version,
-        ErrorCode error)
+    public async Task Only_topics_with_zstd_compression_refuse_old_clients(
+        string compressionType, short version, ErrorCode error)
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         all.TopicOverrides["compression.type"] = compressionType;
@@ -220,7 +235,7 @@ public class HostedPartitionsTests
     [Fact]
     public async Task With_LogAppendTime_the_leader_sets_the_timestamps()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         all.TopicOverrides["message.timestamp.type"] = "LogAppendTime";
@@ -238,7 +253,7 @@ public class HostedPartitionsTests
     [InlineData(-2, ErrorCode.InvalidRequiredAcks)]
     public async Task Invalid_acks_are_refused(short acks, ErrorCode error)
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
         Assert.Equal(error, (await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, acks, "x"))).Error);
@@ -247,10 +262,10 @@ public class HostedPartitionsTests
     [Fact]
     public async Task A_batch_with_acks_0_is_appended_without_a_response()
     {
-        var (all, leader) = await One();
+        var (all, leader) = await StartLeader();
         await using var _ = all;
         using var __ = leader;
-        await leader.SendUnanswered(ReplicationTests.Batch(T0, 0, "x"));
+        await leader.SendWithoutAcks(ReplicationTests.Batch(T0, 0, "x"));
         await BrokersOnLoopback.Until(() => all.Brokers[1].LogOf(T0).EndOffset == 1);
     }
 }

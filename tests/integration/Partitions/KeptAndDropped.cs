@@ -15,11 +15,13 @@ public class KeptAndDropped
 
     private static async Task<BrokersOnLoopback> ThreeBrokers(long checkMs, params (string Name, string Value)[] topic)
     {
-        var all = new BrokersOnLoopback { Adjust = settings => settings
-            with { LogRetentionCheckIntervalMs = checkMs, LogCleanerBackoffMs = 20 } };
+        var all = new BrokersOnLoopback
+        {
+            Adjust = settings => settings with { LogRetentionCheckIntervalMs = checkMs, LogCleanerBackoffMs = 20 },
+        };
         foreach (var (name, value) in topic) all.TopicOverrides[name] = value;
         foreach (var id in All) all.Start(id);
-        await all.Tell(T0, leader: 1, epoch: 0, isr: All, replicas: All);
+        await all.SetLeader(T0, leader: 1, epoch: 0, isr: All, replicas: All);
         return all;
     }
 
@@ -30,39 +32,46 @@ public class KeptAndDropped
                 (await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, -1, $"{i}", $"{i} again"))).Error);
     }
 
-    private static async Task<DeleteRecordsPartitionResult> Delete(KafkaConnection leader, long offset,
-        string topic = "t", int timeoutMs = 60_000) =>
-        (await leader.Send(Apis.DeleteRecords, new DeleteRecordsRequest { TimeoutMs = timeoutMs,
-            Topics = [new() { Name = topic, Partitions = [new() { Offset = offset }] }] })).Topics[0].Partitions[0];
+    private static async Task<DeleteRecordsPartitionResult> Delete(
+        KafkaConnection leader, long offset, string topic = "t", int timeoutMs = 60_000)
+    {
+        var response = await leader.Send(Apis.DeleteRecords, new DeleteRecordsRequest
+        {
+            TimeoutMs = timeoutMs,
+            Topics = [new() { Name = topic, Partitions = [new() { Offset = offset }] }],
+        });
+        return response.Topics[0].Partitions[0];
+    }
 
     private static async Task<ErrorCode> Read(KafkaConnection leader, long offset)
     {
-        using var response =
-            await leader.Send(Apis.Fetch,
-                new FetchRequest { MinBytes = 1,
-                    Topics = [new() { Name = "t", Partitions = [new() { FetchOffset = offset, MaxBytes = 1000 }] }] });
+        using var response = await leader.Send(Apis.Fetch, new FetchRequest
+        {
+            MinBytes = 1,
+            Topics = [new() { Name = "t", Partitions = [new() { FetchOffset = offset, MaxBytes = 1000 }] }],
+        });
         return response.Topics[0].Partitions[0].Error;
     }
 
     [Fact, Trait("Rule", "LOG-RETAIN-1")]
     public async Task A_log_that_is_too_large_loses_its_oldest_segments_on_every_replica()
     {
-        await using var all = await ThreeBrokers(checkMs: 20, ("segment.bytes", "400"), ("retention.bytes", "1000"),
-            ("retention.ms", "-1"));
+        await using var all = await ThreeBrokers(checkMs: 20,
+            ("segment.bytes", "400"), ("retention.bytes", "1000"), ("retention.ms", "-1"));
         using var leader = await all.Connect(1);
         await Fill(leader, 60);
         await BrokersOnLoopback.Until(() =>
             All.All(id => all.Brokers[id].LogOf(T0) is { Size: < 1400, StartOffset: > 0, EndOffset: 120 }));
         // Retention has finished only when the log would be too small without its oldest segment.
         await BrokersOnLoopback.Until(() => all.Brokers[1].LogOf(T0).Shapes.Skip(1).Sum(s => s.Bytes) < 1000);
-        await BrokersOnLoopback.Until(() => All.Select(id => all.Brokers[id].LogOf(T0).StartOffset).Distinct()
-            .Count() == 1);
+        await BrokersOnLoopback.Until(() =>
+            All.Select(id => all.Brokers[id].LogOf(T0).StartOffset).Distinct().Count() == 1);
         Assert.Equal(ErrorCode.OffsetOutOfRange, await Read(leader, 0));
         var start = all.Brokers[1].LogOf(T0).StartOffset;
         Assert.Equal(ErrorCode.None, await Read(leader, start));
         Assert.True(all.Brokers[1].LogOf(T0).Size >= 1000);
 
-        await all.StopAsync(1, inOrder: false);
+        await all.StopAsync(1, cleanly: false);
         Assert.Equal(start, all.Start(1).LogOf(T0).StartOffset);
     }
 
@@ -81,8 +90,8 @@ public class KeptAndDropped
     [Fact, Trait("Rule", "LOG-COMPACT-1")]
     public async Task Every_replica_of_a_compacted_topic_keeps_the_latest_record_of_each_key()
     {
-        await using var all = await ThreeBrokers(checkMs: 5, ("cleanup.policy", "compact"), ("retention.ms", "0"),
-            ("retention.bytes", "0"), ("segment.bytes", "600"));
+        await using var all = await ThreeBrokers(checkMs: 5,
+            ("cleanup.policy", "compact"), ("retention.ms", "0"), ("retention.bytes", "0"), ("segment.bytes", "600"));
         using var leader = await all.Connect(1);
         for (var i = 0; i < 100; i++)
             Assert.Equal(ErrorCode.None,
@@ -91,22 +100,22 @@ public class KeptAndDropped
             All.All(id => all.Brokers[id].LogOf(T0) is { Size: < 2500, StartOffset: 0, EndOffset: 200 }));
         Assert.Equal(ErrorCode.PolicyViolation, (await Delete(leader, 3)).Error);
 
-        await all.StopAsync(3, inOrder: false);
+        await all.StopAsync(3, cleanly: false);
         Assert.Equal(200, all.Start(3).LogOf(T0).EndOffset);
     }
 
     [Fact, Trait("Rule", "LIMIT-DISK-2")]
     public async Task A_log_stays_as_it_was_while_the_disk_has_no_room_for_its_compaction()
     {
-        await using var all = await ThreeBrokers(checkMs: 60_000, ("cleanup.policy", "compact"),
-            ("segment.bytes", "600"));
+        await using var all =
+            await ThreeBrokers(checkMs: 60_000, ("cleanup.policy", "compact"), ("segment.bytes", "600"));
         all.HasNoRoomToCompact = true;
         using var leader = await all.Connect(1);
         for (var i = 0; i < 100; i++)
             Assert.Equal(ErrorCode.None, (await ReplicationTests.Produce(leader, Keyed(("a", $"{i}")))).Error);
         var size = all.Brokers[1].LogOf(T0).Size;
-        await BrokersOnLoopback.Until(() => all.Brokers[1].Said.ToArray().Count(line => line.Contains(
-            "t-0: the log can't be compacted", StringComparison.Ordinal)) >= 2);
+        await BrokersOnLoopback.Until(() => all.Brokers[1].Logged.ToArray()
+            .Count(line => line.Contains("t-0: the log can't be compacted", StringComparison.Ordinal)) >= 2);
         Assert.Equal((100, size), (all.Brokers[1].LogOf(T0).EndOffset, all.Brokers[1].LogOf(T0).Size));
         Assert.DoesNotContain(Directory.GetFiles(Path.Combine(all.FolderOf(1), "t-0")),
             file => file.EndsWith(".cleaned", StringComparison.Ordinal));
@@ -131,8 +140,13 @@ public class KeptAndDropped
         Acks = -1,
         TimeoutMs = 60_000,
         Topics =
-            [new() { Name = "t",
-                Partitions = [new() { Records = new(LogCompactionTests.Keyed(0, Compression.Gzip, records)) }] }],
+        [
+            new()
+            {
+                Name = "t",
+                Partitions = [new() { Records = new(LogCompactionTests.Keyed(0, Compression.Gzip, records)) }],
+            },
+        ],
     };
 
     [Fact, Trait("Rule", "REPL-READ-4")]
@@ -148,10 +162,12 @@ public class KeptAndDropped
         Assert.Equal(7, (await Delete(leader, 3)).LowWatermark);
 
         Assert.Equal(40, (await Delete(leader, -1)).LowWatermark);
-        Assert.All(All,
-            id =>
-            Assert.Equal((40L, 40L, 0L), (all.Brokers[id].LogOf(T0).StartOffset, all.Brokers[id]
-                .LogOf(T0).EndOffset, all.Brokers[id].LogOf(T0).Size)));
+        Assert.All(All, id =>
+        {
+            var broker = all.Brokers[id];
+            Assert.Equal((40L, 40L, 0L),
+                (broker.LogOf(T0).StartOffset, broker.LogOf(T0).EndOffset, broker.LogOf(T0).Size));
+        });
         Assert.Equal(40, (await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, -1, "next"))).BaseOffset);
     }
 
@@ -159,14 +175,14 @@ public class KeptAndDropped
     public async Task A_follower_catches_up_with_a_log_that_starts_inside_a_batch()
     {
         await using var all = await ThreeBrokers(checkMs: 60_000);
-        await all.StopAsync(3, inOrder: true);
-        await all.Tell(T0, leader: 1, epoch: 1, isr: [1, 2], replicas: All);
+        await all.StopAsync(3, cleanly: true);
+        await all.SetLeader(T0, leader: 1, epoch: 1, isr: [1, 2], replicas: All);
         using var leader = await all.Connect(1);
         await Fill(leader, 3);
         await Delete(leader, 3);
 
         all.Start(3);
-        await all.Tell(T0, leader: 1, epoch: 2, isr: [1, 2], replicas: All);
+        await all.SetLeader(T0, leader: 1, epoch: 2, isr: [1, 2], replicas: All);
         await BrokersOnLoopback.Until(() => all.Brokers[3].LogOf(T0) is { StartOffset: 3, EndOffset: 6 });
     }
 
@@ -184,7 +200,7 @@ public class KeptAndDropped
         Assert.Equal(ErrorCode.InvalidTopicException, (await Delete(leader, 1, "__consumer_offsets")).Error);
         Assert.Equal(0, all.Brokers[1].LogOf(T0).StartOffset);
 
-        await all.StopAsync(3, inOrder: false);
+        await all.StopAsync(3, cleanly: false);
         Assert.Equal(ErrorCode.RequestTimedOut, (await Delete(leader, 1, timeoutMs: 50)).Error);
     }
 }

@@ -11,31 +11,38 @@ using WireError = Reference.Wire.Protocol.ErrorCode;
 
 namespace Reference.Integration.Partitions;
 
-/// <summary>Tests that only a broker's event loops can access the broker's state. An access from any other thread must
-/// throw an exception, return a copy, or be cancelled.</summary>
+/// <summary>Tests that only a broker's event loops can access the broker's state. Also tests requests that arrive while
+/// an event loop is busy or closed.</summary>
 public class LoopOwnership
 {
     private static readonly PartitionId T0 = new("t", 0);
 
-    private static async Task<BrokersOnLoopback> One()
+    private static async Task<BrokersOnLoopback> StartLeader()
     {
         var all = new BrokersOnLoopback { Adjust = settings => settings with { MinInsyncReplicas = 1 } };
         all.Start(1);
-        await all.Tell(T0, leader: 1, epoch: 0, isr: [1], replicas: [1]);
+        await all.SetLeader(T0, leader: 1, epoch: 0, isr: [1], replicas: [1]);
         return all;
     }
 
     [Fact]
     public async Task Another_thread_may_not_use_the_partitions()
     {
-        await using var all = await One();
+        await using var all = await StartLeader();
         var partitions = all.Brokers[1].Partitions;
         HostedPartition partition = null!;
         await partitions.Do(() => partition = partitions.Find(T0)!);
-        foreach (var use in (Action[])[() => partitions.Find(T0), () => _ = partitions.Sessions,
-            () => _ = partition.Log, () => _ = partition.State, () => partition.Take(new ProduceExpired(0))])
-            Assert.Contains("the partitions", Assert.Throws<InvalidOperationException>(use).Message,
-                StringComparison.Ordinal);
+        Action[] uses =
+        [
+            () => partitions.Find(T0),
+            () => _ = partitions.Sessions,
+            () => _ = partition.Log,
+            () => _ = partition.State,
+            () => partition.Take(new ProduceExpired(0)),
+        ];
+        foreach (var use in uses)
+            Assert.Contains(
+                "the partitions", Assert.Throws<InvalidOperationException>(use).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -43,14 +50,14 @@ public class LoopOwnership
     {
         var links = new BrokerLinks(new("the controller"), TcpNetwork.Instance, SystemClock.Instance, "controller-1",
             _ => { }, NullLogger.Instance);
-        Assert.Throws<InvalidOperationException>(links.ForgetAll);
-        Assert.Throws<InvalidOperationException>(() => links.Forget(new(2)));
+        Assert.Throws<InvalidOperationException>(links.RemoveAll);
+        Assert.Throws<InvalidOperationException>(() => links.Remove(new(2)));
     }
 
     [Fact]
     public async Task A_bad_batch_is_refused_although_the_event_loop_is_busy()
     {
-        await using var all = await One();
+        await using var all = await StartLeader();
         var partitions = all.Brokers[1].Partitions;
         using var release = new ManualResetEventSlim();
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -76,17 +83,17 @@ public class LoopOwnership
     [Fact]
     public async Task A_request_to_closed_partitions_is_cancelled()
     {
-        await using var all = await One();
+        await using var all = await StartLeader();
         var partitions = all.Brokers[1].Partitions;
-        await all.StopAsync(1, inOrder: true);
-        foreach (var ask in (Func<Task>[])
+        await all.StopAsync(1, cleanly: true);
+        Func<Task>[] requests =
         [
             () => partitions.Produce(ReplicationTests.Batch(T0, -1, "x"), default).AsTask(),
             () => partitions.Fetch(new FetchRequest(), default).AsTask(),
             () => partitions.DeleteRecords(new DeleteRecordsRequest()).AsTask(),
             () => partitions.ListOffsets(new ListOffsetsRequest(), default).AsTask(),
-        ])
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(ask);
+        ];
+        foreach (var request in requests) await Assert.ThrowsAnyAsync<OperationCanceledException>(request);
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public class ReplicationTests
         var all = new BrokersOnLoopback();
         adjust?.Invoke(all);
         foreach (var id in All) all.Start(id);
-        Assert.All((await all.Tell(T0, leader: 1, epoch: 0, isr: All, replicas: All)).Values,
+        Assert.All((await all.SetLeader(T0, leader: 1, epoch: 0, isr: All, replicas: All)).Values,
             error => Assert.Equal(ErrorCode.None, error));
         return all;
     }
@@ -50,10 +50,8 @@ public class ReplicationTests
             Assert.Equal((ErrorCode.None, i * 2), (result.Error, result.BaseOffset));
         }
         foreach (var broker in all.Brokers.Values) Assert.Equal(100, broker.LogOf(T0).EndOffset);
-        var bytes =
-            All.Select(id =>
-                File.ReadAllBytes(Path.Combine(all.Brokers[id].FolderPath, "t-0", "00000000000000000000.log")))
-                .ToArray();
+        var bytes = All.Select(id =>
+            File.ReadAllBytes(Path.Combine(all.Brokers[id].FolderPath, "t-0", "00000000000000000000.log"))).ToArray();
         Assert.Equal(bytes[0], bytes[1]);
         Assert.Equal(bytes[0], bytes[2]);
         Assert.Equal(100, all.Brokers[1].ReplicaOf(T0).HighWatermark);
@@ -67,16 +65,16 @@ public class ReplicationTests
         using (var leader = await all.Connect(1)) await Produce(leader, Batch(T0, -1, "at 1000", "at 1001"));
         using var follower = await all.Connect(2);
         await BrokersOnLoopback.Until(() => all.Brokers[2].ReplicaOf(T0).HighWatermark == 2);
-        Assert.Equal((ErrorCode.None, 2), await At(-1, debugging));
-        Assert.Equal((ErrorCode.None, 0), await At(-2, debugging));
-        Assert.Equal((ErrorCode.None, 1), await At(1001, debugging));
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await At(-1, consumer)).Error);
+        Assert.Equal((ErrorCode.None, 2), await OffsetAt(-1, debugging));
+        Assert.Equal((ErrorCode.None, 0), await OffsetAt(-2, debugging));
+        Assert.Equal((ErrorCode.None, 1), await OffsetAt(1001, debugging));
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await OffsetAt(-1, consumer)).Error);
 
         Assert.Equal((ErrorCode.None, Convert.ToHexString(Batches.Of(0, 0, 1000, "at 1000", "at 1001"))),
-            await Fetched(debugging));
-        Assert.Equal((ErrorCode.NotLeaderOrFollower, ""), await Fetched(consumer));
+            await FetchAs(debugging));
+        Assert.Equal((ErrorCode.NotLeaderOrFollower, ""), await FetchAs(consumer));
 
-        async Task<(ErrorCode, string)> Fetched(int replica)
+        async Task<(ErrorCode, string)> FetchAs(int replica)
         {
             var topic = new FetchTopic { Name = "t", Partitions = [new() { MaxBytes = 1000 }] };
             using var response =
@@ -85,7 +83,7 @@ public class ReplicationTests
             return (partition.Error, Convert.ToHexString(partition.Records.Memory.Span));
         }
 
-        async Task<(ErrorCode Error, long Offset)> At(long timestamp, int replica)
+        async Task<(ErrorCode Error, long Offset)> OffsetAt(long timestamp, int replica)
         {
             var topic = new ListOffsetsTopic { Name = "t", Partitions = [new() { Timestamp = timestamp }] };
             var request = new ListOffsetsRequest { ReplicaId = replica, Topics = [topic] };
@@ -110,18 +108,18 @@ public class ReplicationTests
         await using var all = await ThreeBrokers();
         using (var first = await all.Connect(1))
             for (var i = 0; i < 10; i++) await Produce(first, Batch(T0, -1, $"{i}"));
-        await all.StopAsync(1, inOrder: false);
-        await all.Tell(T0, leader: 2, epoch: 1, isr: [2, 3], replicas: All);
+        await all.StopAsync(1, cleanly: false);
+        await all.SetLeader(T0, leader: 2, epoch: 1, isr: [2, 3], replicas: All);
         using (var second = await all.Connect(2))
             for (var i = 10; i < 20; i++) Assert.Equal(i, (await Produce(second, Batch(T0, -1, $"{i}"))).BaseOffset);
 
-        var back = all.Start(1);
-        Assert.False(back.Folder.StoppedInOrder);
-        await all.Tell(T0, leader: 2, epoch: 2, isr: [2, 3], replicas: All);
-        await BrokersOnLoopback.Until(() => back.LogOf(T0).EndOffset == 20 && all.StateOf(T0).Isr.Count == 3);
+        var restarted = all.Start(1);
+        Assert.False(restarted.Folder.StoppedCleanly);
+        await all.SetLeader(T0, leader: 2, epoch: 2, isr: [2, 3], replicas: All);
+        await BrokersOnLoopback.Until(() => restarted.LogOf(T0).EndOffset == 20 && all.StateOf(T0).Isr.Count == 3);
         Assert.Equal("0\n3\n0 0\n1 10\n2 20\n",
             File.ReadAllText(Path.Combine(all.Brokers[2].FolderPath, "t-0", "leader-epoch-checkpoint")));
-        await BrokersOnLoopback.Until(() => back.ReplicaOf(T0).HighWatermark == 20);
+        await BrokersOnLoopback.Until(() => restarted.ReplicaOf(T0).HighWatermark == 20);
     }
 
     [Fact, Trait("Rule", "REPL-TRUNC-2")]
@@ -130,26 +128,26 @@ public class ReplicationTests
         await using var all =
             await ThreeBrokers(all => all.Adjust = settings => settings with { MinInsyncReplicas = 1 });
         using (var first = await all.Connect(1)) await Produce(first, Batch(T0, -1, "kept"));
-        await all.StopAsync(2, inOrder: false);
-        await all.StopAsync(3, inOrder: false);
+        await all.StopAsync(2, cleanly: false);
+        await all.StopAsync(3, cleanly: false);
         using (var first = await all.Connect(1))
         {
             foreach (var value in (string[])["lost 1", "lost 2"])
                 Assert.Equal(ErrorCode.None, (await Produce(first, Batch(T0, 1, value))).Error);
         }
-        await all.StopAsync(1, inOrder: false);
+        await all.StopAsync(1, cleanly: false);
         all.Start(2);
         all.Start(3);
-        await all.Tell(T0, leader: 2, epoch: 1, isr: [2, 3], replicas: All);
+        await all.SetLeader(T0, leader: 2, epoch: 1, isr: [2, 3], replicas: All);
         using (var second = await all.Connect(2))
             Assert.Equal(1, (await Produce(second, Batch(T0, -1, "other"))).BaseOffset);
 
-        var back = all.Start(1);
-        await all.Tell(T0, leader: 2, epoch: 2, isr: [2, 3], replicas: All);
-        await BrokersOnLoopback.Until(() => back.LogOf(T0).EndOffset == 2 && all.StateOf(T0).Isr.Count == 3);
+        var restarted = all.Start(1);
+        await all.SetLeader(T0, leader: 2, epoch: 2, isr: [2, 3], replicas: All);
+        await BrokersOnLoopback.Until(() => restarted.LogOf(T0).EndOffset == 2 && all.StateOf(T0).Isr.Count == 3);
         Assert.Equal(
             File.ReadAllBytes(Path.Combine(all.Brokers[2].FolderPath, "t-0", "00000000000000000000.log")),
-            File.ReadAllBytes(Path.Combine(back.FolderPath, "t-0", "00000000000000000000.log")));
+            File.ReadAllBytes(Path.Combine(restarted.FolderPath, "t-0", "00000000000000000000.log")));
     }
 
     [Fact, Trait("Rule", "REPL-ISR-3")]
@@ -157,7 +155,7 @@ public class ReplicationTests
     {
         await using var all =
             await ThreeBrokers(all => all.Adjust = settings => settings with { ReplicaLagTimeMaxMs = 1500 });
-        await all.StopAsync(3, inOrder: false);
+        await all.StopAsync(3, cleanly: false);
         using var leader = await all.Connect(1);
         var waiting = Produce(leader, Batch(T0, -1, "x"));
         await BrokersOnLoopback.Until(() => !all.StateOf(T0).Isr.Contains(new(3)));
@@ -171,10 +169,10 @@ public class ReplicationTests
     public async Task With_acks_all_a_batch_is_refused_if_the_ISR_is_too_small()
     {
         await using var all = await ThreeBrokers();
-        await all.Tell(T0, leader: 1, epoch: 1, isr: [1], replicas: All);
-        await all.StopAsync(2, inOrder: false);
-        await all.StopAsync(3, inOrder: false);
-        await all.Tell(T0, leader: 1, epoch: 2, isr: [1], replicas: All);
+        await all.SetLeader(T0, leader: 1, epoch: 1, isr: [1], replicas: All);
+        await all.StopAsync(2, cleanly: false);
+        await all.StopAsync(3, cleanly: false);
+        await all.SetLeader(T0, leader: 1, epoch: 2, isr: [1], replicas: All);
         using var leader = await all.Connect(1);
         Assert.Equal(ErrorCode.NotEnoughReplicas, (await Produce(leader, Batch(T0, -1, "x"))).Error);
         Assert.Equal(ErrorCode.None, (await Produce(leader, Batch(T0, 1, "x"))).Error);
@@ -184,7 +182,7 @@ public class ReplicationTests
     public async Task A_produce_request_times_out()
     {
         await using var all = await ThreeBrokers();
-        await all.StopAsync(3, inOrder: false);
+        await all.StopAsync(3, cleanly: false);
         using var leader = await all.Connect(1);
         var request = Batch(T0, -1, "x");
         request.TimeoutMs = 50;
@@ -205,13 +203,13 @@ public class ReplicationTests
     {
         await using var all = await ThreeBrokers();
         var broker = all.Brokers[1];
-        var answer =
-            await broker.Partitions.StopReplica(
-                new() { Topics = [
-                    new() { Name = "t", Partitions = [new() { Index = 0, LeaderEpoch = -2, Delete = true }] }] });
+        var answer = await broker.Partitions.StopReplica(new()
+        {
+            Topics = [new() { Name = "t", Partitions = [new() { Index = 0, LeaderEpoch = -2, Delete = true }] }],
+        });
         Assert.Equal(ErrorCode.None, answer.Partitions[0].Error);
-        Assert.DoesNotContain(Directory.GetDirectories(broker.FolderPath), folder => Path.GetFileName(folder)
-            .StartsWith("t-0", StringComparison.Ordinal));
+        Assert.DoesNotContain(Directory.GetDirectories(broker.FolderPath),
+            folder => Path.GetFileName(folder).StartsWith("t-0", StringComparison.Ordinal));
         using var connection = await all.Connect(1);
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await Produce(connection, Batch(T0, 1, "x"))).Error);
     }
@@ -222,10 +220,10 @@ public class ReplicationTests
         await using var all = await ThreeBrokers();
         using (var leader = await all.Connect(1)) await Produce(leader, Batch(T0, -1, "x", "y"));
         await BrokersOnLoopback.Until(() => all.Brokers[1].ReplicaOf(T0).HighWatermark == 2);
-        await all.StopAsync(1, inOrder: true);
-        var back = all.Start(1);
-        Assert.True(back.Folder.StoppedInOrder);
-        Assert.Equal((2, 2), (back.ReplicaOf(T0).HighWatermark, back.ReplicaOf(T0).Log.End));
+        await all.StopAsync(1, cleanly: true);
+        var restarted = all.Start(1);
+        Assert.True(restarted.Folder.StoppedCleanly);
+        Assert.Equal((2, 2), (restarted.ReplicaOf(T0).HighWatermark, restarted.ReplicaOf(T0).Log.End));
     }
 
     [Fact]
@@ -250,14 +248,14 @@ public class ReplicationTests
         using var leader = await all.Connect(1);
         await Produce(leader, Batch(T0, -1, "a", "b"));
         // Only broker 3 learns that it leads epoch 1, so broker 1 appends another record in epoch 0.
-        await all.Tell(T0, leader: 3, epoch: 1, isr: [3], replicas: [3]);
+        await all.SetLeader(T0, leader: 3, epoch: 1, isr: [3], replicas: [3]);
         await Produce(leader, Batch(T0, 1, "late"));
-        await all.StopAsync(3, inOrder: true);
+        await all.StopAsync(3, cleanly: true);
 
         all.Start(3);
-        await all.Tell(T0, leader: 1, epoch: 2, isr: All, replicas: All);
+        await all.SetLeader(T0, leader: 1, epoch: 2, isr: All, replicas: All);
         await BrokersOnLoopback.Until(() => all.Brokers[3].LogOf(T0).EndOffset == 3);
-        await all.StopAsync(3, inOrder: true);
+        await all.StopAsync(3, cleanly: true);
         Assert.Equal(LeaderEpoch.First, all.Start(3).ReplicaOf(T0).Log.Epochs.Last);
     }
 
@@ -267,9 +265,9 @@ public class ReplicationTests
         await using var all = new BrokersOnLoopback();
         await LeadAlone(broker: 1, epoch: 0, "a", "b", "c");
         await LeadAlone(broker: 2, epoch: 1, "d");
-        await all.Tell(T0, leader: 1, epoch: 2, isr: [1], replicas: [1]);
+        await all.SetLeader(T0, leader: 1, epoch: 2, isr: [1], replicas: [1]);
 
-        await all.Tell(T0, leader: 2, epoch: 3, isr: [2], replicas: [1, 2]);
+        await all.SetLeader(T0, leader: 2, epoch: 3, isr: [2], replicas: [1, 2]);
         var stopped = all.Brokers[1].Partitions.Completion;
         await BrokersOnLoopback.Until(() => stopped.IsCompleted || all.StateOf(T0).Isr.Count == 2);
         Assert.False(stopped.IsCompleted);
@@ -278,7 +276,7 @@ public class ReplicationTests
         async Task LeadAlone(int broker, int epoch, params string[] values)
         {
             all.Start(broker);
-            await all.Tell(T0, broker, epoch, isr: [broker], replicas: [broker]);
+            await all.SetLeader(T0, broker, epoch, isr: [broker], replicas: [broker]);
             using var leader = await all.Connect(broker);
             await Produce(leader, Batch(T0, 1, values));
         }

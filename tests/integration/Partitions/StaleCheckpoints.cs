@@ -21,7 +21,7 @@ public sealed class StaleCheckpoints : IAsyncLifetime
         await Lead(broker: 1, epoch: 0, isr: [1], "a", "b", "c");
         var partitions = All.Brokers[1].Partitions;
         await partitions.Do(() => partitions.Find(T0)!.MoveStart(2));
-        await All.StopAsync(1, inOrder: true);
+        await All.StopAsync(1, cleanly: true);
     }
 
     public async Task DisposeAsync() => await All.DisposeAsync();
@@ -47,9 +47,11 @@ public sealed class StaleCheckpoints : IAsyncLifetime
         All.BackgroundFlushesWaitFor = slowDisk.Task;
         All.Start(1);
 
-        await All.Tell(T0, leader: 2, epoch: 2, isr: [2], replicas: [1, 2]);
+        await All.SetLeader(T0, leader: 2, epoch: 2, isr: [2], replicas: [1, 2]);
         await BrokersOnLoopback.Until(() => All.Brokers[1].LogOf(T0).EndOffset == 1);
-        var stored = (Stored(OffsetCheckpoint.HighWatermark), Stored(OffsetCheckpoint.LogStart),
+        var stored = (
+            Stored(OffsetCheckpoint.HighWatermark),
+            Stored(OffsetCheckpoint.LogStart),
             Stored(OffsetCheckpoint.RecoveryPoint));
         slowDisk.SetResult();
 
@@ -66,11 +68,12 @@ public sealed class StaleCheckpoints : IAsyncLifetime
         await AssertNextRecordStaysUncommitted(offset: 0);
     }
 
-    /// <summary>Broker 1 appends a record that its follower never fetches. Then broker 1 crashes.</summary>
+    /// <summary>Broker 1 appends a record that its follower never fetches, and then crashes. After a restart, the
+    /// broker must treat the record as neither committed nor flushed.</summary>
     private async Task AssertNextRecordStaysUncommitted(long offset)
     {
         await Lead(broker: 1, epoch: 2, isr: [1, 2], "x");
-        await All.StopAsync(1, inOrder: false);
+        await All.StopAsync(1, cleanly: false);
 
         var replica = All.Start(1).ReplicaOf(T0);
         Assert.Equal((offset, offset + 1), (replica.Log.Start, replica.Log.End));
@@ -80,7 +83,7 @@ public sealed class StaleCheckpoints : IAsyncLifetime
 
     private async Task Lead(int broker, int epoch, int[] isr, params string[] values)
     {
-        await All.Tell(T0, broker, epoch, isr, replicas: isr);
+        await All.SetLeader(T0, broker, epoch, isr, replicas: isr);
         using var leader = await All.Connect(broker);
         foreach (var value in values) await ReplicationTests.Produce(leader, ReplicationTests.Batch(T0, 1, value));
     }

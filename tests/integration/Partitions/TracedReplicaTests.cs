@@ -14,11 +14,11 @@ public class TracedReplicaTests
         using var folder = new TemporaryFolder();
         var replica = new Replica(new(1), 1000);
         var initial = replica.Recover(ReplicaLog.Empty, new(1), cleanly: true);
-        using (var trace = TraceWriter.At(folder.At("trace")))
+        using (var trace = TraceWriter.Create(folder.At("trace")))
         {
             var core = new Core<ReplicaState, ReplicaInput, ReplicaEffect>(initial, replica.Take,
-                trace.Of(TracedCores.OneReplica, "t-0", new ReplicaIdentity(replica.Me, 1000), initial));
-            core.Take(new StateTold(new(new(1), LeaderEpoch.First, [new(1)], [], 1, 0), [new(1)], 0));
+                trace.ObserverFor(TracedCores.PartitionReplica, "t-0", new ReplicaIdentity(replica.Me, 1000), initial));
+            core.Take(new LeaderAndIsrReceived(new(new(1), LeaderEpoch.First, [new(1)], [], 1, 0), [new(1)], 0));
             for (var n = 0; n < 300; n++)
             {
                 var produced = new ProduceReceived(n, 2, Acks.All, new(n % 3, 0, n / 3 * 2, 2, -1));

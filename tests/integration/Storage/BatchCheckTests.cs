@@ -15,7 +15,7 @@ public class BatchCheckTests
     private static readonly LogSettings Topic = new() { MaxMessageBytes = 10_000 };
 
     private static BatchFault Check(byte[] batch, LogSettings? topic = null) =>
-        BatchCheck.OfProducer(batch, topic ?? Topic, NowMs).Fault;
+        BatchCheck.Validate(batch, topic ?? Topic, NowMs).Fault;
 
     [Fact]
     public void Crc32c_returns_the_published_checksums()
@@ -86,12 +86,11 @@ public class BatchCheckTests
     [InlineData(-1)]
     public void A_wrong_record_count_is_refused(int count)
     {
-        var both =
-            Batches.With(Good, b =>
-            {
-                BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(57), count);
-                BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(23), count - 1);
-            });
+        var both = Batches.With(Good, b =>
+        {
+            BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(57), count);
+            BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(23), count - 1);
+        });
         var one = Batches.With(Good, b => BinaryPrimitives.WriteInt32BigEndian(b.AsSpan(57), count));
         Assert.Equal(BatchFault.InvalidRecord, Check(both));
         Assert.Equal(BatchFault.InvalidRecord, Check(one));
@@ -111,7 +110,7 @@ public class BatchCheckTests
     public void The_topic_limits_how_far_a_timestamp_may_differ_from_the_clock(long difference, BatchFault fault)
     {
         var topic = Topic with { TimestampDifferenceMaxMs = 1000 };
-        var verdict = BatchCheck.OfProducer(Batches.Of(0, -1, NowMs + difference, "one"), topic, NowMs);
+        var verdict = BatchCheck.Validate(Batches.Of(0, -1, NowMs + difference, "one"), topic, NowMs);
         Assert.Equal((fault, fault == BatchFault.None ? -1 : 0), (verdict.Fault, verdict.Record));
         Assert.Equal(BatchFault.None,
             Check(Batches.Of(0, -1, NowMs + difference, "one"), topic with { LogAppendTime = true }));
@@ -164,7 +163,7 @@ public class BatchCheckTests
     public void A_new_offset_and_leader_epoch_keep_the_checksum_valid()
     {
         var placed = (byte[])Good.Clone();
-        RecordBatch.Place(placed, 41, 7);
+        RecordBatch.SetOffsetAndEpoch(placed, 41, 7);
         var batch = new RecordBatch(placed);
         Assert.Equal((41, 43, 44, 7), (batch.BaseOffset, batch.LastOffset, batch.NextOffset, batch.LeaderEpoch));
         Assert.Equal(BatchFault.None, BatchFraming.Check(placed));

@@ -25,8 +25,8 @@ internal static class Batches
             Varint(records, body.Count);
             records.AddRange(body);
         }
-        return Of(baseOffset, leaderEpoch, timestamp, timestamp + values.Length - 1, values.Length, Compression.None,
-            [.. records]);
+        return Of(baseOffset, leaderEpoch, timestamp, timestamp + values.Length - 1,
+            values.Length, Compression.None, [.. records]);
     }
 
     /// <summary>Builds a batch from records that are already encoded as bytes.</summary>
@@ -48,17 +48,17 @@ internal static class Batches
         BinaryPrimitives.WriteInt32BigEndian(span[53..], -1);
         BinaryPrimitives.WriteInt32BigEndian(span[57..], count);
         records.CopyTo(span[61..]);
-        BinaryPrimitives.WriteUInt32BigEndian(span[17..], Sum(span[21..]));
+        BinaryPrimitives.WriteUInt32BigEndian(span[17..], Checksum(span[21..]));
         return batch;
     }
 
-    /// <summary>Builds the bytes of one record. A test can also build an invalid record.</summary>
+    /// <summary>Builds the bytes of one record, optionally with a wrong length field.</summary>
     /// <param name="offsetDelta">The record's offset minus the offset of the batch.</param>
     /// <param name="timestampDelta">The record's timestamp minus the timestamp of the batch.</param>
     /// <param name="key">The key, or null for none.</param>
     /// <param name="value">The value of the record.</param>
-    /// <param name="lengthOff">How much the length field differs from the correct length.</param>
-    public static byte[] Record(int offsetDelta, long timestampDelta, string? key, byte[] value, int lengthOff = 0)
+    /// <param name="lengthError">How much the length field differs from the correct length.</param>
+    public static byte[] Record(int offsetDelta, long timestampDelta, string? key, byte[] value, int lengthError = 0)
     {
         var body = new List<byte> { 0 };
         Varint(body, timestampDelta);
@@ -69,7 +69,7 @@ internal static class Batches
         body.AddRange(value);
         Varint(body, 0);
         var record = new List<byte>();
-        Varint(record, body.Count + lengthOff);
+        Varint(record, body.Count + lengthError);
         record.AddRange(body);
         return [.. record];
     }
@@ -87,11 +87,11 @@ internal static class Batches
     {
         var copy = (byte[])batch.Clone();
         change(copy);
-        BinaryPrimitives.WriteUInt32BigEndian(copy.AsSpan(17), Sum(copy.AsSpan(21)));
+        BinaryPrimitives.WriteUInt32BigEndian(copy.AsSpan(17), Checksum(copy.AsSpan(21)));
         return copy;
     }
 
-    private static uint Sum(ReadOnlySpan<byte> bytes)
+    private static uint Checksum(ReadOnlySpan<byte> bytes)
     {
         var sum = uint.MaxValue;
         foreach (var b in bytes)

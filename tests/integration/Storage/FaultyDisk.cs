@@ -3,7 +3,7 @@ using Reference.Hosting;
 namespace Reference.Integration.Storage;
 
 /// <summary>Uses a real disk, but can pretend to be slow, full, or out of file descriptors.</summary>
-internal sealed class TroubledDisk(IDisk disk) : IDisk
+internal sealed class FaultyDisk(IDisk disk) : IDisk
 {
     private const int NoSpace = 28;     // ENOSPC of Linux
 
@@ -17,8 +17,8 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
         set => _hasRoomForFiles = value;
     }
 
-    /// <summary>A function that gets the path of a file, and returns true if the disk should have no space for this
-    /// file.</summary>
+    /// <summary>Returns true for the paths of files whose writes should fail as if the disk were full. The function is
+    /// called each time a file is opened.</summary>
     public Func<string, bool> HasNoRoom { get; init; } = _ => false;
 
     /// <summary>Background flushes wait until this task has completed.</summary>
@@ -36,7 +36,7 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
     public void CreateFolder(string folder) => disk.CreateFolder(folder);
 
     public IFile Open(string path, bool create) =>
-        new TroubledFile(disk.Open(path, create), HasNoRoom(path), BackgroundFlushesWaitFor);
+        new FaultyFile(disk.Open(path, create), HasNoRoom(path), BackgroundFlushesWaitFor);
 
     public void Rename(string from, string to) => disk.Rename(from, to);
 
@@ -57,7 +57,7 @@ internal sealed class TroubledDisk(IDisk disk) : IDisk
     public int? LockedBy(string path) => disk.LockedBy(path);
 
     /// <summary>A file whose background flushes can be delayed. If the disk is full, each write fails.</summary>
-    private sealed class TroubledFile(IFile file, bool isDiskFull, Task delay) : IFile
+    private sealed class FaultyFile(IFile file, bool isDiskFull, Task delay) : IFile
     {
         public string Path => file.Path;
 

@@ -8,8 +8,8 @@ public sealed class FullOfFiles : LogOnDisk
     [Fact, Trait("Rule", "LIMIT-ACCEPT-3")]
     public void A_log_stays_in_its_last_segment_when_few_descriptors_are_left()
     {
-        var disk = new TroubledDisk(Disk) { HasRoomForFiles = false };
-        using var log = PartitionLog.Open(disk, Clock, "t-0", Small, stoppedInOrder: true, 0, 0, Said);
+        var disk = new FaultyDisk(Disk) { HasRoomForFiles = false };
+        using var log = PartitionLog.Open(disk, Clock, "t-0", Small, stoppedCleanly: true, 0, 0, Logged);
         for (var i = 0; i < 100; i++) log.Append(Batches.Of(i, 0, 1000, "a value"));
         Assert.Equal(1, log.SegmentCount);
         disk.HasRoomForFiles = true;

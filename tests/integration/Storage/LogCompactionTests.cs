@@ -19,10 +19,10 @@ public class LogCompactionTests : LogOnDisk
     {
         using var builder = new BatchBuilder(1000);
         foreach (var (key, value) in records)
-            builder.Add(true, Encoding.UTF8.GetBytes(key), value is not null, Encoding.UTF8.GetBytes(value ?? ""), 1000
-                + baseOffset);
+            builder.Add(true, Encoding.UTF8.GetBytes(key), value is not null, Encoding.UTF8.GetBytes(value ?? ""),
+                1000 + baseOffset);
         var batch = builder.Seal(codec).ToArray();
-        RecordBatch.Place(batch, baseOffset, 3);
+        RecordBatch.SetOffsetAndEpoch(batch, baseOffset, 3);
         return batch;
     }
 
@@ -42,15 +42,17 @@ public class LogCompactionTests : LogOnDisk
     private static List<(long Offset, string Key, string? Value)> Records(PartitionLog log)
     {
         var found = new List<(long, string, string?)>();
-        for (ReadOnlySpan<byte> rest = ReadAll(log,
-            log.StartOffset); rest.Length > 0; rest = rest[new RecordBatch(rest).Size..])
+        ReadOnlySpan<byte> bytes = ReadAll(log, log.StartOffset);
+        for (var rest = bytes; rest.Length > 0; rest = rest[new RecordBatch(rest).Size..])
         {
             Assert.Equal(BatchFault.None, BatchFraming.Check(rest));
             var batch = new RecordBatch(rest);
             var record = new RecordReader(batch, batch.Count == 0 ? [] : Decompression.All(batch, 100_000));
             while (record.MoveNext())
-                found.Add((record.Offset, Encoding.UTF8.GetString(record.Key), record.HasValue
-                    ? Encoding.UTF8.GetString(record.Value) : null));
+            {
+                var key = Encoding.UTF8.GetString(record.Key);
+                found.Add((record.Offset, key, record.HasValue ? Encoding.UTF8.GetString(record.Value) : null));
+            }
         }
         return found;
     }
@@ -72,8 +74,9 @@ public class LogCompactionTests : LogOnDisk
         var (before, size, end) = (Records(log), log.Size, log.EndOffset);
         await Compact(log);
         var after = Records(log);
-        Assert.Equal(before.GroupBy(r => r.Key).Select(g => g.Last()).OrderBy(r => r.Offset), after.GroupBy(r => r.Key)
-            .Select(g => g.Last()).OrderBy(r => r.Offset));
+        Assert.Equal(
+            before.GroupBy(r => r.Key).Select(g => g.Last()).OrderBy(r => r.Offset),
+            after.GroupBy(r => r.Key).Select(g => g.Last()).OrderBy(r => r.Offset));
         Assert.Subset(before.ToHashSet(), after.ToHashSet());
         Assert.True(log.Size < size / 2, $"after compaction, {log.Size} of {size} bytes are left");
         Assert.Equal(end, log.EndOffset);
@@ -86,7 +89,7 @@ public class LogCompactionTests : LogOnDisk
         Gen.Select(Gen.Select(Gen.Int[0, 6], Gen.Int[-1, 9]).Array[0, 120], Gen.Int[1, 4]).Sample((written, passes) =>
         {
             var folder = $"t-{Guid.NewGuid():N}";
-            using var log = PartitionLog.Open(Disk, Clock, folder, Compacting, stoppedInOrder: true, 0, 0, Said);
+            using var log = PartitionLog.Open(Disk, Clock, folder, Compacting, stoppedCleanly: true, 0, 0, Logged);
             foreach (var part in written.Chunk(Math.Max(1, written.Length / passes)))
             {
                 Fill(log, part.Select(w => ($"{w.Item1}", w.Item2 < 0 ? null : $"{w.Item2}")));
@@ -106,8 +109,8 @@ public class LogCompactionTests : LogOnDisk
         Fill(log, [("gone", "value"), ("gone", null)]);
         Fill(log, Rounds(10, 5));
         await Compact(log, nowMs: 1000);
-        Assert.Equal(["gone", null], Records(log).Where(r => r.Key == "gone")
-            .SelectMany(r => new[] { r.Key, r.Value }));
+        Assert.Equal(["gone", null],
+            Records(log).Where(r => r.Key == "gone").SelectMany(r => new[] { r.Key, r.Value }));
         Fill(log, Rounds(10, 5));
         await Compact(log, nowMs: 1099);
         Assert.Contains(Records(log), r => r.Key == "gone");
@@ -126,8 +129,8 @@ public class LogCompactionTests : LogOnDisk
         var result = await log.BeginCompaction(upTo: 80, nowMs: 0)!;
         log.Replace(result!, 0);
         Assert.InRange(result!.UpTo, 20, 80);
-        Assert.Equal(ReadAll(log, result.UpTo), before.AsSpan(before.Length - ReadAll(log, result.UpTo).Length)
-            .ToArray());
+        Assert.Equal(ReadAll(log, result.UpTo),
+            before.AsSpan(before.Length - ReadAll(log, result.UpTo).Length).ToArray());
     }
 
     [Fact, Trait("Rule", "LOG-COMPACT-4")]
@@ -153,7 +156,7 @@ public class LogCompactionTests : LogOnDisk
         }
         using var again = Open(Compacting);
         Assert.Equal(expected, again.EndOffset);
-        var known = ProducerRules.Standard.Of(again.NumberedBatches()).States[77].Batches;
+        var known = ProducerRules.Standard.Of(again.IdempotentBatches()).States[77].Batches;
         Assert.Equal([4, 6, 8, 10, 12], known.Select(batch => batch.FirstSequence));
         Assert.All(known, batch => Assert.Equal(2, batch.Records));
     }
@@ -167,33 +170,33 @@ public class LogCompactionTests : LogOnDisk
         {
             Fill(log, Rounds(30, 5));
             foreach (var name in Disk.List("t-0").Where(name => name.EndsWith(".log", StringComparison.Ordinal)))
-                old[name] = File.ReadAllBytes(Full($"t-0/{name}"));
+                old[name] = File.ReadAllBytes(FullPath($"t-0/{name}"));
             await Compact(log);
             whole = Records(log);
             log.Seal();
         }
-        var merged = old.Keys.Where(name => !File.Exists(Full($"t-0/{name}"))).ToArray();
+        var merged = old.Keys.Where(name => !File.Exists(FullPath($"t-0/{name}"))).ToArray();
         Assert.NotEmpty(merged);
 
         // The process was killed after the rename. The other old log files still exist, and the indexes are missing.
         // There is also half a file from another compaction.
-        foreach (var name in merged) File.WriteAllBytes(Full($"t-0/{name}"), old[name]);
+        foreach (var name in merged) File.WriteAllBytes(FullPath($"t-0/{name}"), old[name]);
         foreach (var index in Disk.List("t-0").Where(name => name.EndsWith("index", StringComparison.Ordinal)))
-            File.Delete(Full($"t-0/{index}"));
-        File.WriteAllBytes(Full("t-0/00000000000000000000.log.cleaned"), [1, 2, 3]);
-        using (var log = Open(Compacting, stoppedInOrder: false, recoveryPoint: 150))
+            File.Delete(FullPath($"t-0/{index}"));
+        File.WriteAllBytes(FullPath("t-0/00000000000000000000.log.cleaned"), [1, 2, 3]);
+        using (var log = Open(Compacting, stoppedCleanly: false, recoveryPoint: 150))
         {
             Assert.Equal(whole, Records(log));
-            Assert.All(merged, name => Assert.False(File.Exists(Full($"t-0/{name}"))));
-            Assert.False(File.Exists(Full("t-0/00000000000000000000.log.cleaned")));
+            Assert.All(merged, name => Assert.False(File.Exists(FullPath($"t-0/{name}"))));
+            Assert.False(File.Exists(FullPath("t-0/00000000000000000000.log.cleaned")));
             Assert.Equal(150, log.EndOffset);
         }
 
         // The process was killed before the rename, when the old indexes were already deleted.
         foreach (var name in Disk.List("t-0").Where(name => char.IsDigit(name[0])).ToArray())
-            File.Delete(Full($"t-0/{name}"));
-        foreach (var (name, bytes) in old) File.WriteAllBytes(Full($"t-0/{name}"), bytes);
-        using var again = Open(Compacting, stoppedInOrder: false, recoveryPoint: 150);
+            File.Delete(FullPath($"t-0/{name}"));
+        foreach (var (name, bytes) in old) File.WriteAllBytes(FullPath($"t-0/{name}"), bytes);
+        using var again = Open(Compacting, stoppedCleanly: false, recoveryPoint: 150);
         Assert.Equal(150, Records(again).Count);
     }
 
@@ -201,13 +204,15 @@ public class LogCompactionTests : LogOnDisk
     public async Task A_compaction_that_fills_the_disk_deletes_its_files()
     {
         var copies = 0;
-        var disk = new TroubledDisk(Disk) { HasNoRoom = path => path.EndsWith(LogCompaction.Suffix,
-            StringComparison.Ordinal) && ++copies > 1 };
-        using var log = PartitionLog.Open(disk, Clock, "t-0", Compacting, stoppedInOrder: true, 0, 0, Said);
+        var disk = new FaultyDisk(Disk)
+        {
+            HasNoRoom = path => path.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal) && ++copies > 1,
+        };
+        using var log = PartitionLog.Open(disk, Clock, "t-0", Compacting, stoppedCleanly: true, 0, 0, Logged);
         Fill(log, Enumerable.Range(0, 200).SelectMany(i => new[] { ($"key {i}", (string?)"value"), ("same", "x") }));
         var (before, files) = (Records(log), Disk.List("t-0"));
         var result = await log.BeginCompaction(log.EndOffset, 0)!;
-        Assert.True(copies > 1 && result!.NeedsRoom);
+        Assert.True(copies > 1 && result!.IsDiskFull);
         Assert.Equal(files, Disk.List("t-0"));
         Assert.Equal(before, Records(log));
         Assert.Throws<DiskException>(() => log.Replace(result, 0));

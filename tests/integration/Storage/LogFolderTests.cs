@@ -7,25 +7,25 @@ public class LogFolderTests : LogOnDisk
 {
     private string BootId { get; set; } = "one";
 
-    private LogFolder OpenFolder() => LogFolder.Open(Disk, Clock, _ => Small, BootId, Said);
+    private LogFolder OpenFolder() => LogFolder.Open(Disk, Clock, _ => Small, BootId, Logged);
 
     [Fact, Trait("Rule", "LOG-RECOVER-4")]
     public async Task The_clean_shutdown_mark_exists_only_after_a_clean_shutdown()
     {
         var first = OpenFolder();
-        Assert.True(first.StoppedInOrder);
+        Assert.True(first.StoppedCleanly);
         first.Create(new("a-b", 7), Small).Append(Batches.Of(0, 0, 1, "x"));
         await first.CloseAsync();
         Assert.True(Disk.Exists(".kafka_cleanshutdown"));
 
         var second = OpenFolder();
-        Assert.True(second.StoppedInOrder);
+        Assert.True(second.StoppedCleanly);
         Assert.False(Disk.Exists(".kafka_cleanshutdown"));
         Assert.Equal(1, second.Logs[new("a-b", 7)].EndOffset);
         second.Logs[new("a-b", 7)].Dispose();
 
         var third = OpenFolder();
-        Assert.False(third.StoppedInOrder);
+        Assert.False(third.StoppedCleanly);
         Assert.True(third.TailKept);
         third.Logs[new("a-b", 7)].Dispose();
 
@@ -66,9 +66,9 @@ public class LogFolderTests : LogOnDisk
         folder.NoteHighWatermark(new("t", 1), 1);
         folder.NoteHighWatermark(new("t", 0), 0);
         await folder.CloseAsync();
-        Assert.Equal("0\n2\nt 0 0\nt 1 1\n", File.ReadAllText(Full("replication-offset-checkpoint")));
-        Assert.Equal("0\n2\nt 0 0\nt 1 2\n", File.ReadAllText(Full("recovery-point-offset-checkpoint")));
-        Assert.Equal("0\n0\n", File.ReadAllText(Full("log-start-offset-checkpoint")));
+        Assert.Equal("0\n2\nt 0 0\nt 1 1\n", File.ReadAllText(FullPath("replication-offset-checkpoint")));
+        Assert.Equal("0\n2\nt 0 0\nt 1 2\n", File.ReadAllText(FullPath("recovery-point-offset-checkpoint")));
+        Assert.Equal("0\n0\n", File.ReadAllText(FullPath("log-start-offset-checkpoint")));
 
         var again = OpenFolder();
         Assert.Equal(1, again.HighWatermarkOf(new("t", 1)));
@@ -79,8 +79,8 @@ public class LogFolderTests : LogOnDisk
     public async Task A_late_checkpoint_of_a_deleted_log_does_not_apply_to_a_new_log_with_the_same_name()
     {
         var flushes = new TaskCompletionSource();
-        var disk = new TroubledDisk(Disk) { BackgroundFlushesWaitFor = flushes.Task };
-        var folder = LogFolder.Open(disk, Clock, _ => Small, BootId, Said);
+        var disk = new FaultyDisk(Disk) { BackgroundFlushesWaitFor = flushes.Task };
+        var folder = LogFolder.Open(disk, Clock, _ => Small, BootId, Logged);
         folder.Create(new("t", 0), Small).Append(Batches.Of(0, 0, 1, "committed"));
         folder.NoteHighWatermark(new("t", 0), 1);
         var late = folder.CheckpointHighWatermarksAsync();
@@ -105,9 +105,9 @@ public class LogFolderTests : LogOnDisk
     [InlineData("0\n1\nt 0 1")]
     public void The_error_for_a_damaged_checkpoint_names_the_file(string text)
     {
-        File.WriteAllText(Full("replication-offset-checkpoint"), text);
+        File.WriteAllText(FullPath("replication-offset-checkpoint"), text);
         var error = Assert.Throws<CorruptFileException>(OpenFolder);
-        Assert.Equal(Full("replication-offset-checkpoint"), error.File);
+        Assert.Equal(FullPath("replication-offset-checkpoint"), error.File);
     }
 
     [Fact]
@@ -128,17 +128,17 @@ public class LogFolderTests : LogOnDisk
     [Fact]
     public void A_broker_refuses_the_log_directory_of_another_broker_or_cluster()
     {
-        new MetaProperties(1, "aaa").Claim(Disk);
-        new MetaProperties(1, "aaa").Claim(Disk);
+        new MetaProperties(1, "aaa").CheckAndWrite(Disk);
+        new MetaProperties(1, "aaa").CheckAndWrite(Disk);
         Assert.Equal(new(1, "aaa"), MetaProperties.Read(Disk));
-        Assert.Throws<UserError>(() => new MetaProperties(2, "aaa").Claim(Disk));
-        Assert.Throws<UserError>(() => new MetaProperties(1, "bbb").Claim(Disk));
+        Assert.Throws<UserError>(() => new MetaProperties(2, "aaa").CheckAndWrite(Disk));
+        Assert.Throws<UserError>(() => new MetaProperties(1, "bbb").CheckAndWrite(Disk));
     }
 
     [Fact]
     public void A_meta_properties_file_from_Kafka_can_be_read()
     {
-        File.WriteAllText(Full("meta.properties"),
+        File.WriteAllText(FullPath("meta.properties"),
             "#\n#Mon Nov 23 10:00:00 UTC 2020\ncluster.id=tN7Q-xyz\nversion=0\nbroker.id=3\n");
         Assert.Equal(new(3, "tN7Q-xyz"), MetaProperties.Read(Disk));
     }

@@ -8,10 +8,10 @@ public class LogLedgerTests : LogOnDisk
     private static readonly PartitionId T = new("t", 0), U = new("u", 0);
 
     private LogFolder OpenFolder(string bootId = "one", IReadOnlyCollection<PartitionId>? assigned = null) =>
-        LogFolder.Open(Disk, Clock, _ => Small, bootId, Said, assigned);
+        LogFolder.Open(Disk, Clock, _ => Small, bootId, Logged, assigned);
 
     /// <summary>Creates two logs. One has five segments, and the other is empty.</summary>
-    private async Task WriteAsync(bool stopInOrder)
+    private async Task WriteAsync(bool stopCleanly)
     {
         var folder = OpenFolder();
         folder.Create(U, Small);
@@ -20,16 +20,16 @@ public class LogLedgerTests : LogOnDisk
         for (var i = 0; i < 5; i++)
         {
             log.Append(Batches.Of(i * 2, 0, 1, new string('x', Small.SegmentBytes / 2), "y"));
-            log.Vouch();
+            log.UpdateLedger();
         }
         Assert.Equal(5, log.SegmentCount);
-        if (stopInOrder) await folder.CloseAsync();
+        if (stopCleanly) await folder.CloseAsync();
         else folder.Abandon();
     }
 
-    private string[] Segments => [.. Directory.GetFiles(Full("t-0"), "*.log").Order(StringComparer.Ordinal)];
+    private string[] Segments => [.. Directory.GetFiles(FullPath("t-0"), "*.log").Order(StringComparer.Ordinal)];
 
-    private static void Cut(string file, long length)
+    private static void SetFileLength(string file, long length)
     {
         using var stream = File.OpenWrite(file);
         stream.SetLength(length);
@@ -47,19 +47,23 @@ public class LogLedgerTests : LogOnDisk
     [InlineData("part of a batch in the middle", true)]
     public async Task A_restarted_broker_notices_missing_files_and_records(string loss, bool isNoticed)
     {
-        foreach (var stopInOrder in new[] { true, false })
+        foreach (var stopCleanly in new[] { true, false })
         {
-            await WriteAsync(stopInOrder);
+            await WriteAsync(stopCleanly);
             switch (loss)
             {
-                case "folder": Directory.Delete(Full("t-0"), recursive: true); break;
+                case "folder": Directory.Delete(FullPath("t-0"), recursive: true); break;
                 case "first segment": File.Delete(Segments[0]); break;
                 case "segment in the middle": File.Delete(Segments[2]); break;
                 case "last segment": File.Delete(Segments[^1]); break;
                 case "every segment": foreach (var segment in Segments) File.Delete(segment); break;
-                case "last batch": Cut(Segments[^1], 0); break;
-                case "part of the last batch": Cut(Segments[^1], new FileInfo(Segments[^1]).Length * 2 / 3); break;
-                case "part of a batch in the middle": Cut(Segments[2], new FileInfo(Segments[2]).Length * 2 / 3); break;
+                case "last batch": SetFileLength(Segments[^1], 0); break;
+                case "part of the last batch":
+                    SetFileLength(Segments[^1], new FileInfo(Segments[^1]).Length * 2 / 3);
+                    break;
+                case "part of a batch in the middle":
+                    SetFileLength(Segments[2], new FileInfo(Segments[2]).Length * 2 / 3);
+                    break;
             }
             // Each start reports the loss again until the replica has copied the log.
             for (var start = 0; start < 2; start++)
@@ -78,7 +82,7 @@ public class LogLedgerTests : LogOnDisk
     [Fact, Trait("Rule", "LOG-LEDGER-1")]
     public async Task Records_deleted_on_purpose_are_not_reported_as_lost()
     {
-        await WriteAsync(stopInOrder: true);
+        await WriteAsync(stopCleanly: true);
         var folder = OpenFolder();
         folder.Logs[T].TruncateTo(8);
         folder.Logs[T].RaiseStart(4);
@@ -99,9 +103,9 @@ public class LogLedgerTests : LogOnDisk
     [InlineData(3, "two")]
     public async Task A_crash_while_a_log_is_being_emptied_is_not_reported_as_a_loss(int segmentsLeft, string bootId)
     {
-        await WriteAsync(stopInOrder: true);
-        var disk = new TroubledDisk(Disk);
-        var folder = LogFolder.Open(disk, Clock, _ => Small, "one", Said);
+        await WriteAsync(stopCleanly: true);
+        var disk = new FaultyDisk(Disk);
+        var folder = LogFolder.Open(disk, Clock, _ => Small, "one", Logged);
         disk.BeforeFolderFlush = () =>
         {
             if (Segments.Length == segmentsLeft) throw new IOException("the broker crashes");
@@ -118,12 +122,12 @@ public class LogLedgerTests : LogOnDisk
     [Fact, Trait("Rule", "LOG-LEDGER-2")]
     public async Task After_a_power_failure_only_flushed_records_are_expected()
     {
-        await WriteAsync(stopInOrder: true);
+        await WriteAsync(stopCleanly: true);
         var folder = OpenFolder();
         folder.Logs[T].Append(Batches.Of(10, 0, 1, "not on disk"));
-        folder.Logs[T].Vouch();
+        folder.Logs[T].UpdateLedger();
         folder.Abandon();
-        Cut(Segments[^1], new FileInfo(Segments[^1]).Length - Batches.Of(10, 0, 1, "not on disk").Length);
+        SetFileLength(Segments[^1], new FileInfo(Segments[^1]).Length - Batches.Of(10, 0, 1, "not on disk").Length);
         folder = OpenFolder("two");
         Assert.Equal((false, 0), (folder.TailKept, folder.Lost.Partitions.Length));
         folder.Abandon();
@@ -142,7 +146,7 @@ public class LogLedgerTests : LogOnDisk
         log.Append(Batches.Of(0, 0, 1, "flushed"));
         log.Flush();
         log.Append(Batches.Of(1, 0, 1, "in the page cache"));
-        log.Vouch();
+        log.UpdateLedger();
         first.Abandon();
         var second = OpenFolder();
         log = second.Logs[T];
@@ -158,24 +162,24 @@ public class LogLedgerTests : LogOnDisk
         var first = OpenFolder();
         first.Create(T, Small);
         first.Abandon();
-        Cut(Full("log-ledger"), 1024);
-        Assert.True(LogFolder.KnowsItsLogs(Disk));
+        SetFileLength(FullPath("log-ledger"), 1024);
+        Assert.True(LogFolder.HasLedger(Disk));
         var second = OpenFolder();
         second.Create(U, Small);
         second.Abandon();
-        Assert.Equal(1024, new FileInfo(Full("log-ledger")).Length);
-        Cut(Full("log-ledger"), 1000);
-        Assert.False(LogFolder.KnowsItsLogs(Disk));
+        Assert.Equal(1024, new FileInfo(FullPath("log-ledger")).Length);
+        SetFileLength(FullPath("log-ledger"), 1000);
+        Assert.False(LogFolder.HasLedger(Disk));
     }
 
     [Fact, Trait("Rule", "LOG-LEDGER-2")]
     public async Task Without_a_ledger_the_assignment_shows_which_logs_are_missing()
     {
-        Assert.False(LogFolder.KnowsItsLogs(Disk));
-        await WriteAsync(stopInOrder: true);
-        Assert.True(LogFolder.KnowsItsLogs(Disk));
-        File.Delete(Full("log-ledger"));        // like a folder from an earlier version
-        Assert.False(LogFolder.KnowsItsLogs(Disk));
+        Assert.False(LogFolder.HasLedger(Disk));
+        await WriteAsync(stopCleanly: true);
+        Assert.True(LogFolder.HasLedger(Disk));
+        File.Delete(FullPath("log-ledger"));        // like a folder from an earlier version
+        Assert.False(LogFolder.HasLedger(Disk));
         var folder = OpenFolder(assigned: [T, U, new("v", 3)]);
         Assert.Equal([new PartitionId("v", 3)], folder.Lost.Partitions.ToArray());
         Assert.Equal(10, folder.Logs[T].EndOffset);
@@ -192,12 +196,12 @@ public class LogLedgerTests : LogOnDisk
     [Fact, Trait("Rule", "LOG-LEDGER-2")]
     public async Task A_missing_leader_epoch_checkpoint_is_rebuilt_from_the_log()
     {
-        await WriteAsync(stopInOrder: true);
+        await WriteAsync(stopCleanly: true);
         var before = OpenFolder();
         var epochs = before.Logs[T].Epochs.Entries;
         Assert.NotEmpty(epochs);
         await before.CloseAsync();
-        File.Delete(Full("t-0/leader-epoch-checkpoint"));
+        File.Delete(FullPath("t-0/leader-epoch-checkpoint"));
         var after = OpenFolder();
         Assert.Equal(epochs.ToArray(), after.Logs[T].Epochs.Entries.ToArray());
         await after.CloseAsync();

@@ -19,20 +19,20 @@ public abstract class LogOnDisk : IDisposable
 
     internal IClock Clock { get; } = new SystemClock();
 
-    internal Lines Said { get; } = new();
+    internal LineLogger Logged { get; } = new();
 
-    internal string Full(string path) => Path.Combine(_folder, path);
+    internal string FullPath(string path) => Path.Combine(_folder, path);
 
-    internal PartitionLog Open(LogSettings? settings = null, bool stoppedInOrder = true, long recoveryPoint = 0,
-        string folder = "t-0") =>
-        PartitionLog.Open(Disk, Clock, folder, settings ?? Small, stoppedInOrder, recoveryPoint, 0, Said);
+    internal PartitionLog Open(
+        LogSettings? settings = null, bool stoppedCleanly = true, long recoveryPoint = 0, string folder = "t-0") =>
+        PartitionLog.Open(Disk, Clock, folder, settings ?? Small, stoppedCleanly, recoveryPoint, 0, Logged);
 
     internal static byte[] ReadAll(PartitionLog log, long from, long? below = null)
     {
         var all = new List<byte>();
         while (true)
         {
-            var slice = log.Read(from, 1000, firstWhatever: true, below ?? log.EndOffset);
+            var slice = log.Read(from, 1000, minOneBatch: true, below ?? log.EndOffset);
             if (slice.Length == 0) return [.. all];
             all.AddRange(slice.Memory.ToArray());
             for (var rest = slice.Memory.Span; rest.Length > 0; rest = rest[new RecordBatch(rest).Size..])
@@ -48,7 +48,7 @@ public abstract class LogOnDisk : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    internal sealed class Lines : List<string>, ILogger
+    internal sealed class LineLogger : List<string>, ILogger
     {
         public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
 

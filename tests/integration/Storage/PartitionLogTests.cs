@@ -36,14 +36,18 @@ public class PartitionLogTests : LogOnDisk
         }
         var batch = Batches.Of(0, 5, 1000, "a", "b").Length;
         Assert.Equal(
-            ["00000000000000000000.index", "00000000000000000000.log", "00000000000000000000.timeindex",
-                "leader-epoch-checkpoint"],
-            Disk.List("t-0").Where(name => name.StartsWith("00000000000000000000", StringComparison.Ordinal)
-                || !char.IsDigit(name[0])));
+            [
+                "00000000000000000000.index",
+                "00000000000000000000.log",
+                "00000000000000000000.timeindex",
+                "leader-epoch-checkpoint",
+            ],
+            Disk.List("t-0").Where(name =>
+                name.StartsWith("00000000000000000000", StringComparison.Ordinal) || !char.IsDigit(name[0])));
         var perSegment = 250 / batch;
         var all = Enumerable.Range(0, 4).SelectMany(i => Batches.Of(i * 2, 5, 1000 + i, "a", "b")).ToArray();
-        Assert.Equal(all[..(perSegment * batch)], File.ReadAllBytes(Full("t-0/00000000000000000000.log")));
-        Assert.Equal("0\n1\n5 0\n", File.ReadAllText(Full("t-0/leader-epoch-checkpoint")));
+        Assert.Equal(all[..(perSegment * batch)], File.ReadAllBytes(FullPath("t-0/00000000000000000000.log")));
+        Assert.Equal("0\n1\n5 0\n", File.ReadAllText(FullPath("t-0/leader-epoch-checkpoint")));
 
         // Both indexes have an entry for each batch except the first. An offset entry has the last offset and the
         // position of the batch. A time entry has the largest timestamp so far and the last offset of its batch. All
@@ -57,9 +61,9 @@ public class PartitionLogTests : LogOnDisk
             BinaryPrimitives.WriteInt64BigEndian(times.AsSpan(12 * (i - 1)), 1000 + i + 1);
             BinaryPrimitives.WriteInt32BigEndian(times.AsSpan(12 * (i - 1) + 8), i * 2 + 1);
         }
-        Assert.Equal(index, File.ReadAllBytes(Full("t-0/00000000000000000000.index")));
-        Assert.Equal(times, File.ReadAllBytes(Full("t-0/00000000000000000000.timeindex")));
-        Assert.True(File.Exists(Full($"t-0/{perSegment * 2:D20}.log")));
+        Assert.Equal(index, File.ReadAllBytes(FullPath("t-0/00000000000000000000.index")));
+        Assert.Equal(times, File.ReadAllBytes(FullPath("t-0/00000000000000000000.timeindex")));
+        Assert.True(File.Exists(FullPath($"t-0/{perSegment * 2:D20}.log")));
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-6")]
@@ -69,7 +73,7 @@ public class PartitionLogTests : LogOnDisk
         {
             for (var i = 0; i < 8; i++)
             {
-                log.Append(Numbered(log.EndOffset, sequence: 2 * i));
+                log.Append(IdempotentBatch(log.EndOffset, sequence: 2 * i));
                 log.Append(Batch(log.EndOffset, 1));
                 if (i == 3) Assert.Equal([0, 2, 4, 6], Sequences(log));
             }
@@ -83,10 +87,10 @@ public class PartitionLogTests : LogOnDisk
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-6")]
-    public void Truncated_batches_are_forgotten()
+    public void A_log_forgets_the_sequence_numbers_of_truncated_batches()
     {
         using var log = Open(new());
-        for (var i = 0; i < 7; i++) log.Append(Numbered(log.EndOffset, sequence: 2 * i));
+        for (var i = 0; i < 7; i++) log.Append(IdempotentBatch(log.EndOffset, sequence: 2 * i));
         Assert.Equal([4, 6, 8, 10, 12], Sequences(log));
         log.TruncateTo(10);
         Assert.Equal([0, 2, 4, 6, 8], Sequences(log));
@@ -94,19 +98,19 @@ public class PartitionLogTests : LogOnDisk
         Assert.Empty(ProducersIn(log).States);
     }
 
-    private static Producers ProducersIn(PartitionLog log) => ProducerRules.Standard.Of(log.NumberedBatches());
+    private static Producers ProducersIn(PartitionLog log) => ProducerRules.Standard.Of(log.IdempotentBatches());
 
     private static IEnumerable<int> Sequences(PartitionLog log) =>
         ProducersIn(log).States[7].Batches.Select(batch => batch.FirstSequence);
 
     /// <summary>Builds a batch with two records from the producer whose id is 7.</summary>
-    private static byte[] Numbered(long baseOffset, int sequence)
+    private static byte[] IdempotentBatch(long baseOffset, int sequence)
     {
         var batch = Batch(baseOffset, 2);
         BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(RecordBatch.ProducerIdAt), 7);
         BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(RecordBatch.ProducerEpochAt), 0);
         BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(RecordBatch.BaseSequenceAt), sequence);
-        RecordBatch.Seal(batch);
+        RecordBatch.UpdateCrc(batch);
         return batch;
     }
 
@@ -115,13 +119,13 @@ public class PartitionLogTests : LogOnDisk
     {
         using var log = Open(new());
         var written = Fill(log, 5);
-        var slice = log.Read(4, written[1].Length + written[2].Length + 10, firstWhatever: false, below: 100);
+        var slice = log.Read(4, written[1].Length + written[2].Length + 10, minOneBatch: false, below: 100);
         Assert.Equal([.. written[1], .. written[2]], slice.Memory.ToArray());
-        Assert.Equal(0, log.Read(4, written[1].Length - 1, firstWhatever: false, below: 100).Length);
-        Assert.Equal(written[1], log.Read(4, 1, firstWhatever: true, below: 100).Memory.ToArray());
-        Assert.Equal(written[1], log.Read(3, 10_000, firstWhatever: true, below: 8).Memory.ToArray());
-        Assert.Equal(0, log.Read(6, 10_000, firstWhatever: true, below: 8).Length);
-        Assert.Equal(0, log.Read(15, 10_000, firstWhatever: true, below: 100).Length);
+        Assert.Equal(0, log.Read(4, written[1].Length - 1, minOneBatch: false, below: 100).Length);
+        Assert.Equal(written[1], log.Read(4, 1, minOneBatch: true, below: 100).Memory.ToArray());
+        Assert.Equal(written[1], log.Read(3, 10_000, minOneBatch: true, below: 8).Memory.ToArray());
+        Assert.Equal(0, log.Read(6, 10_000, minOneBatch: true, below: 8).Length);
+        Assert.Equal(0, log.Read(15, 10_000, minOneBatch: true, below: 100).Length);
     }
 
     [Fact, Trait("Rule", "LOG-ROLL-1")]
@@ -133,8 +137,10 @@ public class PartitionLogTests : LogOnDisk
         log.Append(Batches.Of(2, 0, 1501, "a"));
         log.Append(Batches.Of(3, 0, 1502, new string('x', 900)));
         log.Append(Batches.Of(4, 0, 1503, "a"));
-        Assert.Equal([0, 2, 3, 4], Disk.List("t-0").Where(name => name.EndsWith(".log", StringComparison.Ordinal))
-            .Select(name => long.Parse(name[..20], null)));
+        Assert.Equal([0, 2, 3, 4],
+            Disk.List("t-0")
+                .Where(name => name.EndsWith(".log", StringComparison.Ordinal))
+                .Select(name => long.Parse(name[..20], null)));
     }
 
     [Fact]
@@ -174,12 +180,13 @@ public class PartitionLogTests : LogOnDisk
                             break;
                         case 7:
                             log.Dispose();
-                            log = PartitionLog.Open(Disk, Clock, folder, Small, share < 0.5, 0, start, Said);
+                            log = PartitionLog.Open(Disk, Clock, folder, Small, share < 0.5, 0, start, Logged);
                             break;
                         default:
                             var from = start + (long)((end - start) * share);
-                            Assert.Equal(model.Where(b => new RecordBatch(b).NextOffset > from)
-                                .SelectMany(b => b), ReadAll(log, from));
+                            Assert.Equal(
+                                model.Where(b => new RecordBatch(b).NextOffset > from).SelectMany(b => b),
+                                ReadAll(log, from));
                             break;
                     }
                     Assert.Equal(end, log.EndOffset);
@@ -197,9 +204,9 @@ public class PartitionLogTests : LogOnDisk
     public void A_gap_between_unflushed_segments_counts_as_lost_records()
     {
         using (var log = Open()) Fill(log, 100);
-        File.WriteAllBytes(Full("t-0/00000000000000000000.log"), []);
-        using var found = PartitionLog.Open(Disk, Clock, "t-0", Small, false, 0, 0, Said, lostPower: true);
-        Assert.True(found.IsCut);
+        File.WriteAllBytes(FullPath("t-0/00000000000000000000.log"), []);
+        using var found = PartitionLog.Open(Disk, Clock, "t-0", Small, false, 0, 0, Logged, lostPower: true);
+        Assert.True(found.HasLostData);
     }
 
     [Fact, Trait("Rule", "LOG-RECOVER-1")]
@@ -208,19 +215,19 @@ public class PartitionLogTests : LogOnDisk
         var settings = new LogSettings { IndexIntervalBytes = 100 };
         List<byte[]> written;
         using (var log = Open(settings)) written = Fill(log, 6);
-        var whole = File.ReadAllBytes(Full("t-0/00000000000000000000.log"));
+        var whole = File.ReadAllBytes(FullPath("t-0/00000000000000000000.log"));
         for (var length = 0; length <= whole.Length; length++)
         {
-            File.WriteAllBytes(Full("t-0/00000000000000000000.log"), whole[..length]);
-            Said.Clear();
-            using var log = Open(settings, stoppedInOrder: false);
+            File.WriteAllBytes(FullPath("t-0/00000000000000000000.log"), whole[..length]);
+            Logged.Clear();
+            using var log = Open(settings, stoppedCleanly: false);
             var kept = Enumerable.Range(0, 7).Last(n => written.Take(n).Sum(b => b.Length) <= length);
             var size = written.Take(kept).Sum(b => b.Length);
             Assert.Equal(written.Take(kept).SelectMany(b => b), ReadAll(log, 0));
             Assert.Equal(kept * 3, log.EndOffset);
-            if (size == length) Assert.Empty(Said);
-            else Assert.Contains($"torn tail at {size}", Assert.Single(Said), StringComparison.Ordinal);
-            Assert.Equal(size, new FileInfo(Full("t-0/00000000000000000000.log")).Length);
+            if (size == length) Assert.Empty(Logged);
+            else Assert.Contains($"torn tail at {size}", Assert.Single(Logged), StringComparison.Ordinal);
+            Assert.Equal(size, new FileInfo(FullPath("t-0/00000000000000000000.log")).Length);
         }
     }
 
@@ -229,17 +236,17 @@ public class PartitionLogTests : LogOnDisk
     {
         List<byte[]> written;
         using (var log = Open(new())) written = Fill(log, 4);
-        var path = Full("t-0/00000000000000000000.log");
+        var path = FullPath("t-0/00000000000000000000.log");
         var whole = File.ReadAllBytes(path);
         var size = written[0].Length;
         for (var at = size; at < 2 * size; at++)
         {
-            // The checksum doesn't cover the base offset and the leader epoch.
+            // The checksum covers neither the base offset nor the leader epoch.
             if (at - size is < 8 or (>= 12 and < 16)) continue;
             var flipped = (byte[])whole.Clone();
             flipped[at] ^= 0x10;
             File.WriteAllBytes(path, flipped);
-            var error = Assert.Throws<CorruptFileException>(() => Open(new(), stoppedInOrder: false));
+            var error = Assert.Throws<CorruptFileException>(() => Open(new(), stoppedCleanly: false));
             Assert.Equal((path, size), (error.File, error.Offset));
         }
     }
@@ -248,12 +255,12 @@ public class PartitionLogTests : LogOnDisk
     public void A_fault_below_the_recovery_point_is_no_torn_tail()
     {
         using (var log = Open(new())) Fill(log, 2);
-        var path = Full("t-0/00000000000000000000.log");
+        var path = FullPath("t-0/00000000000000000000.log");
         using (var file = File.OpenWrite(path)) file.SetLength(file.Length - 1);
-        using (var shortened = Open(new(), stoppedInOrder: false, recoveryPoint: 6))
-            Assert.Equal((true, 3), (shortened.IsCut, shortened.EndOffset));
-        using (var torn = Open(new(), stoppedInOrder: false, recoveryPoint: 3))
-            Assert.Equal((false, 3), (torn.IsCut, torn.EndOffset));
+        using (var shortened = Open(new(), stoppedCleanly: false, recoveryPoint: 6))
+            Assert.Equal((true, 3), (shortened.HasLostData, shortened.EndOffset));
+        using (var torn = Open(new(), stoppedCleanly: false, recoveryPoint: 3))
+            Assert.Equal((false, 3), (torn.HasLostData, torn.EndOffset));
     }
 
     [Fact, Trait("Rule", "LOG-READ-2")]
@@ -261,23 +268,23 @@ public class PartitionLogTests : LogOnDisk
     {
         List<byte[]> written;
         using (var log = Open(new())) written = Fill(log, 100);
-        var path = Full("t-0/00000000000000000000.log");
+        var path = FullPath("t-0/00000000000000000000.log");
         var bytes = File.ReadAllBytes(path);
         var at = written.Take(10).Sum(b => b.Length);
         bytes[at + 70] ^= 1;
         File.WriteAllBytes(path, bytes);
         using var opened = Open(new());
         var error =
-            Assert.Throws<CorruptFileException>(() => opened.Read(27, 10_000, firstWhatever: true, below: 1000));
+            Assert.Throws<CorruptFileException>(() => opened.Read(27, 10_000, minOneBatch: true, below: 1000));
         Assert.Equal((path, at), (error.File, error.Offset));
-        Assert.Equal(written[20], opened.Read(60, 1, firstWhatever: true, below: 1000).Memory.ToArray());
+        Assert.Equal(written[20], opened.Read(60, 1, minOneBatch: true, below: 1000).Memory.ToArray());
     }
 
     [Fact, Trait("Rule", "LOG-RECOVER-3")]
     public void After_a_clean_shutdown_only_the_log_end_is_read()
     {
         using (var log = Open(new() { IndexIntervalBytes = 100 })) Fill(log, 100);
-        var path = Full("t-0/00000000000000000000.log");
+        var path = FullPath("t-0/00000000000000000000.log");
         var bytes = File.ReadAllBytes(path);
         bytes[70] ^= 1;
         File.WriteAllBytes(path, bytes);
@@ -297,32 +304,32 @@ public class PartitionLogTests : LogOnDisk
             log.Seal();
         }
         var indexes = Disk.List("t-0").Where(name => name.EndsWith("index", StringComparison.Ordinal))
-            .ToDictionary(name => name, name => File.ReadAllBytes(Full($"t-0/{name}")));
-        foreach (var name in indexes.Keys) File.Delete(Full($"t-0/{name}"));
-        File.WriteAllBytes(Full("t-0/00000000000000000000.index"), [1, 2, 3]);
+            .ToDictionary(name => name, name => File.ReadAllBytes(FullPath($"t-0/{name}")));
+        foreach (var name in indexes.Keys) File.Delete(FullPath($"t-0/{name}"));
+        File.WriteAllBytes(FullPath("t-0/00000000000000000000.index"), [1, 2, 3]);
         using (var log = Open(Small))
         {
             Assert.Equal(written.SelectMany(b => b), ReadAll(log, 0));
             log.Seal();
         }
         foreach (var (name, bytes) in indexes.Where(index => index.Key.EndsWith(".index", StringComparison.Ordinal)))
-            Assert.Equal(bytes, File.ReadAllBytes(Full($"t-0/{name}")));
+            Assert.Equal(bytes, File.ReadAllBytes(FullPath($"t-0/{name}")));
     }
 
     [Fact]
-    public void The_first_record_after_a_given_time_is_found_in_any_segment()
+    public void The_first_record_at_or_after_a_given_time_is_found_in_any_segment()
     {
         using var log = Open(Small);
         Fill(log, 60);      // record timestamp: 1000 + 10 × base offset of the batch + position in the batch
-        Assert.Equal((0, 1000), log.FirstAt(0, 180));
+        Assert.Equal((0, 1000), log.FindByTimestamp(0, 180));
         for (var at = 0; at < 60; at++)
         {
-            Assert.Equal((at * 3, 1000 + at * 30), log.FirstAt(1000 + at * 30, 180));
-            Assert.Equal((at * 3 + 2, 1000 + at * 30 + 2), log.FirstAt(1000 + at * 30 + 2, 180));
-            if (at < 59) Assert.Equal((at * 3 + 3, 1000 + at * 30 + 30), log.FirstAt(1000 + at * 30 + 3, 180));
+            Assert.Equal((at * 3, 1000 + at * 30), log.FindByTimestamp(1000 + at * 30, 180));
+            Assert.Equal((at * 3 + 2, 1000 + at * 30 + 2), log.FindByTimestamp(1000 + at * 30 + 2, 180));
+            if (at < 59) Assert.Equal((at * 3 + 3, 1000 + at * 30 + 30), log.FindByTimestamp(1000 + at * 30 + 3, 180));
         }
-        Assert.Null(log.FirstAt(1000 + 59 * 30 + 3, 180));
-        Assert.Null(log.FirstAt(1000 + 59 * 30, 177));
+        Assert.Null(log.FindByTimestamp(1000 + 59 * 30 + 3, 180));
+        Assert.Null(log.FindByTimestamp(1000 + 59 * 30, 177));
     }
 
     [Fact]
@@ -334,7 +341,7 @@ public class PartitionLogTests : LogOnDisk
             log.Append(Batch(2, 2, epoch: 3));
             log.Append(Batch(4, 2, epoch: 8));
         }
-        using var opened = Open(Small, stoppedInOrder: false);
+        using var opened = Open(Small, stoppedCleanly: false);
         Assert.Equal<(int, long)>([(3, 0), (8, 4)], opened.Epochs.Entries);
         opened.TruncateTo(4);
         Assert.Equal<(int, long)>([(3, 0)], opened.Epochs.Entries);
@@ -349,7 +356,7 @@ public class PartitionLogTests : LogOnDisk
             log.Append(Batch(0, 2, epoch: 3));
             log.Epochs.Assign(9, 2);
         }
-        using var opened = Open(Small, stoppedInOrder: false);
+        using var opened = Open(Small, stoppedCleanly: false);
         Assert.Equal<(int, long)>([(3, 0), (9, 2)], opened.Epochs.Entries);
         opened.Epochs.Assign(5, 2);
         Assert.Equal<(int, long)>([(3, 0), (5, 2)], opened.Epochs.Entries);

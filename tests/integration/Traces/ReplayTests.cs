@@ -47,8 +47,8 @@ public sealed class ReplayTests : IDisposable
         new Polled(0),
         new CoordinatorFound(1),
         new Polled(2),
-        new JoinTold(1, new(GroupError.None, 1, Assignor.Range, "leader", "m", []), Group.ByName<int>(), 3),
-        new SyncTold(2, new(GroupError.None, default), 4),
+        new JoinAnswered(1, new(GroupError.None, 1, Assignor.Range, "leader", "m", []), Group.ByName<int>(), 3),
+        new SyncAnswered(2, new(GroupError.None, default), 4),
         new Ticked(2000),
     ];
 
@@ -98,10 +98,10 @@ public sealed class ReplayTests : IDisposable
     [Fact]
     public void A_state_that_violates_an_invariant_is_noticed()
     {
-        var beyondTheLog = new Replica(new(1), 1000).Recover(ReplicaLog.Empty, new(1), cleanly: true)
-            with { HighWatermark = 5 };
-        using (var trace = TraceWriter.At(TraceFile))
-            trace.Of(TracedCores.OneReplica, "t-0", new ReplicaIdentity(new(1), 1000), beyondTheLog);
+        var recovered = new Replica(new(1), 1000).Recover(ReplicaLog.Empty, new(1), cleanly: true);
+        var beyondTheLog = recovered with { HighWatermark = 5 };
+        using (var trace = TraceWriter.Create(TraceFile))
+            trace.ObserverFor(TracedCores.PartitionReplica, "t-0", new ReplicaIdentity(new(1), 1000), beyondTheLog);
         Assert.Matches("violates REPL-INV-1", Run(File.ReadAllBytes(TraceFile)).Difference);
     }
 
@@ -159,17 +159,18 @@ public sealed class ReplayTests : IDisposable
     private byte[] RecordMember(GroupConsumer rules) =>
         Record(TracedCores.GroupMember, Membership, rules.Take, MemberInputs);
 
-    /// <summary>Returns a trace that has one frame for each input.</summary>
+    /// <summary>Runs a state machine on the given inputs, and returns the recorded trace. Each input gets its own frame
+    /// in the trace.</summary>
     private byte[] Record<TState, TInput, TEffect>(TracedCore<TState, TInput, TEffect> kind, object settings,
         Func<TState, TInput, Step<TState, TEffect>> take, TInput[] inputs)
         where TState : IFingerprinted
         where TInput : class
         where TEffect : class
     {
-        using (var trace = TraceWriter.At(TraceFile))
+        using (var trace = TraceWriter.Create(TraceFile))
         {
             var initial = kind.Begin([settings]).Initial;
-            var core = new Core<TState, TInput, TEffect>(initial, take, trace.Of(kind, "0", settings));
+            var core = new Core<TState, TInput, TEffect>(initial, take, trace.ObserverFor(kind, "0", settings));
             foreach (var input in inputs)
             {
                 core.Take(input);

@@ -2,7 +2,7 @@ namespace Reference.Systematic.Architecture;
 
 public class LineLength
 {
-    private const int Most = 120;
+    private const int MaxLength = 120;
 
     [Theory, InlineData("src"), InlineData("tests"), InlineData("bench"), InlineData("eng"), InlineData("examples")]
     public void No_line_of_code_is_longer_than_120_columns(string folder)
@@ -17,7 +17,7 @@ public class LineLength
     [Fact]
     public void A_long_line_is_reported_unless_it_is_text_in_a_raw_string()
     {
-        var text = new string('x', Most + 1);
+        var text = new string('x', MaxLength + 1);
         Assert.Equal([1, 5], TooLong([text, "var page = \"\"\"", text, "    \"\"\";", text]));
     }
 
@@ -25,13 +25,13 @@ public class LineLength
     /// can't be broken.</summary>
     private static IEnumerable<int> TooLong(string[] lines)
     {
-        var isText = false;
+        var inRawString = false;
         for (var number = 1; number <= lines.Length; number++)
         {
             var line = lines[number - 1];
-            var (before, marks) = (isText, line.Split("\"\"\"").Length - 1);
-            if (marks % 2 == 1) isText = !isText;
-            if (line.Length > Most && !(before && isText)) yield return number;
+            var (wasInRawString, marks) = (inRawString, line.Split("\"\"\"").Length - 1);
+            if (marks % 2 == 1) inRawString = !inRawString;
+            if (line.Length > MaxLength && !(wasInRawString && inRawString)) yield return number;
         }
     }
 }

@@ -5,60 +5,61 @@ namespace Reference.Systematic.Architecture;
 
 /// <summary>Tests that the protocol code uses no clock, disk, network or random numbers. Only the .NET types on an
 /// allow list may appear in the protocol code.</summary>
-/// <remarks>A list of banned calls stops the compiler as well, but misses types that a core only mentions. Adding a
-/// name here changes the design, so the commit must give a reason.</remarks>
+/// <remarks>The build also rejects a list of banned calls, but that list misses types that the code only mentions.
+/// Allowing another type changes the design, so the commit must give a reason.</remarks>
 public class Purity
 {
     /// <summary>The protocol code may use every type in these namespaces.</summary>
     private static readonly string[] Namespaces =
-        ["System.Collections.Immutable", "System.Runtime.CompilerServices", "System.Globalization",
-            "System.Diagnostics.CodeAnalysis", "System.Numerics", "System.Buffers.Binary", "System.Text",
-            "System.Runtime.InteropServices"];
+    [
+        "System.Collections.Immutable", "System.Runtime.CompilerServices", "System.Globalization",
+        "System.Diagnostics.CodeAnalysis", "System.Numerics", "System.Buffers.Binary", "System.Text",
+        "System.Runtime.InteropServices",
+    ];
 
     /// <summary>The individual .NET types that the protocol code may use. Listing a type here doesn't allow the rest of
     /// its namespace.</summary>
     private static readonly string[] Types =
     [
         "System.Object", "System.String", "System.Char", "System.Boolean", "System.Byte", "System.SByte",
-            "System.Int16", "System.UInt16", "System.Int32", "System.UInt32", "System.Int64", "System.UInt64",
-            "System.Int128", "System.UInt128", "System.Double",
+        "System.Int16", "System.UInt16", "System.Int32", "System.UInt32", "System.Int64", "System.UInt64",
+        "System.Int128", "System.UInt128", "System.Double",
         "System.Decimal", "System.Void", "System.ValueType", "System.Enum", "System.Array", "System.Attribute",
-            "System.AttributeUsageAttribute", "System.AttributeTargets", "System.FlagsAttribute",
-            "System.ParamArrayAttribute", "System.ObsoleteAttribute",
+        "System.AttributeUsageAttribute", "System.AttributeTargets", "System.FlagsAttribute",
+        "System.ParamArrayAttribute", "System.ObsoleteAttribute",
         "System.Nullable`1", "System.Nullable", "System.Tuple", "System.Lazy`1", "System.Type",
-            "System.RuntimeTypeHandle", "System.Delegate", "System.MulticastDelegate", "System.HashCode", "System.Math",
-            "System.Index", "System.Range", "System.Convert", "System.StringComparer", "System.StringComparison",
-            "System.StringSplitOptions", "System.MemoryExtensions",
+        "System.RuntimeTypeHandle", "System.Delegate", "System.MulticastDelegate", "System.HashCode", "System.Math",
+        "System.Index", "System.Range", "System.Convert", "System.StringComparer", "System.StringComparison",
+        "System.StringSplitOptions", "System.MemoryExtensions",
         "System.Span`1", "System.ReadOnlySpan`1", "System.Memory`1", "System.ReadOnlyMemory`1", "System.IEquatable`1",
-            "System.IComparable", "System.IComparable`1", "System.IFormatProvider", "System.IFormattable",
-            "System.IDisposable", "System.ISpanFormattable", "System.IParsable`1",
+        "System.IComparable", "System.IComparable`1", "System.IFormatProvider", "System.IFormattable",
+        "System.IDisposable", "System.ISpanFormattable", "System.IParsable`1",
         "System.Exception", "System.ArgumentException", "System.ArgumentNullException",
-            "System.ArgumentOutOfRangeException", "System.InvalidOperationException", "System.IndexOutOfRangeException",
-            "System.NotSupportedException", "System.OverflowException", "System.FormatException",
-            "System.Diagnostics.UnreachableException",
+        "System.ArgumentOutOfRangeException", "System.InvalidOperationException", "System.IndexOutOfRangeException",
+        "System.NotSupportedException", "System.OverflowException", "System.FormatException",
+        "System.Diagnostics.UnreachableException",
         "System.Diagnostics.DebuggableAttribute", "System.Diagnostics.DebuggerBrowsableAttribute",
-            "System.Diagnostics.DebuggerBrowsableState", "System.Diagnostics.DebuggerDisplayAttribute",
-            "System.Diagnostics.Debug", "System.Diagnostics.DebuggerHiddenAttribute", "DebuggingModes",
+        "System.Diagnostics.DebuggerBrowsableState", "System.Diagnostics.DebuggerDisplayAttribute",
+        "System.Diagnostics.Debug", "System.Diagnostics.DebuggerHiddenAttribute", "DebuggingModes",
         "System.Reflection.AssemblyCompanyAttribute", "System.Reflection.AssemblyConfigurationAttribute",
-            "System.Reflection.AssemblyFileVersionAttribute", "System.Reflection.AssemblyInformationalVersionAttribute",
-            "System.Reflection.AssemblyProductAttribute", "System.Reflection.AssemblyTitleAttribute",
-            "System.Reflection.DefaultMemberAttribute",
+        "System.Reflection.AssemblyFileVersionAttribute", "System.Reflection.AssemblyInformationalVersionAttribute",
+        "System.Reflection.AssemblyProductAttribute", "System.Reflection.AssemblyTitleAttribute",
+        "System.Reflection.DefaultMemberAttribute",
         "System.Runtime.Versioning.TargetFrameworkAttribute", "System.Linq.Enumerable",
-            "System.Linq.ImmutableArrayExtensions", "System.Linq.IOrderedEnumerable`1", "System.Linq.IGrouping`2",
-            "System.Collections.IEnumerable", "System.Collections.IEnumerator", "System.Collections.IComparer",
-            "System.Collections.IEqualityComparer", "System.Collections.IStructuralEquatable",
-            "System.Collections.IStructuralComparable",
+        "System.Linq.ImmutableArrayExtensions", "System.Linq.IOrderedEnumerable`1", "System.Linq.IGrouping`2",
+        "System.Collections.IEnumerable", "System.Collections.IEnumerator", "System.Collections.IComparer",
+        "System.Collections.IEqualityComparer", "System.Collections.IStructuralEquatable",
+        "System.Collections.IStructuralComparable",
         "System.Collections.Generic.IEnumerable`1", "System.Collections.Generic.IEnumerator`1",
-            "System.Collections.Generic.IReadOnlyList`1", "System.Collections.Generic.IReadOnlyCollection`1",
-            "System.Collections.Generic.IReadOnlyDictionary`2", "System.Collections.Generic.IReadOnlySet`1",
-            "System.Collections.Generic.IComparer`1", "System.Collections.Generic.Comparer`1",
+        "System.Collections.Generic.IReadOnlyList`1", "System.Collections.Generic.IReadOnlyCollection`1",
+        "System.Collections.Generic.IReadOnlyDictionary`2", "System.Collections.Generic.IReadOnlySet`1",
+        "System.Collections.Generic.IComparer`1", "System.Collections.Generic.Comparer`1",
         "System.Collections.Generic.IEqualityComparer`1", "System.Collections.Generic.EqualityComparer`1",
-            "System.Collections.Generic.KeyValuePair`2", "System.Collections.Generic.KeyValuePair",
-            "System.Collections.Generic.List`1", "System.Collections.Generic.Stack`1",
-            "System.Collections.Generic.Queue`1", "System.Collections.Generic.ICollection`1",
-            "System.Collections.Generic.IList`1", "System.Collections.Generic.CollectionExtensions",
-            "System.Collections.Generic.SortedDictionary`2", "System.Collections.Generic.SortedSet`1",
-            "System.Collections.Generic.IDictionary`2",
+        "System.Collections.Generic.KeyValuePair`2", "System.Collections.Generic.KeyValuePair",
+        "System.Collections.Generic.List`1", "System.Collections.Generic.Stack`1", "System.Collections.Generic.Queue`1",
+        "System.Collections.Generic.ICollection`1", "System.Collections.Generic.IList`1",
+        "System.Collections.Generic.CollectionExtensions", "System.Collections.Generic.SortedDictionary`2",
+        "System.Collections.Generic.SortedSet`1", "System.Collections.Generic.IDictionary`2",
         // The compiler uses these types for iterators and collection expressions. The list of banned calls forbids the
         // rest of Environment.
         "System.Environment", "System.Collections.ICollection", "System.Collections.IList", "System.RuntimeFieldHandle",

@@ -4,7 +4,7 @@ public class RuleTests
 {
     [Fact]
     public void Every_rule_is_cited_and_every_citation_names_a_rule() =>
-        Assert.Empty(RuleIndex.Read(RuleIndex.Root()).Faults);
+        Assert.Empty(RuleIndex.Read(RuleIndex.Root()).Errors);
 
     [Fact]
     public void The_index_names_the_member_behind_each_citation() =>
@@ -31,10 +31,10 @@ public class RuleTests
                 "> **A-B-1** one\n> **A-B-2** two\n> **A-B-3** withdrawn, because of 2\n");
             File.WriteAllText(Path.Combine(root, "src", "a.cs"),
                 "[Rule(\"A-B-1\")]\nvoid One() { }\n[Rule(\"A-B-9\")]\nvoid Nine() { }\n");
-            var faults = RuleIndex.Read(root).Faults;
-            Assert.Equal(2, faults.Length);
-            Assert.Contains("RULE002: A-B-9", faults[0]);
-            Assert.Contains("no code cites rule A-B-2", faults[1]);
+            var errors = RuleIndex.Read(root).Errors;
+            Assert.Equal(2, errors.Length);
+            Assert.Contains("RULE002: A-B-9", errors[0]);
+            Assert.Contains("no code cites rule A-B-2", errors[1]);
         }
         finally
         {

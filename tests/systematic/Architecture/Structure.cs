@@ -7,7 +7,8 @@ namespace Reference.Systematic.Architecture;
 /// <summary>Tests that projects and folders in <c>src/</c> don't depend on each other in a cycle.</summary>
 public partial class Structure
 {
-    /// <summary>All projects in <c>src/</c>. A project may use only projects that come earlier in this list.</summary>
+    /// <summary>All projects in <c>src/</c>. A project may use only projects that come earlier in this list. The three
+    /// protocol projects may not use each other.</summary>
     private static readonly string[] Projects =
     [
         "Kernel", "Zab", "Coordination", "Replication", "Checking", "Checking.Tools", "Worlds", "Specifications",
@@ -39,12 +40,12 @@ public partial class Structure
     public void No_two_folders_of_a_project_depend_on_each_other(string project)
     {
         using var assembly = Read(project);
-        var needs = Needs(assembly.MainModule);
-        var circles = needs.Keys.Where(folder => Reach(needs, folder).Contains(folder)).Order(StringComparer.Ordinal)
-            .ToList();
-        var lines = circles.SelectMany(from => needs[from].Where(n => circles.Contains(n.Key))
+        var needs = FolderDependencies(assembly.MainModule);
+        var inCycle = needs.Keys.Where(folder => ReachableFrom(needs, folder).Contains(folder))
+            .Order(StringComparer.Ordinal).ToList();
+        var lines = inCycle.SelectMany(from => needs[from].Where(n => inCycle.Contains(n.Key))
             .Select(n => $"{from} uses {n.Key}: {string.Join(", ", n.Value.Take(5))}"));
-        Assert.True(circles.Count == 0, $"These folders depend on each other:\n{string.Join('\n', lines)}");
+        Assert.True(inCycle.Count == 0, $"These folders depend on each other:\n{string.Join('\n', lines)}");
     }
 
     [Fact]
@@ -54,9 +55,8 @@ public partial class Structure
         var wrong = new List<string>();
         foreach (var file in Sources(root, "src"))
         {
-            var folder =
-                Path.GetDirectoryName(Path.GetRelativePath(Path.Combine(root, "src"), file))!.Replace(
-                    Path.DirectorySeparatorChar, '.');
+            var folder = Path.GetDirectoryName(Path.GetRelativePath(Path.Combine(root, "src"), file))!
+                .Replace(Path.DirectorySeparatorChar, '.');
             var expected = folder.StartsWith("Reference", StringComparison.Ordinal) ? folder : $"Reference.{folder}";
             if (Namespace().Match(File.ReadAllText(file)) is { Success: true } match
                 && match.Groups[1].Value != expected) wrong.Add($"{file}: {match.Groups[1].Value}");
@@ -67,7 +67,7 @@ public partial class Structure
     /// <summary>Returns the paths of all C# files in a folder and its subfolders, without generated files.</summary>
     internal static IEnumerable<string> Sources(string root, string folder) =>
         Directory.EnumerateFiles(Path.Combine(root, folder), "*.cs", SearchOption.AllDirectories)
-            .Where(file => !IsBuilt().IsMatch(file)).Order(StringComparer.Ordinal);
+            .Where(file => !BuildOutput().IsMatch(file)).Order(StringComparer.Ordinal);
 
     /// <summary>Reads the compiled assembly of the given project from that project's output folder.</summary>
     private static AssemblyDefinition Read(string project)
@@ -77,7 +77,7 @@ public partial class Structure
         return AssemblyDefinition.ReadAssembly(Path.Combine(RuleIndex.Root(), "src", project, output, name));
     }
 
-    private static Dictionary<string, Dictionary<string, SortedSet<string>>> Needs(ModuleDefinition module)
+    private static Dictionary<string, Dictionary<string, SortedSet<string>>> FolderDependencies(ModuleDefinition module)
     {
         var needs = new Dictionary<string, Dictionary<string, SortedSet<string>>>();
         foreach (var type in module.GetTypes())
@@ -96,7 +96,8 @@ public partial class Structure
         return needs;
     }
 
-    private static HashSet<string> Reach(Dictionary<string, Dictionary<string, SortedSet<string>>> needs, string start)
+    private static HashSet<string> ReachableFrom(
+        Dictionary<string, Dictionary<string, SortedSet<string>>> needs, string start)
     {
         var reached = new HashSet<string>();
         var next = new Stack<string>([start]);
@@ -106,14 +107,22 @@ public partial class Structure
         return reached;
     }
 
-    private static string FolderOf(TypeDefinition type) => type.DeclaringType is { } outer
-        ? FolderOf(outer) : type.Namespace.StartsWith("Reference", StringComparison.Ordinal) ? type.Namespace : "";
+    private static string FolderOf(TypeDefinition type)
+    {
+        if (type.DeclaringType is { } outer) return FolderOf(outer);
+        return type.Namespace.StartsWith("Reference", StringComparison.Ordinal) ? type.Namespace : "";
+    }
 
     /// <summary>Returns all types that the code of the given type mentions.</summary>
     private static IEnumerable<TypeReference> TypesIn(TypeDefinition type)
     {
-        IEnumerable<TypeReference?> mentioned = [type.BaseType, .. type.Interfaces.Select(i => i.InterfaceType),
-            .. type.Fields.Select(f => f.FieldType), .. type.Methods.SelectMany(TypesIn)];
+        IEnumerable<TypeReference?> mentioned =
+        [
+            type.BaseType,
+            .. type.Interfaces.Select(i => i.InterfaceType),
+            .. type.Fields.Select(f => f.FieldType),
+            .. type.Methods.SelectMany(TypesIn),
+        ];
         return mentioned.OfType<TypeReference>().SelectMany(Parts);
     }
 
@@ -151,5 +160,5 @@ public partial class Structure
     private static partial Regex Namespace();
 
     [GeneratedRegex(@"[\\/](bin|obj)[\\/]")]
-    private static partial Regex IsBuilt();
+    private static partial Regex BuildOutput();
 }

@@ -13,24 +13,24 @@ namespace Reference.Systematic.Breaking;
 /// invariant.</summary>
 public class BreakTests
 {
-    private static readonly Lazy<Counterexample> Promise =
-        new(() => RuleBreaking.Hunt("ZAB-DISC-5", "bug A7", 3, 6_000)!.Kept!);
+    private static readonly Lazy<Counterexample> LostPromise =
+        new(() => RuleBreaking.Search("ZAB-DISC-5", "bug A7", 3, 6_000)!.Counterexample!);
 
     [Fact]
     public void A_recorder_behaves_like_its_core_and_counts_the_applied_rules()
     {
         var log = new RuleLog();
-        var plain = WorldCatalog.Find("zab")!.Make(Rules.True, [], null).Simulate(7, 40);
-        var noted = WorldCatalog.Find("zab")!.Make(Rules.True.NotedIn(log), [], null).Simulate(7, 40);
-        Assert.Equal((plain.Steps, plain.Chain), (noted.Steps, noted.Chain));
-        Assert.Equal(plain.Reached, noted.Reached);
+        var plain = WorldCatalog.Find("zab")!.Make(Rules.Correct, [], null).Simulate(7, 40);
+        var recorded = WorldCatalog.Find("zab")!.Make(Rules.Correct.WithLog(log), [], null).Simulate(7, 40);
+        Assert.Equal((plain.Steps, plain.Chain), (recorded.Steps, recorded.Chain));
+        Assert.Equal(plain.Reached, recorded.Reached);
         Assert.True(log.Counts["ZAB-ELECT-2"] > 0);
         Assert.True(log.Counts["ZAB-BCAST-5"] > 0);
     }
 
     [Fact]
     public void Every_bug_in_ZAB_can_be_recorded() =>
-        Assert.Equal([], ZooBugs.All.Concat(ZooBugs.Controls).Select(a => a.Name)
+        Assert.Equal([], ZooBugs.All.Concat(ZooBugs.HarmlessChanges).Select(a => a.Name)
             .Where(name => typeof(ZooBugs).Assembly.GetTypes()
                 .Any(t => t.Name == name && t.IsSubclassOf(typeof(Peer)) && t.IsSealed)));
 
@@ -38,23 +38,23 @@ public class BreakTests
     public void A_naive_form_changes_only_its_own_rule()
     {
         var form = NaiveForm.Of("ZAB-ELECT-2").Single(f => f.Name == "never");
-        var peer = Rules.True.With(form.Player).New<Peer>(new PeerSettings(new(1), [new(1), new(2), new(3)]));
+        var peer = Rules.Correct.With(form.Subclass).New<Peer>(new PeerSettings(new(1), [new(1), new(2), new(3)]));
         Assert.IsAssignableFrom<Peer>(peer);
         Assert.Equal(Peer.Recover(Durable.New).Phase, peer.Take(Peer.Recover(Durable.New), new Started()).State.Phase);
-        Assert.Same(form.Player, form.Player);
-        Assert.Equal(form.Id, NaiveForm.Named("ZAB-ELECT-2/IsBetter/never")!.Id);
+        Assert.Same(form.Subclass, form.Subclass);
+        Assert.Equal(form.Id, NaiveForm.Find("ZAB-ELECT-2/IsBetter/never")!.Id);
     }
 
     [Fact]
     public void A_counterexample_needs_all_its_moves_and_states_two_facts()
     {
-        var kept = Promise.Value;
-        var stage = kept.Stage();
-        var moves = kept.MovesIn(stage);
-        Assert.Equal("ZAB-INV-12", stage.Do(moves).Broken!.Invariant);
+        var run = LostPromise.Value;
+        var stage = run.Stage();
+        var moves = run.MovesIn(stage);
+        Assert.Equal("ZAB-INV-12", stage.Replay(moves).Broken!.Invariant);
         for (var i = 0; i < moves.Length; i++)
-            Assert.NotEqual("ZAB-INV-12", stage.Do(moves.RemoveAt(i)).Broken?.Invariant);
-        Assert.Equal(2, kept.Facts.Length);
+            Assert.NotEqual("ZAB-INV-12", stage.Replay(moves.RemoveAt(i)).Broken?.Invariant);
+        Assert.Equal(2, run.Facts.Length);
     }
 
     [Fact]
@@ -63,11 +63,11 @@ public class BreakTests
         var file = Path.Combine(Directory.CreateTempSubdirectory("counterexample-").FullName, "promise.json");
         try
         {
-            Promise.Value.Save(file);
-            Assert.True(CounterexampleFile.IsOne(file));
+            LostPromise.Value.Save(file);
+            Assert.True(CounterexampleFile.IsCounterexample(file));
             var read = CounterexampleFile.Load(file);
-            Assert.Equal(Promise.Value.ToJson(), read.ToJson());
-            var (broken, done) = read.Stage().Do(read.MovesIn(read.Stage()));
+            Assert.Equal(LostPromise.Value.ToJson(), read.ToJson());
+            var (broken, done) = read.Stage().Replay(read.MovesIn(read.Stage()));
             Assert.Equal(read.Invariant, broken!.Invariant);
             Assert.Equal(read.Moves.Length, done.Length);
         }
@@ -81,24 +81,27 @@ public class BreakTests
     public void A_diagram_shows_the_crash_the_lost_write_the_wrong_rule_and_both_facts()
     {
         var text = new StringWriter();
-        Diagram.Write(Promise.Value, text);
-        foreach (var part in (string[])["CRASH", "never reached its disk: ACCEPTEPOCH 1", "RULE BROKEN HERE: sends "
-            + "ACKEPOCH", "NEWEPOCH 1", "BROKEN  ZAB-INV-12", "fact 1: A majority has promised epoch 1 to",
-            "fact 2: Yet a majority has also promised it to"])
-            Assert.Contains(part, text.ToString());
-        Assert.StartsWith("sequenceDiagram\n    participant 1\n", Diagram.Mermaid(Promise.Value));
+        Diagram.Write(LostPromise.Value, text);
+        string[] parts =
+        [
+            "CRASH", "never reached its disk: ACCEPTEPOCH 1", "RULE BROKEN HERE: sends ACKEPOCH", "NEWEPOCH 1",
+            "BROKEN  ZAB-INV-12", "fact 1: A majority has promised epoch 1 to",
+            "fact 2: Yet a majority has also promised it to",
+        ];
+        foreach (var part in parts) Assert.Contains(part, text.ToString());
+        Assert.StartsWith("sequenceDiagram\n    participant 1\n", Diagram.Mermaid(LostPromise.Value));
     }
 
     [Fact]
     public void An_exception_in_a_mutant_counts_as_a_broken_invariant()
     {
         var form = NaiveForm.Of("ZAB-BEAT-1").Single(f => f is { Method.Name: "OnDisconnected", Name: "nothing" });
-        var found = WorldCatalog.Find("zab")!.Make(Rules.True.With(form.Player), [], form.Id).Simulate(1, 400).Found;
-        Assert.NotNull(found);
+        var stage = WorldCatalog.Find("zab")!.Make(Rules.Correct.With(form.Subclass), [], form.Id);
+        Assert.NotNull(stage.Simulate(1, 400).Found);
     }
 
-    /// <summary>Injects a deliberate bug into each protocol rule, and tests that the simulations notice it. Rules
-    /// listed in spec/gaps.md are exempt.</summary>
+    /// <summary>Injects a deliberate bug into each protocol rule whose id begins with <paramref name="area"/>, and
+    /// tests that the simulations notice the bug. Rules listed in spec/gaps.md are exempt.</summary>
     [Theory, InlineData("ZAB-"), InlineData("REPL-IDEM-"), InlineData("GROUP-")]
     public void The_checks_notice_every_wrong_rule_that_is_not_a_listed_gap(string area)
     {
@@ -106,7 +109,7 @@ public class BreakTests
         var gaps = RuleBreaking.Breakable.Where(r => r.StartsWith(area, StringComparison.Ordinal))
             .Except(EmbeddedSpec.Gaps().Keys)
             .Where(r => SavedRuns.OfRule(r) is not { } run || SavedRuns.BrokenBy(run) is null)
-            .Where(r => RuleBreaking.Hunt(r, index[r].Why, 1, 300, goalIsEnough: true) is null).ToList();
+            .Where(r => RuleBreaking.Search(r, index[r].Why, 1, 300, goalIsEnough: true) is null).ToList();
         Assert.Empty(gaps);
     }
 }

@@ -1,76 +1,76 @@
 using Reference.Chaos;
-using static Reference.Chaos.RegisterJudge;
+using static Reference.Chaos.RegisterChecker;
 
 namespace Reference.Systematic.Chaos;
 
 /// <summary>Tests the check for linearizability. Each test begins while two writes are in flight.</summary>
-public class RegisterJudgeTests
+public class RegisterCheckerTests
 {
     private readonly Findings _findings = new();
-    private readonly RegisterJudge _judge;
+    private readonly RegisterChecker _checker;
     private readonly int _first, _second;
 
-    public RegisterJudgeTests()
+    public RegisterCheckerTests()
     {
-        _judge = new(_findings);
-        (_first, _second) = (_judge.BeginWrite(AnyVersion), _judge.BeginWrite(AnyVersion));
+        _checker = new(_findings);
+        (_first, _second) = (_checker.BeginWrite(AnyVersion), _checker.BeginWrite(AnyVersion));
     }
 
     [Fact]
     public void Overlapping_writes_may_take_effect_in_any_order()
     {
-        _judge.Read(version: 0, FirstValue, least: 0);
-        _judge.Observe(version: 2, _first);
-        _judge.Observe(version: 1, _second);
-        Assert.Empty(_findings.Told);
+        _checker.Read(version: 0, FirstValue, minimum: 0);
+        _checker.Observe(version: 2, _first);
+        _checker.Observe(version: 1, _second);
+        Assert.Empty(_findings.Descriptions);
     }
 
     [Fact]
     public void Two_writes_must_not_create_the_same_version()
     {
-        _judge.Observe(version: 1, _first);
-        _judge.Observe(version: 1, _second);
+        _checker.Observe(version: 1, _first);
+        _checker.Observe(version: 1, _second);
         AssertFound("another value");
     }
 
     [Fact]
     public void A_write_must_not_take_effect_twice()
     {
-        _judge.Observe(version: 1, _first);
-        _judge.Observe(version: 2, _first);
+        _checker.Observe(version: 1, _first);
+        _checker.Observe(version: 2, _first);
         AssertFound("has this value, too");
     }
 
     [Fact]
     public void A_write_must_not_take_effect_before_it_began()
     {
-        _judge.Observe(version: 2, _first);
-        _judge.Observe(version: 1, _judge.BeginWrite(AnyVersion));
+        _checker.Observe(version: 2, _first);
+        _checker.Observe(version: 1, _checker.BeginWrite(AnyVersion));
         AssertFound("existed before the write began");
     }
 
     [Fact]
     public void A_conditional_write_must_replace_the_expected_version()
     {
-        _judge.Observe(version: 2, _judge.BeginWrite(expected: 0));
+        _checker.Observe(version: 2, _checker.BeginWrite(expected: 0));
         AssertFound("only allowed to replace version 0");
     }
 
     [Fact]
     public void A_refused_write_must_not_be_visible()
     {
-        _judge.Read(version: 1, _first, least: 0);
-        _judge.Refuse(_first);
+        _checker.Read(version: 1, _first, minimum: 0);
+        _checker.Refuse(_first);
         AssertFound("was refused");
     }
 
     [Fact]
     public void A_read_after_a_sync_must_not_be_stale()
     {
-        _judge.Observe(version: 1, _first);
-        _judge.Read(version: 0, FirstValue, least: _judge.Newest);
+        _checker.Observe(version: 1, _first);
+        _checker.Read(version: 0, FirstValue, minimum: _checker.Newest);
         AssertFound("earlier responses imply version 1");
     }
 
-    private void AssertFound(string words) => Assert.Contains(words, Assert.Single(_findings.Told));
+    private void AssertFound(string text) => Assert.Contains(text, Assert.Single(_findings.Descriptions));
 }

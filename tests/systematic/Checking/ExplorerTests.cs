@@ -46,8 +46,8 @@ public class ExplorerTests
         Assert.True(found is { Fixpoint: true, Violation: null } && found.Reached["entered"] > 0, found.ToString());
         Assert.Equal("LOCK-1", Explorer.Run(new Peterson(isPolite: false)).Violation?.Broken.Invariant);
         var root = RuleIndex.Root();
-        Assert.Contains(File.ReadAllText(Path.Combine(root, "src/Checking/Examples/Peterson.cs"))
-            .Trim(), File.ReadAllText(Path.Combine(root, "spec/exploration.md")), StringComparison.Ordinal);
+        Assert.Contains(File.ReadAllText(Path.Combine(root, "src/Checking/Examples/Peterson.cs")).Trim(),
+            File.ReadAllText(Path.Combine(root, "spec/exploration.md")), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -44,13 +44,14 @@ public class ProtocolTests
 
         var shortened = stage.Shrink(result.Found);
         Assert.Equal(4, shortened.Moves.Length);
-        Assert.Equal(Thrown.Claim, stage.Tell(shortened.Moves).Broken?.Invariant);
+        Assert.Equal(Thrown.InvariantId, stage.Narrate(shortened.Moves).Broken?.Invariant);
     }
 
     private sealed class Throwing : Paxos
     {
         public override Step<Node, Send> Receive(int node, Node s, int from, Message message) =>
-            message is Promise && s.Promises == 1 ? throw new DivideByZeroException()
+            message is Promise && s.Promises == 1
+                ? throw new DivideByZeroException()
                 : base.Receive(node, s, from, message);
     }
 }

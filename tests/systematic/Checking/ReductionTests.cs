@@ -18,21 +18,21 @@ public class ReductionTests
     [InlineData(1, 0, 0, 1)]
     [InlineData(1, 1, 0, 0)]
     [InlineData(1, 0, 1, 0)]
-    public void Explorations_with_and_without_reductions_find_the_same_disks(int rounds, int crashes, int breaks,
-        int proposals)
+    public void Explorations_with_and_without_reductions_find_the_same_disks(
+        int rounds, int crashes, int breaks, int proposals)
     {
-        var (reduced, disks) =
-            Explored(EnsembleWorlds.Oracle(rounds: rounds, crashes: crashes, breaks: breaks, proposals: proposals));
-        var (whole, allDisks) =
-            Explored(EnsembleWorlds.Oracle(rounds: rounds, crashes: crashes, breaks: breaks, proposals: proposals)
-                with { Reduced = false });
+        var setup = EnsembleWorlds.Oracle(rounds: rounds, crashes: crashes, breaks: breaks, proposals: proposals);
+        var (reduced, disks) = Explore(setup);
+        var fresh = EnsembleWorlds.Oracle(rounds: rounds, crashes: crashes, breaks: breaks, proposals: proposals);
+        var (whole, allDisks) = Explore(fresh with { Reduced = false });
         Assert.True(reduced.Fixpoint && whole.Fixpoint, $"{reduced}; {whole}");
         Assert.True(whole.States > 3 * reduced.States,
             $"{whole.States} and {reduced.States} states: the reductions have little effect");
         Assert.Empty(allDisks.Except(disks));
         Assert.Empty(disks.Except(allDisks));
-        Assert.Equal(whole.Reached.Where(r => r.Value > 0).Select(r => r.Key), reduced.Reached.Where(r => r.Value > 0)
-            .Select(r => r.Key));
+        Assert.Equal(
+            whole.Reached.Where(r => r.Value > 0).Select(r => r.Key),
+            reduced.Reached.Where(r => r.Value > 0).Select(r => r.Key));
     }
 
     // The command `compare` makes the same comparison for all worlds with reductions, and for the zoo.
@@ -84,26 +84,29 @@ public class ReductionTests
             (objects.States, objects.Transitions, objects.Depth));
     }
 
-    // States in which a running broker still waits for its first order don't count.
+    // The comparison skips states in which a running broker hasn't received its role from the controller yet.
     [Theory]
     [InlineData(2, 1, 2, 1, 0, 0, 0)]
     [InlineData(2, 1, 2, 1, 1, 1, 0)]
     [InlineData(2, 2, 1, 1, 1, 1, 1)]
     [InlineData(2, 1, 2, 1, 0, 0, 1)]
-    public void Explorations_with_and_without_reductions_find_the_same_logs(int brokers, int minInSync, int epochs,
-        int records, int shrinks, int expands, int crashes)
+    public void Explorations_with_and_without_reductions_find_the_same_logs(
+        int brokers, int minInSync, int epochs, int records, int shrinks, int expands, int crashes)
     {
-        var setup = PartitionWorlds.Isr(null, brokers, minInSync, epochs, records, shrinks, expands, crashes)
-            with { Tells = false };
-        var (reduced, logs) = Explored(setup);
-        var (whole, allLogs) = Explored(setup with { Reduced = false });
+        var setup = PartitionWorlds.Isr(null, brokers, minInSync, epochs, records, shrinks, expands, crashes) with
+        {
+            Narrates = false,
+        };
+        var (reduced, logs) = Explore(setup);
+        var (whole, allLogs) = Explore(setup with { Reduced = false });
         Assert.True(reduced.Fixpoint && whole.Fixpoint, $"{reduced}; {whole}");
         Assert.True(whole.States > 3 * reduced.States,
             $"{whole.States} and {reduced.States} states: the reductions have little effect");
         Assert.Empty(allLogs.Except(logs));
         Assert.Empty(logs.Except(allLogs));
-        Assert.Equal(whole.Reached.Where(r => r.Value > 0).Select(r => r.Key), reduced.Reached.Where(r => r.Value > 0)
-            .Select(r => r.Key));
+        Assert.Equal(
+            whole.Reached.Where(r => r.Value > 0).Select(r => r.Key),
+            reduced.Reached.Where(r => r.Value > 0).Select(r => r.Key));
     }
 
     [Theory]
@@ -111,26 +114,28 @@ public class ReductionTests
     [InlineData(2, 1, 1, 0, false)]
     [InlineData(2, 2, 1, 0, true)]
     [InlineData(3, 2, 1, 0, true)]
-    public void Explorations_with_and_without_reductions_find_the_same_clusters(int brokers, int minInSync, int crashes,
-        int expiries, bool onlyKills)
+    public void Explorations_with_and_without_reductions_find_the_same_clusters(
+        int brokers, int minInSync, int crashes, int expiries, bool onlyKills)
     {
-        var setup = ClusterWorlds.Cluster(brokers: brokers, minInSync: minInSync, crashes: crashes, expiries: expiries,
-            onlyKills: onlyKills).Narration(false);
-        var (reduced, clusters) = Explored(setup);
-        var (whole, allClusters) = Explored(setup with { Reduced = false });
+        var setup = ClusterWorlds
+            .Cluster(brokers: brokers, minInSync: minInSync, crashes: crashes, expiries: expiries, onlyKills: onlyKills)
+            .WithNarration(false);
+        var (reduced, clusters) = Explore(setup);
+        var (whole, allClusters) = Explore(setup with { Reduced = false });
         Assert.True(reduced.Fixpoint && whole.Fixpoint, $"{reduced}; {whole}");
         Assert.True(whole.States > 2 * reduced.States,
             $"{whole.States} and {reduced.States} states: the reductions have little effect");
         Assert.Empty(allClusters.Except(clusters));
         Assert.Empty(clusters.Except(allClusters));
-        Assert.Equal(whole.Reached.Where(r => r.Value > 0).Select(r => r.Key), reduced.Reached.Where(r => r.Value > 0)
-            .Select(r => r.Key));
+        Assert.Equal(
+            whole.Reached.Where(r => r.Value > 0).Select(r => r.Key),
+            reduced.Reached.Where(r => r.Value > 0).Select(r => r.Key));
     }
 
-    private static (Exploration Ledger, HashSet<ulong> Clusters) Explored(ClusterSetup setup)
+    private static (Exploration Result, HashSet<ulong> Clusters) Explore(ClusterSetup setup)
     {
         var clusters = new ConcurrentDictionary<ulong, bool>();
-        var ledger = Explorer.Run(new WorldModel<ClusterWorld>(() => ClusterWorld.Start(setup), judge: world =>
+        var result = Explorer.Run(new WorldModel<ClusterWorld>(() => ClusterWorld.Start(setup), judge: world =>
         {
             var f = new Fingerprint();
             foreach (var (key, node) in world.Stored.Entries)
@@ -140,33 +145,33 @@ public class ReductionTests
             }
             for (var i = 0; i < setup.Partition.Brokers; i++)
             {
-                foreach (var record in world.Data.Broker(i).Records) f.Add(record.Epoch.Value << 8 | record.Value);
-                f.Add(world.Data.Broker(i).Records.Count);
-                f.Add(world.Data.Broker(i).IsUp);
+                foreach (var record in world.Replicas.Broker(i).Records) f.Add(record.Epoch.Value << 8 | record.Value);
+                f.Add(world.Replicas.Broker(i).Records.Count);
+                f.Add(world.Replicas.Broker(i).IsUp);
             }
             clusters.TryAdd(f.Value, true);
             return null;
         }));
-        return (ledger, [.. clusters.Keys]);
+        return (result, [.. clusters.Keys]);
     }
 
-    private static (Exploration Ledger, HashSet<ulong> Logs) Explored(IsrSetup setup)
+    private static (Exploration Result, HashSet<ulong> Logs) Explore(IsrSetup setup)
     {
         var logs = new ConcurrentDictionary<ulong, bool>();
-        var ledger = Explorer.Run(new WorldModel<IsrWorld>(() => IsrWorld.Start(setup), judge: world =>
+        var result = Explorer.Run(new WorldModel<IsrWorld>(() => IsrWorld.Start(setup), judge: world =>
         {
             var brokers = Enumerable.Range(0, setup.Brokers).Select(world.Broker).ToArray();
             if (!brokers.Any(b => b is { IsUp: true, State.Phase: ReplicaPhase.Offline }))
                 logs.TryAdd(Renaming.All(setup.Brokers).Min(r => HashOf(r, world.Stored, brokers)), true);
             return null;
         }));
-        return (ledger, [.. logs.Keys]);
+        return (result, [.. logs.Keys]);
     }
 
     private static ulong HashOf(Renaming renaming, PartitionState stored, IEnumerable<IsrBroker> brokers)
     {
         var f = new Fingerprint();
-        foreach (var broker in brokers.Select(renaming.Of).OrderBy(b => b.Place))
+        foreach (var broker in brokers.Select(renaming.Of).OrderBy(b => b.Index))
         {
             foreach (var record in broker.Records) f.Add(record.Epoch.Value << 8 | record.Value / 2);
             f.Add(broker.Records.Count);
@@ -177,17 +182,17 @@ public class ReductionTests
         return f.Value;
     }
 
-    private static (Exploration Ledger, HashSet<ulong> Disks) Explored(ZabSetup setup)
+    private static (Exploration Result, HashSet<ulong> Disks) Explore(ZabSetup setup)
     {
         var disks = new ConcurrentDictionary<ulong, bool>();
-        var ledger = Explorer.Run(new ZabModel(setup, judge: world =>
+        var result = Explorer.Run(new ZabModel(setup, check: world =>
         {
             AddDisks(world, 0, new());
             return null;
         }));
-        return (ledger, [.. disks.Keys]);
+        return (result, [.. disks.Keys]);
 
-        // After a crash, the disk may have any number of the writes in flight. So each of these disks counts.
+        // A crash may keep any prefix of the writes in flight, so each prefix counts as a possible disk.
         void AddDisks(ZabWorld world, int i, Fingerprint others)
         {
             if (i == setup.Servers)

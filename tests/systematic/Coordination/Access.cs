@@ -6,7 +6,7 @@ namespace Reference.Systematic.Coordination;
 public class AccessTests
 {
     private static readonly Identity Alice = new("digest", Reference.Coordination.Access.Digest("alice:secret"));
-    private static readonly Identity Here = new("ip", "10.1.2.3");
+    private static readonly Identity ClientIp = new("ip", "10.1.2.3");
 
     private static AclList List(params Acl[] entries) => new([.. entries]);
 
@@ -16,11 +16,11 @@ public class AccessTests
         var acl = List(new(Permissions.Read, "world", "anyone"), new(Permissions.Write, "digest", Alice.Id),
             new(Permissions.Create, "ip", "10.1.0.0/16"));
         Assert.True(Allows(Permissions.Read));
-        Assert.False(Allows(Permissions.Write, Here));
-        Assert.True(Allows(Permissions.Write, Here, Alice));
-        Assert.True(Allows(Permissions.Create, Here));
+        Assert.False(Allows(Permissions.Write, ClientIp));
+        Assert.True(Allows(Permissions.Write, ClientIp, Alice));
+        Assert.True(Allows(Permissions.Create, ClientIp));
         Assert.False(Allows(Permissions.Create, new Identity("ip", "10.2.0.1")));
-        Assert.False(Allows(Permissions.Delete, Here, Alice));
+        Assert.False(Allows(Permissions.Delete, ClientIp, Alice));
         Assert.True(Allows(Permissions.Write | Permissions.Admin, Alice));
 
         bool Allows(Permissions wanted, params Identity[] callers) =>
@@ -32,8 +32,8 @@ public class AccessTests
     {
         var auth = List(new Acl(Permissions.All, "auth", ""));
         Assert.Equal(List(new Acl(Permissions.All, "digest", Alice.Id)),
-            Reference.Coordination.Access.Resolve(auth, [Here, Alice]));
-        Assert.Null(Reference.Coordination.Access.Resolve(auth, [Here]));
+            Reference.Coordination.Access.Resolve(auth, [ClientIp, Alice]));
+        Assert.Null(Reference.Coordination.Access.Resolve(auth, [ClientIp]));
     }
 
     [Fact, Trait("Rule", "COORD-ACL-2")]
@@ -54,15 +54,15 @@ public class AccessTests
         Assert.Equal("super:xQJmxLMiHGwaqBvst5y6rkB6HQs=", Reference.Coordination.Access.Digest("super:admin"));
         Assert.Equal(Alice,
             Reference.Coordination.Access.Authenticate("digest", Requests.Bytes("alice:secret"), "10.1.2.3"));
-        Assert.Equal(Here, Reference.Coordination.Access.Authenticate("ip", Blob.None, "10.1.2.3"));
+        Assert.Equal(ClientIp, Reference.Coordination.Access.Authenticate("ip", Blob.None, "10.1.2.3"));
         Assert.Null(Reference.Coordination.Access.Authenticate("kerberos", Blob.None, "10.1.2.3"));
     }
 
     [Fact, Trait("Rule", "COORD-ACL-4")]
     public void Password_hashes_are_hidden_from_clients_that_may_not_administer_the_znode() =>
         Assert.Equal(List(new Acl(Permissions.Read, "digest", "alice:x"), new Acl(Permissions.Read, "world", "anyone")),
-            Reference.Coordination.Access.Mask(List(new Acl(Permissions.Read, "digest", Alice.Id),
-                new Acl(Permissions.Read, "world", "anyone"))));
+            Reference.Coordination.Access.Mask(
+                List(new Acl(Permissions.Read, "digest", Alice.Id), new Acl(Permissions.Read, "world", "anyone"))));
 
     [Theory, Trait("Rule", "COORD-ACL-5")]
     [InlineData("10.1.2.3", "10.1.2.3", true)]
@@ -77,8 +77,8 @@ public class AccessTests
     [InlineData("127.0.0.1", "::ffff:127.0.0.1", true)]
     [InlineData("127.0.0.1", "::1", false)]
     [InlineData("10.1.2.3", "nobody", false)]
-    public void An_address_prefix_contains_the_addresses_that_begin_with_it(string prefix, string address,
-        bool holds) =>
+    public void An_address_prefix_contains_the_addresses_that_begin_with_it(
+        string prefix, string address, bool holds) =>
         Assert.Equal(holds, IpPrefix.Contains(prefix, address));
 
     [Theory, Trait("Rule", "COORD-ACL-5")]

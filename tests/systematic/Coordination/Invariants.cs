@@ -9,29 +9,29 @@ public class ServiceInvariantsTests
     public void An_empty_transaction_of_ZAB_may_take_the_zxid_that_the_leader_has_predicted()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(1);
-        client.Ask(Requests.Create("/a"));
-        client.Ask(Requests.Create("/b"));
+        var client = new SmallClient(service).Connect(1);
+        client.Send(Requests.Create("/a"));
+        client.Send(Requests.Create("/b"));
         var createA = service.Log[^2];
 
         service.Take(1, new Delivered(createA.Zxid, new(default, new Reference.Coordination.Barrier())));
         service.Take(1, createA with { Zxid = createA.Zxid + 1 });
 
         Assert.Equal(createA.Zxid + 1, service[1].Committed.Tree.Find("/a")!.Czxid);
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-INV-8")]
     public void A_multi_may_replace_the_parent_of_its_sequential_znode()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(1);
+        var client = new SmallClient(service).Connect(1);
         client.Create("/a");
 
-        var result = client.Do(Requests.Multi(Requests.Create("/a/n", CreateMode.PersistentSequential),
+        var result = client.Call(Requests.Multi(Requests.Create("/a/n", CreateMode.PersistentSequential),
             new DeleteRequest("/a/n0000000000", 0), new DeleteRequest("/a", 0), Requests.Create("/a")));
 
         Assert.IsType<CreatedResult>(Assert.IsType<MultiResult>(result).Results[^1]);
-        service.Holds();
+        service.AssertInvariants();
     }
 }

@@ -9,9 +9,9 @@ public class ServerConnectionsTests
     public void A_client_gets_its_new_session_when_the_transaction_is_committed()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Come(2, timeoutMs: 50_000);
+        var client = new SmallClient(service).BeginConnect(2, timeoutMs: 50_000);
         Assert.Empty(service.Sent[client.Connection.Value]);
-        service.Settle();
+        service.DeliverAll();
         var answer = Assert.IsType<AnswerConnect>(Assert.Single(service.Sent[client.Connection.Value]));
         Assert.Equal(2, answer.Session.Value >> 56);
         Assert.Equal((10_000, 16), (answer.TimeoutMs, answer.Password.Length));
@@ -27,7 +27,7 @@ public class ServerConnectionsTests
     public void A_session_id_names_its_server_whatever_number_the_server_has(int id)
     {
         var (server, at) = (new Server(new(new(id))), new Moment(1, 1));
-        var s = server.Take(server.Begin(ServiceState.Initial), new Activated(1, new(id), at)).State;
+        var s = server.Take(server.InitialState(ServiceState.Initial), new Activated(1, new(id), at)).State;
         s = Commit(s, new ConnectRequested(new(1), "127.0.0.1", 0, 1_000, SessionId.None, Blob.None, 1, 2, at));
         var session = Assert.Single(s.Committed.Sessions).Key;
         Assert.Equal(id, (int)((ulong)session.Value >> 56));
@@ -49,28 +49,28 @@ public class ServerConnectionsTests
     public void A_server_closes_the_connection_of_a_client_that_has_seen_newer_data()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
-        client.Ask(Requests.Create("/a"));
-        service.Settle(except: 3);
-        client.Hear().Come(3);
+        var client = new SmallClient(service).Connect(2);
+        client.Send(Requests.Create("/a"));
+        service.DeliverAll(except: 3);
+        client.Receive().BeginConnect(3);
         Assert.IsType<Close>(Assert.Single(service.Sent[client.Connection.Value]));
-        service.Settle();
-        Assert.True(client.Join(3).IsOpen);
+        service.DeliverAll();
+        Assert.True(client.Connect(3).IsOpen);
     }
 
     [Fact, Trait("Rule", "COORD-MOVE-2")]
     public void A_client_can_continue_its_session_at_another_server()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
+        var client = new SmallClient(service).Connect(2);
         var session = client.Session;
         client.Create("/e", CreateMode.Ephemeral);
-        Assert.True(client.Join(3).IsOpen);
+        Assert.True(client.Connect(3).IsOpen);
         Assert.Equal(session, client.Session);
         Assert.Equal(ErrorCode.Ok, client.Error(Requests.Set("/e", "x")));
-        Assert.True(client.Join(1).IsOpen);
+        Assert.True(client.Connect(1).IsOpen);
         Assert.Equal(ErrorCode.Ok, client.Error(Requests.Set("/e", "y")));
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Theory, Trait("Rule", "COORD-MOVE-2")]
@@ -79,12 +79,15 @@ public class ServerConnectionsTests
     public void An_unknown_session_or_a_wrong_password_is_refused(int server)
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
-        foreach (var (session, password) in new[] { (client.Session, Blob.Of(new byte[16])),
-            (client.Session, Blob.None), (new SessionId(5), client.Password) })
+        var client = new SmallClient(service).Connect(2);
+        var attempts = new[]
+        {
+            (client.Session, Blob.Of(new byte[16])), (client.Session, Blob.None), (new SessionId(5), client.Password),
+        };
+        foreach (var (session, password) in attempts)
         {
             var connection = service.Connect(server, 0, session, password);
-            service.Settle();
+            service.DeliverAll();
             Assert.Collection(service.Sent[connection.Value],
                 e => Assert.Equal((SessionId.None, 0), (((AnswerConnect)e).Session, ((AnswerConnect)e).TimeoutMs)),
                 e => Assert.IsType<Close>(e));
@@ -99,38 +102,38 @@ public class ServerConnectionsTests
     public void The_old_connection_is_closed_when_a_session_continues_on_a_new_one(int server)
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
+        var client = new SmallClient(service).Connect(2);
         var connection = service.Connect(server, 0, client.Session, client.Password);
-        service.Settle();
+        service.DeliverAll();
         Assert.IsType<AnswerConnect>(Assert.Single(service.Sent[connection.Value]));
         Assert.IsType<Close>(service.Sent[client.Connection.Value][^1]);
         Assert.Equal(connection, service[server].Attached[client.Session]);
         Assert.DoesNotContain(client.Connection, service[2].Connections.Keys);
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-MOVE-3")]
     public void A_write_through_the_old_server_is_refused_after_a_session_has_moved()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
+        var client = new SmallClient(service).Connect(2);
         var connection = service.Connect(3, 0, client.Session, client.Password);
         service.Deliver(3, 1);
-        client.Ask(Requests.Create("/late"));
-        service.Settle();
+        client.Send(Requests.Create("/late"));
+        service.DeliverAll();
         Assert.Null(service[1].Committed.Tree.Find("/late"));
         Assert.IsType<Close>(service.Sent[client.Connection.Value][^1]);
         Assert.DoesNotContain(service.Sent[client.Connection.Value], e => e is Reply);
         Assert.True(service[3].Connections.ContainsKey(connection));
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-ROLE-1")]
     public void A_closed_connection_loses_its_watches_but_its_session_goes_on()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
-        client.Do(new ExistsRequest("/a", true));
+        var client = new SmallClient(service).Connect(2);
+        client.Call(new ExistsRequest("/a", true));
         service.Take(2, new ConnectionClosed(client.Connection));
         Assert.Equal((0, 0, 0), (service[2].Watches.Count, service[2].Connections.Count, service[2].Attached.Count));
         Assert.Contains(client.Session, service[2].Committed.Sessions.Keys);
@@ -141,8 +144,8 @@ public class ServerConnectionsTests
     public void A_request_before_the_session_is_confirmed_closes_the_connection()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Come(2);
+        var client = new SmallClient(service).BeginConnect(2);
         Assert.IsType<Close>(Assert.Single(service.Request(2, client.Connection, 1, new PingRequest())));
-        service.Settle().Holds();
+        service.DeliverAll().AssertInvariants();
     }
 }

@@ -9,79 +9,79 @@ public class ServerLeadingTests
     public void A_session_does_not_expire_while_its_client_sends_requests()
     {
         var service = new SmallService().Elect(1);
-        var pings = new SmallClient(service).Join(2);
-        var silent = new SmallClient(service).Join(3);
+        var pings = new SmallClient(service).Connect(2);
+        var silent = new SmallClient(service).Connect(3);
         pings.Create("/pings", CreateMode.Ephemeral);
         silent.Create("/silent", CreateMode.Ephemeral);
         for (var i = 0; i < 20; i++)
         {
             service.NowMs += 100;
-            pings.Ask(new PingRequest());
-            service.Ring(Alarm.Heartbeat, 2, 3);
-            service.Settle();
-            service.Ring(Alarm.Heartbeat, 1);
-            service.Settle();
+            pings.Send(new PingRequest());
+            service.Fire(Alarm.Heartbeat, 2, 3);
+            service.DeliverAll();
+            service.Fire(Alarm.Heartbeat, 1);
+            service.DeliverAll();
         }
         Assert.Equal([pings.Session], service[1].Committed.Sessions.Keys);
         Assert.NotNull(service[1].Committed.Tree.Find("/pings"));
         Assert.Null(service[2].Committed.Tree.Find("/silent"));
         Assert.IsType<Close>(service.Sent[silent.Connection.Value][^1]);
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-SESSION-3")]
     public void A_new_leader_gives_every_session_its_whole_timeout_again()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2, timeoutMs: 1_000);
+        var client = new SmallClient(service).Connect(2, timeoutMs: 1_000);
         service.NowMs += 5_000;
         service.Elect(3);
         service.NowMs += 1_000;
-        service.Ring(Alarm.Heartbeat, 3);
+        service.Fire(Alarm.Heartbeat, 3);
         Assert.Equal(client.Session, Assert.Single(service[3].Leadership!.Proposed.Sessions).Key);
         service.NowMs += 51;
-        service.Ring(Alarm.Heartbeat, 3);
+        service.Fire(Alarm.Heartbeat, 3);
         Assert.Empty(service[3].Leadership!.Proposed.Sessions);
-        service.Settle().Holds();
+        service.DeliverAll().AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-SESSION-2")]
     public void A_write_after_the_proposed_end_of_its_session_is_refused()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
-        client.Ask(Requests.Create("/e", CreateMode.Ephemeral));
+        var client = new SmallClient(service).Connect(2);
+        client.Send(Requests.Create("/e", CreateMode.Ephemeral));
         service.NowMs += 2_000;
-        service.Ring(Alarm.Heartbeat, 1);
-        service.Settle();
+        service.Fire(Alarm.Heartbeat, 1);
+        service.DeliverAll();
         Assert.All([1, 2, 3], id => Assert.Null(service[id].Committed.Tree.Find("/e")));
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-SESSION-4")]
     public void The_end_of_a_session_deletes_all_its_ephemeral_znodes_at_one_zxid()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
+        var client = new SmallClient(service).Connect(2);
         client.Create("/p");
         client.Create("/p/1", CreateMode.Ephemeral);
         client.Create("/p/2", CreateMode.Ephemeral);
-        var watcher = new SmallClient(service).Join(3);
-        watcher.Do(new AddWatchRequest("/p", WatchMode.PersistentRecursive));
-        client.Do(new CloseSessionRequest());
-        watcher.Hear();
+        var watcher = new SmallClient(service).Connect(3);
+        watcher.Call(new AddWatchRequest("/p", WatchMode.PersistentRecursive));
+        client.Call(new CloseSessionRequest());
+        watcher.Receive();
         Assert.Equal(["/p/1", "/p/2"], watcher.Events.Select(e => e.Path));
         Assert.Equal(service[3].Committed.LastZxid, service[3].Committed.Tree.Find("/p")!.Pzxid);
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-SESSION-5")]
     public void Only_the_leader_expires_sessions()
     {
         var service = new SmallService().Elect(1);
-        new SmallClient(service).Join(2);
+        new SmallClient(service).Connect(2);
         service.NowMs += 60_000;
-        service.Ring(Alarm.Heartbeat, 2, 3);
+        service.Fire(Alarm.Heartbeat, 2, 3);
         Assert.DoesNotContain(service.LastEffects, e => e is Propose);
         Assert.Single(service[2].Committed.Sessions);
     }

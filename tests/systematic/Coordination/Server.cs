@@ -11,9 +11,8 @@ public class ServerTests
     public void A_server_outside_an_epoch_accepts_no_clients()
     {
         var server = new Server(new(new(1)));
-        var step =
-            server.Take(server.Begin(ServiceState.Initial),
-                new ConnectRequested(new(1), "127.0.0.1", 0, 1_000, SessionId.None, Blob.None, 1, 2, Now));
+        var step = server.Take(server.InitialState(ServiceState.Initial),
+            new ConnectRequested(new(1), "127.0.0.1", 0, 1_000, SessionId.None, Blob.None, 1, 2, Now));
         Assert.IsType<Close>(Assert.Single(step.Effects));
         Assert.Empty(step.State.Connections);
     }
@@ -22,9 +21,8 @@ public class ServerTests
     public void A_leader_proposes_nothing_before_it_is_established()
     {
         var server = new Server(new(new(1)));
-        var step =
-            server.Take(server.Begin(ServiceState.Initial),
-                new Received(new(2), new Forward(new(5), new(1), 1, [], new SyncRequest("/")), Now));
+        var step = server.Take(server.InitialState(ServiceState.Initial),
+            new Received(new(2), new Forward(new(5), new(1), 1, [], new SyncRequest("/")), Now));
         Assert.NotNull(step.Ignored);
         Assert.Empty(step.Effects);
     }
@@ -33,8 +31,8 @@ public class ServerTests
     public void A_server_that_leaves_its_epoch_closes_its_client_connections()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
-        client.Ask(Requests.Create("/a"));
+        var client = new SmallClient(service).Connect(2);
+        client.Send(Requests.Create("/a"));
         var effects = service.Take(2, new Deposed());
         Assert.Equal(new Close(client.Connection, "this server left the epoch"), Assert.Single(effects));
         Assert.Equal((0, Role.Inactive), (service[2].Connections.Count, service[2].Role));
@@ -50,36 +48,36 @@ public class ServerTests
     public void A_server_does_not_apply_transactions_that_its_snapshot_contains()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
+        var client = new SmallClient(service).Connect(2);
         client.Create("/a");
         client.Create("/a/s-", CreateMode.PersistentSequential);
         service.Restart(3, replayed: 3);
         Assert.Equal(service[1].Committed.Hash, service[3].Committed.Hash);
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-ORDER-2")]
     public void Watch_events_precede_the_response_to_the_write_and_to_the_reads_that_waited()
     {
         var service = new SmallService().Elect(1);
-        var client = new SmallClient(service).Join(2);
+        var client = new SmallClient(service).Connect(2);
         client.Create("/a");
-        client.Do(new GetDataRequest("/a", true));
-        client.Ask(Requests.Set("/a", "x"));
-        client.Ask(new GetDataRequest("/a", false));
-        service.Settle();
+        client.Call(new GetDataRequest("/a", true));
+        client.Send(Requests.Set("/a", "x"));
+        client.Send(new GetDataRequest("/a", false));
+        service.DeliverAll();
         Assert.Collection(service.Sent[client.Connection.Value].TakeLast(3),
             e => Assert.Equal(new Notify(client.Connection, WatchEventType.DataChanged, "/a"), e),
             e => Assert.IsType<StatResult>(Assert.IsType<Reply>(e).Result),
             e => Assert.Equal("x", Requests.Text(Assert.IsType<DataResult>(Assert.IsType<Reply>(e).Result).Data)));
-        service.Holds();
+        service.AssertInvariants();
     }
 
     [Fact, Trait("Rule", "COORD-APPLY-1")]
     public void A_leader_applies_a_transaction_again_if_its_zxid_differs_from_the_prediction()
     {
         var server = new Server(new(new(1)));
-        var s = server.Take(server.Begin(ServiceState.Initial), new Activated(1, new(1), Now)).State;
+        var s = server.Take(server.InitialState(ServiceState.Initial), new Activated(1, new(1), Now)).State;
         var step =
             server.Take(s, new ConnectRequested(new(1), "127.0.0.1", 0, 1_000, SessionId.None, Blob.None, 1, 2, Now));
         var transaction = step.Effects.OfType<Propose>().Single().Transaction;
@@ -93,7 +91,7 @@ public class ServerTests
     public void ZAB_may_deliver_its_own_transactions_between_those_of_the_leader()
     {
         var server = new Server(new(new(1)));
-        var s = server.Take(server.Begin(ServiceState.Initial), new Activated(1, new(1), Now)).State;
+        var s = server.Take(server.InitialState(ServiceState.Initial), new Activated(1, new(1), Now)).State;
         var step =
             server.Take(s, new ConnectRequested(new(1), "127.0.0.1", 0, 1_000, SessionId.None, Blob.None, 1, 2, Now));
         var own = step.Effects.OfType<Propose>().Single().Transaction;

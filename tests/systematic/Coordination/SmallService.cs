@@ -15,7 +15,7 @@ internal sealed class SmallService
     private readonly SortedDictionary<(int From, int To), Queue<Input>> _links = [];
     private readonly SortedDictionary<int, int> _delivered = [];
     private readonly List<Delivered> _log = [];
-    private readonly string? _only;
+    private readonly string? _onlyInvariant;
     private int _epoch;
     private uint _counter;
     private int[] _cutOff = [];
@@ -27,13 +27,17 @@ internal sealed class SmallService
     public SmallService(int count = 3, Func<Settings, Server>? make = null, string? only = null)
     {
         _make = make ?? (s => new Server(s));
-        _only = only;
+        _onlyInvariant = only;
         for (var i = 1; i <= count; i++)
         {
-            _cores[i] =
-                _make(new(new(i)) { MinSessionTimeoutMs = 100, MaxSessionTimeoutMs = 10_000, HeartbeatMs = 50,
-                    ContainerCheckMs = 1_000 });
-            _states[i] = _cores[i].Begin(ServiceState.Initial);
+            _cores[i] = _make(new(new(i))
+            {
+                MinSessionTimeoutMs = 100,
+                MaxSessionTimeoutMs = 10_000,
+                HeartbeatMs = 50,
+                ContainerCheckMs = 1_000,
+            });
+            _states[i] = _cores[i].InitialState(ServiceState.Initial);
             _delivered[i] = 0;
             for (var j = 1; j <= count; j++) _links[(i, j)] = [];
         }
@@ -66,7 +70,7 @@ internal sealed class SmallService
 
     public IReadOnlyList<Effect> LastEffects { get; private set; } = [];
 
-    public IEnumerable<(int From, int To)> Busy => _links.Where(l => l.Value.Count > 0).Select(l => l.Key);
+    public IEnumerable<(int From, int To)> BusyLinks => _links.Where(l => l.Value.Count > 0).Select(l => l.Key);
 
     /// <summary>Begins a new epoch with the given leader. The servers in <paramref name="cutOff"/> don't notice the new
     /// epoch.</summary>
@@ -95,13 +99,13 @@ internal sealed class SmallService
         Take(id, new Activated(_epoch, new(Leader), Now));
     }
 
-    /// <summary>Restarts a follower from a snapshot. The follower then receives some transactions that the snapshot
-    /// already contains.</summary>
+    /// <summary>Restarts a follower from a snapshot. The follower then receives the snapshot's last
+    /// <paramref name="replayed"/> transactions again.</summary>
     public void Restart(int id, int replayed)
     {
         Leave(id);
-        var snapshot = _states[_states[Leader].Committed.LastZxid >= _states[id].Committed.LastZxid ? Leader
-            : id].Committed;
+        var source = _states[Leader].Committed.LastZxid >= _states[id].Committed.LastZxid ? Leader : id;
+        var snapshot = _states[source].Committed;
         _delivered[id] = Math.Max(0, _log.FindLastIndex(d => d.Zxid <= snapshot.LastZxid) + 1 - replayed);
         Take(id, new Restored(ServiceState.Restore(snapshot.Tree.Nodes, snapshot.Sessions, snapshot.LastZxid)));
         CatchUp(id);
@@ -114,16 +118,16 @@ internal sealed class SmallService
 
     /// <summary>Delivers all messages and transactions that are in flight. The excluded servers receive
     /// nothing.</summary>
-    public SmallService Settle(params int[] except)
+    public SmallService DeliverAll(params int[] except)
     {
-        while (Busy.Where(l => !except.Contains(l.To)).ToList() is { Count: > 0 } busy)
+        while (BusyLinks.Where(l => !except.Contains(l.To)).ToList() is { Count: > 0 } busy)
             foreach (var (from, to) in busy) Deliver(from, to);
         return this;
     }
 
-    public void Ring(Alarm alarm, params int[] servers)
+    public void Fire(Alarm alarm, params int[] servers)
     {
-        foreach (var id in servers.Length == 0 ? [.. _states.Keys] : servers) Take(id, new AlarmRang(alarm, Now));
+        foreach (var id in servers.Length == 0 ? [.. _states.Keys] : servers) Take(id, new AlarmFired(alarm, Now));
     }
 
     public ConnectionId Connect(int server, long seen = 0, SessionId session = default, Blob password = default,
@@ -151,8 +155,7 @@ internal sealed class SmallService
         return step.Effects;
     }
 
-    /// <summary>Fails the test if an invariant was broken.</summary>
-    public SmallService Holds()
+    public SmallService AssertInvariants()
     {
         Assert.Null(Broken);
         return this;
@@ -192,16 +195,16 @@ internal sealed class SmallService
     private void Check(int id, ServerState before, Input input, ServerState after)
     {
         if (Broken is not null) return;
-        Broken = Invariants.OfServers.Where(i => Judges(i.Rule) && !i.Holds(after)).Select(i => i.ToString())
-            .Concat(Invariants.OfSteps.Where(i => Judges(i.Rule) && !i.Holds((before, after)))
+        Broken = Invariants.OfServers.Where(i => IsChecked(i.Rule) && !i.Holds(after)).Select(i => i.ToString())
+            .Concat(Invariants.OfSteps.Where(i => IsChecked(i.Rule) && !i.Holds((before, after)))
                 .Select(i => i.ToString()))
-            .Concat(ServiceHistory.Invariants.Where(i => Judges(i.Rule) && !i.Holds(ServiceHistory))
+            .Concat(ServiceHistory.Invariants.Where(i => IsChecked(i.Rule) && !i.Holds(ServiceHistory))
                 .Select(i => i.ToString()))
-            .Select(claim => $"{claim} (server {id}, {input})").FirstOrDefault();
+            .Select(invariant => $"{invariant} (server {id}, {input})").FirstOrDefault();
         foreach (var goal in ServiceHistory.Goals.Where(g => g.Reached(ServiceHistory)))
             Reached[goal.Name] = Reached.GetValueOrDefault(goal.Name) + 1;
 
-        bool Judges(string rule) => _only is null || rule == _only;
+        bool IsChecked(string rule) => _onlyInvariant is null || rule == _onlyInvariant;
     }
 }
 
@@ -215,53 +218,54 @@ internal sealed class SmallClient(SmallService service)
     public ConnectionId Connection { get; private set; }
     public SessionId Session { get; private set; }
     public Blob Password { get; private set; }
-    public long Seen { get; private set; }
+    public long LastZxid { get; private set; }
     public int Xid { get; private set; }
     public bool IsOpen { get; private set; }
     public List<Reply> Replies { get; } = [];
     public List<Notify> Events { get; } = [];
 
-    /// <summary>Connects the client to a server. The client continues its old session if it has one.</summary>
-    public SmallClient Join(int server, int timeoutMs = 1_000)
+    /// <summary>Connects the client to a server, and delivers all messages in flight. The client continues its old
+    /// session if it has one.</summary>
+    public SmallClient Connect(int server, int timeoutMs = 1_000)
     {
-        Come(server, timeoutMs);
-        service.Settle();
-        return Hear();
+        BeginConnect(server, timeoutMs);
+        service.DeliverAll();
+        return Receive();
     }
 
-    public SmallClient Come(int server, int timeoutMs = 1_000)
+    public SmallClient BeginConnect(int server, int timeoutMs = 1_000)
     {
-        Hear();
+        Receive();
         if (Connection != ConnectionId.None && IsOpen) service.Take(Server, new ConnectionClosed(Connection));
         (Server, _read, IsOpen) = (server, 0, false);
-        Connection = service.Connect(server, Seen, Session, Password, timeoutMs);
-        return Hear();
+        Connection = service.Connect(server, LastZxid, Session, Password, timeoutMs);
+        return Receive();
     }
 
-    public int Ask(Request request)
+    public int Send(Request request)
     {
         var xid = request switch { PingRequest => -2, AuthRequest => -4, SetWatchesRequest => -8, _ => ++Xid };
         service.Request(Server, Connection, xid, request);
-        Hear();
+        Receive();
         return xid;
     }
 
-    /// <summary>Sends a request, and returns the server's result.</summary>
-    public Result Do(Request request)
+    /// <summary>Sends a request, delivers all messages in flight, and returns the request's result.</summary>
+    public Result Call(Request request)
     {
-        var xid = Ask(request);
-        service.Settle();
-        Hear();
+        var xid = Send(request);
+        service.DeliverAll();
+        Receive();
         return Replies.Last(r => r.Xid == xid).Result;
     }
 
-    public ErrorCode Error(Request request) => Do(request) is ErrorResult e ? e.Error : ErrorCode.Ok;
+    public ErrorCode Error(Request request) => Call(request) is ErrorResult e ? e.Error : ErrorCode.Ok;
 
     public string Create(string path, CreateMode mode = CreateMode.Persistent, string data = "") =>
-        Assert.IsType<CreatedResult>(Do(Requests.Create(path, mode, data))).Path;
+        Assert.IsType<CreatedResult>(Call(Requests.Create(path, mode, data))).Path;
 
     /// <summary>Reads all messages that the server has sent since the last call of this method.</summary>
-    public SmallClient Hear()
+    public SmallClient Receive()
     {
         if (Connection == ConnectionId.None) return this;
         var sent = service.Sent[Connection.Value];
@@ -269,12 +273,15 @@ internal sealed class SmallClient(SmallService service)
         {
             switch (sent[_read])
             {
-                case AnswerConnect { Session: var session, TimeoutMs: > 0 } e: (Session, Password, IsOpen) =
-                    (session, e.Password, true); break;
-                case AnswerConnect: (Session, Password, IsOpen, Seen) = (SessionId.None, Blob.None, false, 0); break;
+                case AnswerConnect { Session: var session, TimeoutMs: > 0 } e:
+                    (Session, Password, IsOpen) = (session, e.Password, true);
+                    break;
+                case AnswerConnect:
+                    (Session, Password, IsOpen, LastZxid) = (SessionId.None, Blob.None, false, 0);
+                    break;
                 case Reply e:
                     Replies.Add(e);
-                    Seen = Math.Max(Seen, e.Zxid);
+                    LastZxid = Math.Max(LastZxid, e.Zxid);
                     break;
                 case Notify e: Events.Add(e); break;
                 case Close: IsOpen = false; break;

@@ -6,7 +6,7 @@ namespace Reference.Systematic.Coordination;
 
 public class TreeTests
 {
-    private static readonly string[] Places = ["/a", "/b", "/a/x", "/a/y", "/a/x/1", "/b/z"];
+    private static readonly string[] TestPaths = ["/a", "/b", "/a/x", "/a/y", "/a/x/1", "/b/z"];
 
     private static Reference.Coordination.Tree New => Reference.Coordination.Tree.Initial;
 
@@ -15,13 +15,12 @@ public class TreeTests
         Gen.Select(Gen.Int[0, 5], Gen.Int[0, 3]).Array[0, 60].Sample(moves =>
         {
             var tree = New;
-            var model =
-                new SortedDictionary<string, (string Data, int Version, int Creations, long Owner)>(
-                    StringComparer.Ordinal);
+            var model = new SortedDictionary<string, (string Data, int Version, int Creations, long Owner)>(
+                StringComparer.Ordinal);
             long zxid = 0;
             foreach (var (place, move) in moves)
             {
-                var path = Places[place];
+                var path = TestPaths[place];
                 var parent = Paths.Parent(path);
                 zxid++;
                 if (move <= 1 && !model.ContainsKey(path) && (parent == "/" || model.ContainsKey(parent)))
@@ -44,25 +43,25 @@ public class TreeTests
                 }
             }
 
-            Assert.Equal(model.Keys, tree.Nodes.Select(n => n.Key)
-                .Where(k => k != "/" && !k.StartsWith("/zookeeper", StringComparison.Ordinal))
-                .Order(StringComparer.Ordinal));
+            var created = tree.Nodes.Select(n => n.Key)
+                .Where(k => k != "/" && !k.StartsWith("/zookeeper", StringComparison.Ordinal));
+            Assert.Equal(model.Keys, created.Order(StringComparer.Ordinal));
             foreach (var (path, node) in model)
             {
                 var found = tree.Find(path)!;
                 Assert.Equal(node, (Requests.Text(found.Data), found.Version, found.Creations, found.EphemeralOwner));
-                Assert.Equal(model.Keys.Where(k => Paths.Parent(k) == path).Select(Paths.Name)
-                    .ToArray(), found.Children.ToArray());
+                Assert.Equal(model.Keys.Where(k => Paths.Parent(k) == path).Select(Paths.Name).ToArray(),
+                    found.Children.ToArray());
                 Assert.Equal(2 * node.Creations - found.Children.Count, found.Stat.Cversion);
                 Assert.Equal(model.Keys.Count(k => k.StartsWith(path + "/", StringComparison.Ordinal)),
                     tree.CountBelow(path));
             }
-            Assert.Equal(model.Where(m => m.Value.Owner == 7).Select(m => m.Key)
-                .ToArray(), (tree.Ephemerals.GetValueOrDefault(new(7)) ?? []).ToArray());
-            var anew = Reference.Coordination.Tree.Of(tree.Nodes);
-            Assert.Equal(tree.Hash, anew.Hash);
+            Assert.Equal(model.Where(m => m.Value.Owner == 7).Select(m => m.Key).ToArray(),
+                (tree.Ephemerals.GetValueOrDefault(new(7)) ?? []).ToArray());
+            var rebuilt = Reference.Coordination.Tree.Of(tree.Nodes);
+            Assert.Equal(tree.Hash, rebuilt.Hash);
             Assert.Equal((tree.Count, tree.ApproximateSize, tree.EphemeralCount),
-                (anew.Count, anew.ApproximateSize, anew.EphemeralCount));
+                (rebuilt.Count, rebuilt.ApproximateSize, rebuilt.EphemeralCount));
         }, iter: 500);
 
     [Fact, Trait("Rule", "COORD-INV-10")]

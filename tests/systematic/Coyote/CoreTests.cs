@@ -21,7 +21,7 @@ public class CoreTests
     [Theory, MemberData(nameof(All))]
     public void No_strategy_of_Coyote_breaks_an_invariant_of_the_cores(string world, string strategy)
     {
-        // The explorer visits every state of three worlds, so fewer schedules are enough there.
+        // The explorer already visits every state of these three simulations, so they need fewer schedules.
         var schedules = world is "isr" or "producer" or "group" ? 50u : 150u;
         var report = CoreWorlds.Explore(world, strategy, schedules, seed: 1);
         Assert.True(report.Bugs == 0, report.Bug);
@@ -36,8 +36,8 @@ public class CoreTests
     {
         var bug = ZooBugs.All.Single(a => a.Id == id);
         var report = bug.Stage.ExploreUnderCoyote(schedules: 2_000, seed: 1);
-        Assert.Contains(bug.Invariants, claim => Assert.Single(report.BugReports)
-            .Contains(claim, StringComparison.Ordinal));
+        Assert.Contains(bug.Invariants,
+            invariant => Assert.Single(report.BugReports).Contains(invariant, StringComparison.Ordinal));
         Assert.Empty(report.UncontrolledInvocations);
     }
 

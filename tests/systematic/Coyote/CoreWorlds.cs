@@ -14,22 +14,23 @@ public static class CoreWorlds
 
     private static readonly ImmutableSortedDictionary<string, Func<string, uint, uint, bool, CoyoteReport>> Worlds =
         new Dictionary<string, Func<string, uint, uint, bool, CoyoteReport>>
-    {
-        ["zab"] = Of("zab", () => EnsembleWorlds.Zab(), 3),
-        ["partition3"] = Of("partition3", () => PartitionWorlds.Partition3(), 3),
-        ["partition2"] = Of("partition2", () => PartitionWorlds.Partition2(), 2),
-        ["isr"] = Of("isr", () => IsrWorld.Start(PartitionWorlds.Isr()), 3),
-        ["producer"] = Of("producer", () => new ProducerWorld(PartitionWorlds.Producer()), 2),
-        ["group"] = Of("group", () => new GroupWorld(GroupWorlds.Group()), 4),
-    }.ToImmutableSortedDictionary(StringComparer.Ordinal);
+        {
+            ["zab"] = Of("zab", () => EnsembleWorlds.Zab(), 3),
+            ["partition3"] = Of("partition3", () => PartitionWorlds.Partition3(), 3),
+            ["partition2"] = Of("partition2", () => PartitionWorlds.Partition2(), 2),
+            ["isr"] = Of("isr", () => IsrWorld.Start(PartitionWorlds.Isr()), 3),
+            ["producer"] = Of("producer", () => new ProducerWorld(PartitionWorlds.Producer()), 2),
+            ["group"] = Of("group", () => new GroupWorld(GroupWorlds.Group()), 4),
+        }.ToImmutableSortedDictionary(StringComparer.Ordinal);
 
     /// <summary>The names of the worlds.</summary>
     public static IEnumerable<string> Names => Worlds.Keys;
 
     /// <summary>Lets Microsoft Coyote look for bugs in a simulation. Setting <paramref name="canary"/> adds a
     /// deliberately false invariant, to test that Coyote reports violations.</summary>
-    public static CoyoteReport Explore(string world, string strategy, uint iterations, uint seed,
-        bool canary = false) => Worlds[world](strategy, iterations, seed, canary);
+    public static CoyoteReport Explore(
+        string world, string strategy, uint iterations, uint seed, bool canary = false) =>
+        Worlds[world](strategy, iterations, seed, canary);
 
     private static Func<string, uint, uint, bool, CoyoteReport> Of<TWorld>(string name, Func<TWorld> make, int nodes)
         where TWorld : class, IWorld<TWorld> => (strategy, iterations, seed, canary) =>
@@ -37,9 +38,9 @@ public static class CoreWorlds
         var clock = Stopwatch.StartNew();
         var reached = new long[TWorld.Goals.Count];
         var how = CoyoteStrategies.Of(strategy, iterations, seed);
-        var report = CoyoteStrategies.OrdersOperations(strategy)
+        var report = CoyoteStrategies.NeedsTasks(strategy)
             ? CoyoteRuns.Explore(make, how, nodes, StepsPerRun, AtEnd, canary)
-            : CoyoteRuns.ExploreDraws(make, how, StepsPerRun, AtEnd, canary);
+            : CoyoteRuns.ExploreInOneTask(make, how, StepsPerRun, AtEnd, canary);
         var goals = TWorld.Goals.Select((g, i) => (g, reached[i]))
             .ToImmutableSortedDictionary(p => p.g, p => p.Item2, StringComparer.Ordinal);
         return new(name, strategy, report.NumOfExploredFairPaths + report.NumOfExploredUnfairPaths,

@@ -5,42 +5,48 @@ using Reference.Simulation;
 namespace Reference.Systematic.Coyote;
 
 /// <summary>Runs Microsoft Coyote in several processes at the same time, one for each processor.</summary>
-/// <remarks>Coyote lets only one thread run at a time. Switching between threads takes a third of the time if they stay
-/// on one processor. Real servers run in a copy of this program that Coyote has rewritten.</remarks>
+/// <remarks>Coyote lets only one thread run at a time. Each process is pinned to one processor, which makes thread
+/// switches three times as fast. Production server code runs in a copy of this program that Coyote has
+/// rewritten.</remarks>
 public static class CoyoteProcesses
 {
-    private const string Folder = "rewritten";
+    private const string RewrittenFolder = "rewritten";
 
     /// <summary>Parallel Coyote test processes get random seeds that differ by this amount. If the seeds were close
     /// together, the processes would repeat each other's runs.</summary>
-    private const uint Apart = 10_000_000;
+    private const uint SeedDistance = 10_000_000;
 
     /// <summary>With these settings of the .NET runtime, a search for bugs takes a third less time.</summary>
-    private static readonly (string Name, string Value)[] Runtime =
-        [("DOTNET_TieredPGO", "0"), ("DOTNET_TC_CallCountingDelayMs", "0"), ("DOTNET_gcConcurrent", "0"),
-            ("DOTNET_GCgen0size", "0x4000000")];
+    private static readonly (string Name, string Value)[] RuntimeSettings =
+    [
+        ("DOTNET_TieredPGO", "0"),
+        ("DOTNET_TC_CallCountingDelayMs", "0"),
+        ("DOTNET_gcConcurrent", "0"),
+        ("DOTNET_GCgen0size", "0x4000000"),
+    ];
 
     /// <summary>The default number of Coyote processes, which is one for each CPU.</summary>
-    public static int Usual => Environment.ProcessorCount;
+    public static int DefaultCount => Environment.ProcessorCount;
 
     /// <summary>Starts several processes in which Microsoft Coyote looks for bugs in a simulation. Each process has its
     /// own seed.</summary>
-    public static CoyoteReport Explore(string world, string strategy, uint iterations, uint seed, bool canary = false,
-        int processes = 0) =>
+    public static CoyoteReport Explore(
+        string world, string strategy, uint iterations, uint seed, bool canary = false, int processes = 0) =>
         Run(Path.GetFileName(typeof(CoyoteProcesses).Assembly.Location),
             [world, .. canary ? ["--canary"] : (string[])[]], strategy, iterations, seed, processes);
 
     /// <summary>Starts several processes in which Microsoft Coyote looks for bugs in the production code of the
     /// ensemble server. Each process has its own seed.</summary>
-    public static CoyoteReport Explore(HostSetup setup, string strategy, uint iterations, uint seed,
-        int processes = 0) =>
-        Run(Path.Combine(Folder, Path.GetFileName(typeof(CoyoteProcesses).Assembly.Location)),
-            [setup.Name, "--disk", $"{setup.Disk}", .. setup.Canary ? ["--canary"] : (string[])[]], strategy,
-            iterations, seed, processes);
+    public static CoyoteReport Explore(
+        HostSetup setup, string strategy, uint iterations, uint seed, int processes = 0) =>
+        Run(Path.Combine(RewrittenFolder, Path.GetFileName(typeof(CoyoteProcesses).Assembly.Location)),
+            [setup.Name, "--disk", $"{setup.Disk}", .. setup.Canary ? ["--canary"] : (string[])[]],
+            strategy, iterations, seed, processes);
 
     /// <summary>Tests the ensemble server's production code with Microsoft Coyote, inside the current process. As soon
     /// as Coyote finds a bug, a report is written to the file <c>json</c>, if one is given.</summary>
-    public static CoyoteReport Here(HostSetup setup, string strategy, uint iterations, uint seed, string? json)
+    public static CoyoteReport ExploreInProcess(
+        HostSetup setup, string strategy, uint iterations, uint seed, string? json)
     {
         return Of(HostExploration.Run(setup, CoyoteStrategies.Of(strategy, iterations, seed), strategy, broken =>
         {
@@ -52,13 +58,13 @@ public static class CoyoteProcesses
                 report.Reached, report.Bug);
     }
 
-    private static CoyoteReport Run(string program, string[] what, string strategy, uint iterations, uint seed,
+    private static CoyoteReport Run(string program, string[] arguments, string strategy, uint iterations, uint seed,
         int processes)
     {
         program = Path.Combine(AppContext.BaseDirectory, program);
         if (!File.Exists(program))
             throw new FileNotFoundException($"{program} is missing: build tests/systematic, which creates it", program);
-        var count = (uint)Math.Max(1, Math.Min(processes > 0 ? processes : Usual, iterations));
+        var count = (uint)Math.Max(1, Math.Min(processes > 0 ? processes : DefaultCount, iterations));
         var clock = Stopwatch.StartNew();
         var running = new List<Child>();
         try
@@ -66,12 +72,13 @@ public static class CoyoteProcesses
             for (var at = 0u; at < count; at++)
             {
                 var share = iterations / count + (at < iterations % count ? 1u : 0u);
-                running.Add(
-                    new(program, [.. what, "--iterations", $"{share}", "--strategy", strategy, "--seed",
-                        $"{seed + at * Apart}", "--here"], processor: (int)at % Environment.ProcessorCount));
+                var own = seed + at * SeedDistance;
+                running.Add(new(program,
+                    [.. arguments, "--iterations", $"{share}", "--strategy", strategy, "--seed", $"{own}", "--here"],
+                    processor: (int)at % Environment.ProcessorCount));
             }
-            return running.Select(r => r.Report())
-                .Aggregate((a, b) => a.With(b)) with { Seconds = clock.Elapsed.TotalSeconds };
+            var merged = running.Select(r => r.WaitForReport()).Aggregate((a, b) => a.Merge(b));
+            return merged with { Seconds = clock.Elapsed.TotalSeconds };
         }
         finally
         {
@@ -83,30 +90,33 @@ public static class CoyoteProcesses
     {
         private readonly string _json = Path.GetTempFileName();
         private readonly Process _process;
-        private readonly Task<string> _said, _complained;
+        private readonly Task<string> _output, _errors;
 
         public Child(string program, string[] arguments, int processor)
         {
-            var host = Environment.ProcessPath is { } path && Path.GetFileNameWithoutExtension(path) == "dotnet" ? path
+            var host = Environment.ProcessPath is { } path && Path.GetFileNameWithoutExtension(path) == "dotnet"
+                ? path
                 : "dotnet";
-            var start =
-                new ProcessStartInfo(host, ["exec", program, CoyoteCommand.Name, .. arguments, "--json",
-                    _json]) { RedirectStandardOutput = true, RedirectStandardError = true };
-            foreach (var (name, value) in Runtime) start.Environment[name] = value;
+            var start = new ProcessStartInfo(host, ["exec", program, CoyoteCommand.Name, .. arguments, "--json", _json])
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            };
+            foreach (var (name, value) in RuntimeSettings) start.Environment[name] = value;
             _process = Process.Start(start)!;
             if (OperatingSystem.IsLinux() || OperatingSystem.IsWindows()) _process.ProcessorAffinity = 1 << processor;
-            (_said, _complained) = (_process.StandardOutput.ReadToEndAsync(), _process.StandardError.ReadToEndAsync());
+            (_output, _errors) = (_process.StandardOutput.ReadToEndAsync(), _process.StandardError.ReadToEndAsync());
         }
 
         /// <summary>Waits until the process ends, and returns its results.</summary>
-        public CoyoteReport Report()
+        public CoyoteReport WaitForReport()
         {
             _process.WaitForExit();
             var text = File.ReadAllText(_json);
-            return text.Length > 0 ? CoyoteReport.FromJson(text)
-                : throw new InvalidOperationException(
-                    $"a process of the exploration failed with exit code {_process.ExitCode}: "
-                    + $"{_said.Result}{_complained.Result}");
+            if (text.Length > 0) return CoyoteReport.FromJson(text);
+            throw new InvalidOperationException(
+                $"a process of the exploration failed with exit code {_process.ExitCode}: "
+                + $"{_output.Result}{_errors.Result}");
         }
 
         public void Dispose()

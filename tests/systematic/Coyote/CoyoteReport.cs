@@ -9,13 +9,13 @@ namespace Reference.Systematic.Coyote;
 /// <paramref name="Bug"/> describes the first bug.</remarks>
 public sealed record CoyoteReport(
     string World, string Strategy, long Iterations, double Seconds, int Bugs, ImmutableSortedSet<string> Uncontrolled,
-        ImmutableSortedDictionary<string, long> Reached, string? Bug = null)
+    ImmutableSortedDictionary<string, long> Reached, string? Bug = null)
 {
     /// <summary>The number of schedules that Coyote has tried per second.</summary>
     public double PerSecond => Iterations / Math.Max(Seconds, 1e-9);
 
     /// <summary>Combines the results of two searches for bugs that ran in parallel.</summary>
-    public CoyoteReport With(CoyoteReport other) => this with
+    public CoyoteReport Merge(CoyoteReport other) => this with
     {
         Iterations = Iterations + other.Iterations,
         Seconds = Math.Max(Seconds, other.Seconds),
@@ -26,22 +26,34 @@ public sealed record CoyoteReport(
         Bug = Bug ?? other.Bug,
     };
 
-    public string ToJson() => JsonSerializer.Serialize(
-        new { world = World, strategy = Strategy, iterations = Iterations, seconds = Seconds,
-            schedulesPerSecond = PerSecond, bugs = Bugs, uncontrolled = Uncontrolled.Count,
-            uncontrolledCalls = Uncontrolled, reached = Reached, bug = Bug });
+    public string ToJson() => JsonSerializer.Serialize(new
+    {
+        world = World,
+        strategy = Strategy,
+        iterations = Iterations,
+        seconds = Seconds,
+        schedulesPerSecond = PerSecond,
+        bugs = Bugs,
+        uncontrolled = Uncontrolled.Count,
+        uncontrolledCalls = Uncontrolled,
+        reached = Reached,
+        bug = Bug,
+    });
 
     public static CoyoteReport FromJson(string json)
     {
         using var document = JsonDocument.Parse(json);
         var root = document.RootElement;
-        return new(root.GetProperty("world").GetString()!, root.GetProperty("strategy")
-            .GetString()!, root.GetProperty("iterations").GetInt64(), root.GetProperty("seconds")
-            .GetDouble(), root.GetProperty("bugs").GetInt32(),
+        return new(
+            root.GetProperty("world").GetString()!,
+            root.GetProperty("strategy").GetString()!,
+            root.GetProperty("iterations").GetInt64(),
+            root.GetProperty("seconds").GetDouble(),
+            root.GetProperty("bugs").GetInt32(),
             [.. root.GetProperty("uncontrolledCalls").EnumerateArray().Select(e => e.GetString()!)],
             root.GetProperty("reached").EnumerateObject()
                 .ToImmutableSortedDictionary(p => p.Name, p => p.Value.GetInt64(), StringComparer.Ordinal),
-                root.GetProperty("bug").GetString());
+            root.GetProperty("bug").GetString());
     }
 
     /// <inheritdoc/>

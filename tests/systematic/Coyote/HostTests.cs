@@ -13,8 +13,7 @@ public class HostTests
     [InlineData("hosts-disk", "random", 4_000)]
     [InlineData("hosts-disk", "fair-pct", 200)]
     [InlineData("hosts-locks", "random", 500)]
-    public void Real_servers_lose_no_acknowledged_write_under_Coyote(string world, string strategy,
-        uint schedules)
+    public void Real_servers_lose_no_acknowledged_write_under_Coyote(string world, string strategy, uint schedules)
     {
         var report = CoyoteProcesses.Explore(World(world), strategy, schedules, seed: 1);
         Assert.True(report.Bugs == 0, report.Bug);
@@ -49,8 +48,8 @@ public class HostTests
     [Fact]
     public void The_same_seed_gives_the_same_schedules_in_two_processes()
     {
-        var (first, second) = (CoyoteProcesses.Explore(World("hosts-disk"), "random", 20, seed: 7, processes: 1),
-            CoyoteProcesses.Explore(World("hosts-disk"), "random", 20, seed: 7, processes: 1));
+        var first = CoyoteProcesses.Explore(World("hosts-disk"), "random", 20, seed: 7, processes: 1);
+        var second = CoyoteProcesses.Explore(World("hosts-disk"), "random", 20, seed: 7, processes: 1);
         Assert.Equal(first.Reached, second.Reached);
     }
 }

@@ -19,14 +19,14 @@ public class FullDiskTests
         {
             var scheduler = new Scheduler(seed);
             var disk = new Disk(scheduler, new Clock(scheduler));
-            DataFolder.Claim(disk, MyId, Members).Dispose();
+            DataFolder.Lock(disk, MyId, Members).Dispose();
             disk.Delete(unwrittenFile);
 
             disk.IsFull = true;
-            Assert.Throws<DiskException>(() => DataFolder.Claim(disk, MyId, Members));
+            Assert.Throws<DiskException>(() => DataFolder.Lock(disk, MyId, Members));
 
             disk.IsFull = false;
-            DataFolder.Claim(disk, MyId, Members).Dispose();
+            DataFolder.Lock(disk, MyId, Members).Dispose();
         }
     }
 }

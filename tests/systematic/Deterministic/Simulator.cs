@@ -10,7 +10,7 @@ namespace Reference.Systematic.Deterministic;
 /// takes seconds to compile the server code.</summary>
 public class SimulatorTests
 {
-    private static readonly Simulator Correct = new(), Wrong = new(PlantedBug.Named("early-ack", "lost-wake-up"));
+    private static readonly Simulator Correct = new(), Buggy = new(PlantedBug.Named("early-ack", "lost-wake-up"));
 
     [Fact]
     public void Two_runs_of_one_plan_are_identical_and_correct()
@@ -46,11 +46,11 @@ public class SimulatorTests
     {
         var file = Path.GetTempFileName();
         var plan = Plan.Draw(seed: 1, minutes: 1).Single() with { DiskSlownessMs = 60 };
-        Assert.False(Report.IsIn(file));
+        Assert.False(Report.IsReport(file));
 
         (Report.Of(int.MaxValue, bug: null, []) with { Failure = plan }).Save(file);
 
-        Assert.True(Report.IsIn(file));
+        Assert.True(Report.IsReport(file));
         Assert.Equivalent(plan, Report.LoadFailed(file).Failure);
         File.Delete(file);
     }
@@ -58,8 +58,9 @@ public class SimulatorTests
     [Fact]
     public void An_acknowledgement_before_the_flush_is_found()
     {
-        var failed = Enumerable.Range(1, 20).Select(seed => Wrong.Run(new(seed, 1, BrokersFlush: false,
-            [.. Enumerable.Range(1, 3).Select(server => new Fault(12_000, 100, FaultKind.PowerLoss, server))])))
+        var failed = Enumerable.Range(1, 20)
+            .Select(seed => Buggy.Run(new(seed, 1, BrokersFlush: false,
+                [.. Enumerable.Range(1, 3).Select(server => new Fault(12_000, 100, FaultKind.PowerLoss, server))])))
             .First(run => run.HasFailed);
         Assert.Contains("server 1: the machine loses power", string.Concat(Timeline.Of(failed, withLogs: false)));
     }
@@ -67,7 +68,7 @@ public class SimulatorTests
     [Fact]
     public void A_lost_wake_up_is_found_and_shrunk_to_a_run_without_faults()
     {
-        var shrunk = Wrong.Shrink(Wrong.Run(new(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.ClockJump, 4)])));
+        var shrunk = Buggy.Shrink(Buggy.Run(new(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.ClockJump, 4)])));
         Assert.Contains("a server sleeps although it has work", Assert.Single(shrunk.Findings));
         Assert.Empty(shrunk.Plan.Faults);
     }

@@ -17,27 +17,27 @@ public class CandidateWatchTests
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
     public void A_server_gives_up_on_a_candidate_that_is_silent_for_syncLimit()
     {
-        StaysPatient(ticks: SyncLimit, hearing: Other);
+        AssertKeepsCandidate(ticks: SyncLimit, sender: Other);
         Assert.Equal(Candidate, _watch.OnVoteRepeated(Voter));
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
     public void A_server_keeps_a_candidate_that_sends_messages() =>
-        StaysPatient(ticks: 2 * SyncLimit, hearing: Candidate);
+        AssertKeepsCandidate(ticks: 2 * SyncLimit, sender: Candidate);
 
     [Fact]
     public void The_wait_for_a_candidate_begins_again_in_each_round()
     {
-        StaysPatient(ticks: SyncLimit, hearing: Other);
+        AssertKeepsCandidate(ticks: SyncLimit, sender: Other);
         Assert.Null(_watch.OnVoteRepeated(Voter with { Round = Voter.Round + 1 }));
     }
 
-    private void StaysPatient(int ticks, NodeId hearing)
+    private void AssertKeepsCandidate(int ticks, NodeId sender)
     {
         for (var tick = 0; tick < ticks; tick++)
         {
             Assert.Null(_watch.OnVoteRepeated(Voter));
-            _watch.Heard(hearing);
+            _watch.OnReceived(sender);
         }
     }
 }

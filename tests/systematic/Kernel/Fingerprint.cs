@@ -24,11 +24,11 @@ public class FingerprintTests
     /// contents).</summary>
     public static TheoryData<string> Types => [.. Fingerprinted.Keys];
 
-    /// <summary>All abstract types whose subtypes have fingerprints.</summary>
-    public static TheoryData<string> Kinds =>
-        [.. Fingerprinted.Values.SelectMany(Above).Select(t => t.FullName!).Distinct()];
+    /// <summary>The names of the base classes of all types that have a fingerprint.</summary>
+    public static TheoryData<string> BaseTypes =>
+        [.. Fingerprinted.Values.SelectMany(BaseTypesOf).Select(t => t.FullName!).Distinct()];
 
-    /// <summary>All types of worlds.</summary>
+    /// <summary>The names of the simulation types in src/Worlds.</summary>
     public static TheoryData<string> Worlds => [.. typeof(ZabWorld).Assembly.GetTypes()
         .Where(t => !t.IsGenericTypeDefinition && t.GetInterfaces().Any(IsWorld)).Select(t => t.FullName!)];
 
@@ -36,7 +36,7 @@ public class FingerprintTests
     public void Changing_any_field_changes_the_fingerprint_unless_the_field_is_marked(string name)
     {
         var type = Fingerprinted[name];
-        var marks = MarksOf(type);
+        var marks = ExclusionsOf(type);
         var sample = Enumerable.Range(0, 30).Select(kind => Sample.Of(type, kind)).First(s => s.Hash is not null);
         var (missed, used) = (new SortedSet<string>(StringComparer.Ordinal), new HashSet<string>());
         foreach (var (path, changed) in sample.Changes())
@@ -52,10 +52,10 @@ public class FingerprintTests
             + "but the fingerprint has it: remove the mark");
     }
 
-    [Theory, MemberData(nameof(Kinds))]
+    [Theory, MemberData(nameof(BaseTypes))]
     public void Two_kinds_of_an_abstract_type_with_the_same_values_have_different_fingerprints(string name)
     {
-        var kinds = Fingerprinted.Values.Where(t => Above(t).Any(a => a.FullName == name));
+        var kinds = Fingerprinted.Values.Where(t => BaseTypesOf(t).Any(a => a.FullName == name));
         var alike = kinds.GroupBy(kind => Sample.Of(kind).Hash).Where(same => same.Count() > 1);
         Assert.Empty(alike.Select(same => string.Join(" and ", same.Select(t => t.Name))));
     }
@@ -67,30 +67,31 @@ public class FingerprintTests
     {
         var world = typeof(ZabWorld).Assembly.GetType(name)!;
         var read = FieldsReadBy(world.GetMethod(nameof(IWorld<>.Fingerprint), [typeof(ulong)])!);
-        var marks = MarksOf(world).Union(MarksOf(typeof(IWorld<>)));
+        var marks = ExclusionsOf(world).Union(ExclusionsOf(typeof(IWorld<>)));
         var missed = FieldsOf(world).Where(f => !read.Contains(f.Name)).Select(f => NameOf(f.Name));
         Assert.DoesNotContain(missed, f => !marks.Contains(f));
     }
 
     private static bool IsWorld(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IWorld<>);
 
-    private static IEnumerable<Type> Above(Type type)
+    private static IEnumerable<Type> BaseTypesOf(Type type)
     {
         if (type.IsValueType) yield break;
         for (var above = type.BaseType; above?.BaseType is not null; above = above.BaseType) yield return above;
     }
 
-    private static ImmutableHashSet<string> MarksOf(Type type)
+    private static ImmutableHashSet<string> ExclusionsOf(Type type)
     {
         var parameters = type.GetConstructors(Members).SelectMany(c => c.GetParameters())
-            .SelectMany(p => Named(p.Name!, p.GetCustomAttributes<NotInFingerprintAttribute>()));
+            .SelectMany(p => PathsOf(p.Name!, p.GetCustomAttributes<NotInFingerprintAttribute>()));
         var properties = type.GetProperties(Members)
-            .SelectMany(p => Named(p.Name, p.GetCustomAttributes<NotInFingerprintAttribute>()));
-        var fields = FieldsOf(type).SelectMany(f => Named(f.Name, f.GetCustomAttributes<NotInFingerprintAttribute>()));
+            .SelectMany(p => PathsOf(p.Name, p.GetCustomAttributes<NotInFingerprintAttribute>()));
+        var fields = FieldsOf(type)
+            .SelectMany(f => PathsOf(f.Name, f.GetCustomAttributes<NotInFingerprintAttribute>()));
         return parameters.Concat(properties).Concat(fields).ToImmutableHashSet(StringComparer.OrdinalIgnoreCase);
     }
 
-    private static IEnumerable<string> Named(string name, IEnumerable<NotInFingerprintAttribute> marks) =>
+    private static IEnumerable<string> PathsOf(string name, IEnumerable<NotInFingerprintAttribute> marks) =>
         marks.Select(m => m.Part is null ? NameOf(name) : $"{NameOf(name)}.{m.Part}");
 
     /// <summary>Returns the name of a field without the characters that the compiler or our code style adds, such as a
@@ -101,14 +102,15 @@ public class FingerprintTests
         type.GetFields(Members).Concat(type.BaseType is { } above ? FieldsOf(above) : [])
             .DistinctBy(f => (f.DeclaringType, f.Name));
 
-    /// <summary>Returns the names of all fields that a method reads, directly or through other methods of its
+    /// <summary>Returns the names of all fields that a method accesses, directly or through other methods of its
     /// type.</summary>
     private static HashSet<string> FieldsReadBy(MethodInfo method)
     {
-        var (fields, met, left) = (new HashSet<string>(), new HashSet<MethodBase>(), new Stack<MethodBase>([method]));
+        var (fields, visited) = (new HashSet<string>(), new HashSet<MethodBase>());
+        var left = new Stack<MethodBase>([method]);
         while (left.TryPop(out var next))
         {
-            if (!met.Add(next) || next.GetMethodBody()?.GetILAsByteArray() is not { } code) continue;
+            if (!visited.Add(next) || next.GetMethodBody()?.GetILAsByteArray() is not { } code) continue;
             var arguments = next.DeclaringType!.GetGenericArguments();
             for (var at = 0; at < code.Length;)
             {

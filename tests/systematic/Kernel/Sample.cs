@@ -10,20 +10,20 @@ namespace Reference.Systematic.Kernel;
 /// fields which depend on the arguments are computed again, too.</remarks>
 public sealed class Sample
 {
-    private const int Deepest = 7;
+    private const int MaxDepth = 7;
     private const BindingFlags Members = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
     private static readonly NullabilityInfoContext Nullability = new();
-    [ThreadStatic] private static int _kind;
+    [ThreadStatic] private static int _subtypeIndex;
 
     private readonly ImmutableArray<(string Name, Sample Value)> _parts;
     private readonly Func<object?[], object?> _make;
-    private readonly ImmutableArray<Func<Sample>> _others;
+    private readonly ImmutableArray<Func<Sample>> _alternatives;
 
     private Sample(
         ImmutableArray<(string Name, Sample Value)> parts, Func<object?[], object?> make,
         params ImmutableArray<Func<Sample>> others)
     {
-        (_parts, _make, _others) = (parts, make, others);
+        (_parts, _make, _alternatives) = (parts, make, others);
         Value = make([.. parts.Select(p => p.Value.Value)]);
     }
 
@@ -51,7 +51,7 @@ public sealed class Sample
     /// second, and so on.</param>
     public static Sample Of(Type type, int kind = 0)
     {
-        _kind = kind;
+        _subtypeIndex = kind;
         return Of(type, null, salt: 1, depth: 0);
     }
 
@@ -61,7 +61,7 @@ public sealed class Sample
     /// reports this error.</remarks>
     public IEnumerable<(string Path, Sample Changed)> Changes()
     {
-        foreach (var make in _others) yield return ("", make());
+        foreach (var make in _alternatives) yield return ("", make());
         for (var i = 0; i < _parts.Length; i++)
         {
             var (name, part) = _parts[i];
@@ -77,16 +77,16 @@ public sealed class Sample
     private static Sample Of(Type type, NullabilityInfo? info, int salt, int depth)
     {
         if (Nullable.GetUnderlyingType(type) is { } inner)
-            return depth > Deepest ? Null() : OrNull(Of(inner, null, salt, depth + 1));
-        if (info?.ReadState != NullabilityState.Nullable || type.IsValueType) return Plain(type, info, salt, depth);
-        return depth > Deepest ? Null() : OrNull(Plain(type, info, salt, depth));
+            return depth > MaxDepth ? Null() : OrNull(Of(inner, null, salt, depth + 1));
+        if (info?.ReadState != NullabilityState.Nullable || type.IsValueType) return NonNull(type, info, salt, depth);
+        return depth > MaxDepth ? Null() : OrNull(NonNull(type, info, salt, depth));
     }
 
     private static Sample Null() => new([], _ => null);
 
-    private static Sample OrNull(Sample sample) => new(sample._parts, sample._make, sample._others.Add(Null));
+    private static Sample OrNull(Sample sample) => new(sample._parts, sample._make, sample._alternatives.Add(Null));
 
-    private static Sample Plain(Type type, NullabilityInfo? info, int salt, int depth)
+    private static Sample NonNull(Type type, NullabilityInfo? info, int salt, int depth)
     {
         if (type == typeof(bool)) return Leaf(true, false);
         if (type == typeof(string)) return Leaf($"text {salt}", $"other {salt}");
@@ -97,7 +97,7 @@ public sealed class Sample
             return Leaf([.. numbers.Select(n => Convert.ChangeType(n, type, CultureInfo.InvariantCulture))]);
         }
         if (type == typeof(object) || type == typeof(IFingerprinted))
-            return Plain(typeof(Reference.Zab.Message), null, salt, depth);
+            return NonNull(typeof(Reference.Zab.Message), null, salt, depth);
         if (type == typeof(ReadOnlyMemory<byte>))
             return new([("", Of(typeof(byte[]), null, salt, depth))], parts => (ReadOnlyMemory<byte>)(byte[])parts[0]!);
         if (typeof(Delegate).IsAssignableFrom(type)) return Null();
@@ -117,18 +117,18 @@ public sealed class Sample
             .OrderBy(t => ConstructorOf(t)!.GetParameters().Length * (depth < 2 ? -1 : 1))
             .ThenBy(t => t.Name, StringComparer.Ordinal).ToArray();
         if (kinds.Length == 0) throw new NotSupportedException($"{type} has no subtypes");
-        var chosen = kinds[depth > 3 ? 0 : _kind % kinds.Length];
+        var chosen = kinds[depth > 3 ? 0 : _subtypeIndex % kinds.Length];
         var one = Composite(chosen, salt, depth + 1);
         if (depth > 2) return one;
         var others = kinds.Where(k => k != chosen).Select(k => (Func<Sample>)(() => Composite(k, salt, depth + 1)));
-        return new(one._parts, one._make, [.. one._others, .. others]);
+        return new(one._parts, one._make, [.. one._alternatives, .. others]);
     }
 
     /// <summary>Creates an example value of a type. Calls the type's constructor, and then sets each property for which
     /// the constructor has no parameter.</summary>
     private static Sample Composite(Type type, int salt, int depth)
     {
-        if (depth > 2 * Deepest) throw new NotSupportedException($"{type} contains itself again and again");
+        if (depth > 2 * MaxDepth) throw new NotSupportedException($"{type} contains itself again and again");
         var constructor = ConstructorOf(type);
         var arguments = constructor?.GetParameters() ?? [];
         var given = arguments.Select(p => p.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
@@ -155,7 +155,8 @@ public sealed class Sample
         type.GetConstructors(Members).Where(c => c.GetParameters() is not [{ } only] || only.ParameterType != type)
             .MaxBy(c => c.GetParameters().Length);
 
-    /// <summary>Creates an example collection with two elements. Returns null if the type isn't a collection.</summary>
+    /// <summary>Creates an example collection with two elements, or with none beyond the maximum depth. Returns null if
+    /// the type isn't a collection.</summary>
     private static Sample? Collection(Type type, NullabilityInfo? info, int salt, int depth)
     {
         if (type.IsArray) return Elements(nameof(ArrayOf), type.GetElementType()!, null, salt, depth);
@@ -183,7 +184,7 @@ public sealed class Sample
 
         Sample With(int count)
         {
-            var salts = Enumerable.Range((2 * salt) + 1, depth > Deepest ? 0 : count);
+            var salts = Enumerable.Range((2 * salt) + 1, depth > MaxDepth ? 0 : count);
             var elements = salts.Select(s => ("", Of(element, info, s, depth + 1)));
             return new([.. elements], parts => method.Invoke(null, [parts]));
         }

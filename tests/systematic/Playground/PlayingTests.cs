@@ -15,7 +15,7 @@ public class PlayingTests
 
     public static TheoryData<string> Stories => [.. Lessons.All.Select(story => story.Name)];
 
-    private static PlayedRun StartRun => new(First(Lessons.Start.Bug).After(Lessons.Start.Moves));
+    private static PlayedRun StartRun => new(First(Lessons.OnHomePage.Bug).After(Lessons.OnHomePage.Moves));
 
     [Theory, MemberData(nameof(Worlds))]
     public void No_choices_of_a_reader_break_the_correct_rules(string world)
@@ -28,7 +28,7 @@ public class PlayingTests
                 var harmless = Math.Max(1, at.Choices.Count(c => !c.Choice.IsFault));
                 at = at.After(at.Choices[draws.Below(draws.Below(5) == 0 ? at.Choices.Count : harmless)].Move)!;
                 Assert.True(at is { Broken: null, IgnoresRule: false }, $"{Address.Of(world, "", at)}");
-                CanBeDrawn(at);
+                AssertDrawable(at);
             }
     }
 
@@ -38,8 +38,8 @@ public class PlayingTests
         var (last, differsAt) = SavedRuns.OfBug(id)!.Replay(First(id));
 
         Assert.Null(differsAt);
-        Assert.All(last.Path()[1..], CanBeDrawn);
-        Assert.NotEmpty(new PlayedRun(last).Ignoring);
+        Assert.All(last.Path()[1..], AssertDrawable);
+        Assert.NotEmpty(new PlayedRun(last).DeviatingSteps);
         Assert.All([last.Verdict!.Headline, last.Verdict.First.Text, last.Verdict.Second.Text],
             sentence => Assert.Matches(@"^[^a-z][^{}]*[.”]$", sentence));
     }
@@ -54,7 +54,7 @@ public class PlayingTests
         Assert.Equal(story.Steps.Length - 1, asked.Number);
         Assert.Contains(story.Moves.Last(), answers[true]);
         Assert.NotEmpty(answers[false]);
-        var correct = Scenario.OfBug(story.Bug).Switch(story.Rule);
+        var correct = Scenario.OfBug(story.Bug).Toggle(story.Rule);
         Assert.Empty(new PlayedRun(Moment.First(correct.Stage()).After(story.Moves)).Findings);
     }
 
@@ -83,13 +83,13 @@ public class PlayingTests
         var run = StartRun;
         var odds = Odds.Parse($"{Odds.Estimate(run).ElementAt(99)}");
 
-        Assert.Equal(100, odds.At(run.Climax));
-        Assert.InRange(odds.At(run.Climax - 1)!.Value, odds.At(0)!.Value + 10, 99);
+        Assert.Equal(100, odds.At(run.DecisiveStep));
+        Assert.InRange(odds.At(run.DecisiveStep - 1)!.Value, odds.At(0)!.Value + 10, 99);
     }
 
     private static Moment First(string bug) => Moment.First(Scenario.OfBug(bug).Stage());
 
-    private static void CanBeDrawn(Moment step)
+    private static void AssertDrawable(Moment step)
     {
         var nodes = step.Before!.Picture.Nodes.Length;
         Assert.Equal(nodes, step.Picture.Nodes.Length);

@@ -22,7 +22,7 @@ public class RunSearchTests
     public void The_search_finds_a_bug_in_each_protocol() => Assert.All(["B2", "C14", "D10", "D16", "E13", "E6"], id =>
     {
         var scenario = Scenario.OfBug(id);
-        var broken = scenario.Stage().Do(Find(scenario, "broken").Moves!.Value).Broken;
+        var broken = scenario.Stage().Replay(Find(scenario, "broken").Moves!.Value).Broken;
         Assert.Contains(broken!.Invariant, scenario.Bug!.Invariants);
     });
 
@@ -31,8 +31,8 @@ public class RunSearchTests
     {
         var scenario = Scenario.OfBug("G1");
         var result = Find(scenario, "broken");
-        Assert.NotNull(scenario.Stage().Do(result.Moves!.Value).Broken);
-        Assert.Contains("steps of a saved run", result.Says);
+        Assert.NotNull(scenario.Stage().Replay(result.Moves!.Value).Broken);
+        Assert.Contains("steps of a saved run", result.Explanation);
     }
 
     [Fact]
@@ -50,18 +50,18 @@ public class RunSearchTests
 
     [Fact]
     public void A_run_is_called_impossible_at_a_fixpoint() =>
-        Assert.StartsWith(Impossible, Find(SmallCluster, "broken").Says);
+        Assert.StartsWith(Impossible, Find(SmallCluster, "broken").Explanation);
 
     [Fact]
     public void A_run_is_not_called_impossible_if_the_simulation_skips_states() =>
-        Assert.Contains("may still exist", Find(SmallCluster, "deleted").Says);
+        Assert.Contains("may still exist", Find(SmallCluster, "deleted").Explanation);
 
     [Fact]
     public void A_search_that_gives_up_says_how_far_it_has_looked()
     {
         var result = RunSearch.Find(new("zab"), ["broken"], _ => { }, TimeSpan.FromMilliseconds(20));
         Assert.Null(result.Moves);
-        Assert.Contains("may still exist. The search has visited", result.Says);
+        Assert.Contains("may still exist. The search has visited", result.Explanation);
     }
 
     private static SearchResult Find(Scenario scenario, params string[] conditions) =>

@@ -20,12 +20,12 @@ public static class RunsCommand
             DefaultValueFactory = _ => [""],
         };
         var command = new Command("runs",
-            $"Write {RunHunt.File}. Keep the runs that still break an invariant, and look for missing runs.")
+            $"Write {SavedRunFinder.File}. Keep the runs that still break an invariant, and look for missing runs.")
         {
             rules, seconds,
         };
         command.SetAction(parsed =>
-            new RunHunt(RuleIndex.Root(), TimeSpan.FromSeconds(parsed.GetValue(seconds)), Console.Out)
+            new SavedRunFinder(RuleIndex.Root(), TimeSpan.FromSeconds(parsed.GetValue(seconds)), Console.Out)
                 .Write(parsed.GetValue(rules)!));
         return command;
     }

@@ -10,7 +10,7 @@ namespace Reference.Systematic.Playground;
 
 /// <summary>Searches for simulated runs that violate an invariant. Each search either injects a known bug or disables a
 /// protocol rule. A rule gets its own search only if no known bug breaks that rule.</summary>
-public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
+public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter log)
 {
     public const string File = "src/Worlds/Playground/SavedRuns.txt";
 
@@ -19,16 +19,16 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
     private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
         .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
 
-    /// <summary>Updates <c>SavedRuns.txt</c>. The simulated runs in this file show what happens when a protocol rule is
-    /// violated. If a rule has no saved run and its id starts with one of <c>prefixes</c>, this method searches for a
-    /// new run.</summary>
+    /// <summary>Updates <c>SavedRuns.txt</c>, keeping the runs that still break an invariant. Searches for the missing
+    /// runs of all known bugs, and of the rules whose ids begin with one of <paramref name="prefixes"/>.</summary>
     public void Write(string[] prefixes)
     {
-        foreach (var bug in ZooBugs.All) Add(bug.Id, IfBreaks(SavedRuns.OfBug(bug.Id)) ?? Traced(bug.Id) ?? Hunt(bug));
+        foreach (var bug in ZooBugs.All)
+            Add(bug.Id, IfBreaks(SavedRuns.OfBug(bug.Id)) ?? FromSpecTrace(bug.Id) ?? Search(bug));
         foreach (var rule in RuleBreaking.Breakable.Except(ZooBugs.All.Select(bug => bug.Rule)))
         {
             if (IfBreaks(SavedRuns.OfRule(rule)) is { } kept) Add(rule, kept);
-            else if (prefixes.Any(prefix => rule.StartsWith(prefix, StringComparison.Ordinal))) Add(rule, Hunt(rule));
+            else if (prefixes.Any(prefix => rule.StartsWith(prefix, StringComparison.Ordinal))) Add(rule, Search(rule));
         }
         System.IO.File.WriteAllText(Path.Combine(root, File), SavedRuns.Write(_runs));
     }
@@ -41,25 +41,28 @@ public sealed class RunHunt(string root, TimeSpan timePerRule, TextWriter log)
 
     private static Address? IfBreaks(Address? run) => run is null || SavedRuns.BrokenBy(run) is null ? null : run;
 
-    /// <summary>Returns the specification's example run for the given bug, or null if there is no example.</summary>
-    private Address? Traced(string bug) => _traces.Find(trace => trace.Mutant == bug) is { } found
-        ? IfBreaks(new(found.World, bug, MoveText.Write(found.MovesIn(found.Stage())))) : null;
+    /// <summary>Returns the given bug's run from spec/traces. Returns null if the run is missing or no longer breaks an
+    /// invariant.</summary>
+    private Address? FromSpecTrace(string bug) => _traces.Find(trace => trace.Mutant == bug) is { } found
+        ? IfBreaks(new(found.World, bug, MoveText.Write(found.MovesIn(found.Stage()))))
+        : null;
 
-    private static Address? Hunt(ZooBug bug) =>
-        bug.Hunt(3, Effort.Usual with { Workers = 1 }).Found is { } found ? Shortened(bug.Stage, found) : null;
+    private static Address? Search(ZooBug bug) =>
+        bug.Search(3, Effort.Default with { Workers = 1 }).Found is { } found ? Shortened(bug.Stage, found) : null;
 
     /// <summary>Searches for a run that breaks an invariant when the given rule is switched off. Runs that merely throw
     /// an exception are ignored, because they don't show why the protocol needs the rule.</summary>
-    private Address? Hunt(string rule) => KnownRuns(rule).Concat(RandomRuns(rule))
-        .Where(run => run.Found is { Broken.Invariant: not Thrown.Claim })
+    private Address? Search(string rule) => KnownRuns(rule).Concat(RandomRuns(rule))
+        .Where(run => run.Found is { Broken.Invariant: not Thrown.InvariantId })
         .Select(run => Shortened(run.Stage, run.Found!)).FirstOrDefault();
 
     /// <summary>Replays known failing runs with the given protocol rule switched off. These runs were found by
     /// switching off other rules, and they reach rare situations faster than random runs do.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> KnownRuns(string rule) =>
         from run in _runs.DistinctBy(run => (run.World, run.Moves)).OrderBy(run => run.Moves.Length)
-        from stage in Stages(rule, WorldCatalog.Find(run.World) ?? ZooBugs.All.First(b => b.World == run.World).Home)
-        let result = stage.Do(MoveText.Read(run.Moves))
+        from stage in Stages(rule,
+            WorldCatalog.Find(run.World) ?? ZooBugs.All.First(b => b.World == run.World).Simulation)
+        let result = stage.Replay(MoveText.Read(run.Moves))
         select (stage, result.Broken is null ? null : new Finding(run.World, 0, result.Done, result.Broken));
 
     /// <summary>Injects bugs into the given protocol rule, one at a time, and runs the simulations with random events.

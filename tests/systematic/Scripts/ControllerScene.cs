@@ -15,32 +15,32 @@ internal sealed class ControllerScene : Scene
         _cluster = new(brokers);
         Commands["create t-0 on N N N"] = a => Create([.. a.Select(Number)]);
         Commands["crash N"] = a => _cluster.Kill(new(Number(a[0])));
-        Commands["pause N"] = a => _cluster.Nodes[new(Number(a[0]))].Up = false;
-        Commands["resume N"] = a => _cluster.Nodes[new(Number(a[0]))].Up = true;
+        Commands["pause N"] = a => _cluster.Nodes[new(Number(a[0]))].IsUp = false;
+        Commands["resume N"] = a => _cluster.Nodes[new(Number(a[0]))].IsUp = true;
         Commands["tick"] = _ => Tick();
         _cluster.StartAll();
-        _cluster.Arrived = Arrived;
+        _cluster.Arrived = OnArrived;
     }
 
-    private BrokerId? Controller => (_cluster.Store.Read(MetadataKey.Controller).Node?.Value as ControllerSeat)?.Broker;
+    private BrokerId? Controller =>
+        (_cluster.Store.Read(MetadataKey.Controller).Node?.Value as ControllerZnode)?.Broker;
 
-    private void Create(int[] replicas) => _cluster.Call(call =>
-        new CreateTopics(call, [SmallCluster.Topic("t", ImmutableDictionary<string, string?>.Empty, replicas)], 0,
-            false));
+    private void Create(int[] replicas) => _cluster.Call(call => new CreateTopics(
+        call, [SmallCluster.Topic("t", ImmutableDictionary<string, string?>.Empty, replicas)], 0, false));
 
     /// <summary>Ends the sessions of all crashed and paused brokers, as if enough time had passed.</summary>
     private void Tick()
     {
-        foreach (var node in _cluster.Nodes.Values.Where(n => !n.Up)) _cluster.EndSession(node.Id);
+        foreach (var node in _cluster.Nodes.Values.Where(n => !n.IsUp)) _cluster.EndSession(node.Id);
     }
 
     protected override bool Step()
     {
         var (controller, partition) = (Controller, _cluster.StateOf("t"));
         if (!_cluster.Step() && !_cluster.Retry() && !ExpireOne()) return false;
-        if (Controller is { } next && next != controller) Tell($"{next} → ensemble {next} is the controller");
+        if (Controller is { } next && next != controller) Print($"{next} → ensemble {next} is the controller");
         if (_cluster.StateOf("t") is { } state && state != partition)
-            Tell($"{Controller} → ensemble {state.Leader} leads epoch {state.LeaderEpoch}");
+            Print($"{Controller} → ensemble {state.Leader} leads epoch {state.LeaderEpoch}");
         return true;
     }
 
@@ -48,30 +48,32 @@ internal sealed class ControllerScene : Scene
     /// there is no such broker.</summary>
     private bool ExpireOne()
     {
-        var late = _cluster.Nodes.Values.FirstOrDefault(n => n.Up && !_cluster.Store.Sessions.Contains(n.Session));
+        var late = _cluster.Nodes.Values.FirstOrDefault(n => n.IsUp && !_cluster.Store.Sessions.Contains(n.Session));
         if (late is null) return false;
-        Tell($"ensemble → {late.Id} your session has ended");
+        Print($"ensemble → {late.Id} your session has ended");
         _cluster.Expire(late.Id);
         return true;
     }
 
-    private void Arrived(BrokerId from, ControllerRequest request, BrokerId to, ErrorCode error)
+    private void OnArrived(BrokerId from, ControllerRequest request, BrokerId to, ErrorCode error)
     {
-        var changes = error != ErrorCode.None ? [$"{to} refuses: {error}"]
+        var changes = error != ErrorCode.None
+            ? [$"{to} refuses: {error}"]
             : (request as LeaderAndIsr)?.Partitions.Select(p => Role(to, p.State)) ?? [];
-        Tell($"{from} → {to} {request.GetType().Name.ToUpperInvariant()}", changes);
+        Print($"{from} → {to} {request.GetType().Name.ToUpperInvariant()}", changes);
     }
 
     private static string Role(BrokerId broker, PartitionState state) => state.Leader == broker
-        ? $"{broker} leads epoch {state.LeaderEpoch}" : $"{broker} follows {state.Leader} in epoch {state.LeaderEpoch}";
+        ? $"{broker} leads epoch {state.LeaderEpoch}"
+        : $"{broker} follows {state.Leader} in epoch {state.LeaderEpoch}";
 
-    protected override void Describe()
+    protected override void PrintState()
     {
         foreach (var node in _cluster.Nodes.Values)
-            Tell(node switch
+            Print(node switch
             {
-                { Up: false, State.Phase: ControllerPhase.Active } => $"{node.Id} is paused",
-                { Up: false } => $"{node.Id} is down",
+                { IsUp: false, State.Phase: ControllerPhase.Active } => $"{node.Id} is paused",
+                { IsUp: false } => $"{node.Id} is down",
                 { Replicas.Count: 0 } => $"{node.Id} has no replica",
                 _ => Role(node.Id, node.Replicas.Values.Single()),
             }, node.Id == Controller ? ["controller"] : []);

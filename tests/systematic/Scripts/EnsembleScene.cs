@@ -14,30 +14,30 @@ internal sealed class EnsembleScene : Scene
     public EnsembleScene(int servers)
     {
         _servers = [.. Enumerable.Range(1, servers)];
-        _ensemble = new(servers) { Watch = Watch };
+        _ensemble = new(servers) { OnStep = OnStep };
         Commands["propose \"TEXT\""] = a => _ensemble.Propose(Leader, a[0]);
         Commands["propose \"TEXT\" at N"] = a => _ensemble.Propose(Number(a[1]), a[0]);
         Commands["snapshot N"] = a => _ensemble.Snapshot(Number(a[0]));
         Commands["crash N"] = a => _ensemble.Kill(Number(a[0]));
         Commands["restart N"] = a => _ensemble.Start(Number(a[0]));
-        Commands["cut N"] = a => Links(Number(a[0]), _ensemble.Cut);
-        Commands["heal N"] = a => Links(Number(a[0]), _ensemble.Join);
+        Commands["cut N"] = a => ForEachLink(Number(a[0]), _ensemble.Cut);
+        Commands["heal N"] = a => ForEachLink(Number(a[0]), _ensemble.Heal);
         Commands["tick"] = _ => Tick();
         _ensemble.Start(_servers);
     }
 
-    protected override bool Step() => _ensemble.Once();
+    protected override bool Step() => _ensemble.RunOneEvent();
 
-    protected override void Describe()
+    protected override void PrintState()
     {
         var committed = _ensemble.Ensemble.Log.Select(e => e.Zxid).ToHashSet();
         foreach (var id in _servers)
         {
             var history = _ensemble.Ensemble.Disks[new(id)].History;
-            var entries = history.Entries.ToLookup(e => committed.Contains(e.Zxid), Named);
+            var entries = history.Entries.ToLookup(e => committed.Contains(e.Zxid), TextOf);
             var known = entries[true];
             if (history.Base > Zxid.Zero) known = known.Prepend($"snapshot {history.Base}");
-            Tell(_ensemble[id] switch
+            Print(_ensemble[id] switch
             {
                 null => $"{id} is down",
                 { IsEstablished: true } s => $"{id} leads epoch {s.Epoch}",
@@ -47,12 +47,12 @@ internal sealed class EnsembleScene : Scene
         }
     }
 
-    private int Leader => Leaders() is [var leader] ? leader
-        : throw new ScriptException($"there are {Leaders().Length} leaders");
+    private int Leader =>
+        Leaders() is [var leader] ? leader : throw new ScriptException($"there are {Leaders().Length} leaders");
 
     private int[] Leaders() => [.. _servers.Where(id => _ensemble[id] is { IsEstablished: true })];
 
-    private void Links(int id, Action<int, int> act)
+    private void ForEachLink(int id, Action<int, int> act)
     {
         foreach (var other in _servers.Where(other => other != id)) act(id, other);
     }
@@ -61,12 +61,12 @@ internal sealed class EnsembleScene : Scene
     /// responds.</summary>
     private void Tick()
     {
-        foreach (var id in Leaders()) _ensemble.Ring(id, Alarm.Heartbeat);
+        foreach (var id in Leaders()) _ensemble.Fire(id, Alarm.Heartbeat);
         _ensemble.Run();
-        foreach (var id in Leaders()) _ensemble.Ring(id, Alarm.QuorumCheck);
+        foreach (var id in Leaders()) _ensemble.Fire(id, Alarm.QuorumCheck);
     }
 
-    private void Watch(int id, Input input, NodeState before, Step step)
+    private void OnStep(int id, Input input, NodeState before, Step step)
     {
         if (step.Ignored is not null) return;
         var changes = Changes(id, before, step).ToList();
@@ -75,17 +75,17 @@ internal sealed class EnsembleScene : Scene
             case Disconnected or Received { Message: Ping or Pong }:
                 break;
             case Received { Message: not Notification } r:
-                Tell($"{r.From} → {id} {Named(r.Message)}", changes);
+                Print($"{r.From} → {id} {TextOf(r.Message)}", changes);
                 break;
             case Persisted p:
-                foreach (var write in before.Outstanding.Writes.Take(p.Count)) Tell($"{id} {Named(write)}", changes);
+                foreach (var write in before.Outstanding.Writes.Take(p.Count)) Print($"{id} {TextOf(write)}", changes);
                 break;
             case var _ when changes.Count > 0:
-                Tell(input switch
+                Print(input switch
                 {
-                    Received { Message: Notification m } r => $"{r.From} → {id} {Named(m)}",
-                    AlarmRang { Alarm: Alarm.QuorumCheck } => $"{id} hasn't heard from a quorum",
-                    AlarmRang { Alarm: Alarm.ElectionSettles } => $"{id} gets no better vote",
+                    Received { Message: Notification m } r => $"{r.From} → {id} {TextOf(m)}",
+                    AlarmFired { Alarm: Alarm.QuorumCheck } => $"{id} hasn't heard from a quorum",
+                    AlarmFired { Alarm: Alarm.ElectionSettles } => $"{id} gets no better vote",
                     _ => $"{id} {input}",
                 }, changes);
                 break;
@@ -109,9 +109,9 @@ internal sealed class EnsembleScene : Scene
         if (delivered.Length > 0) yield return $"{id} {(after.Leading is null ? "applies" : "commits")} {delivered}";
     }
 
-    private static string Named(Entry entry) => $"{entry.Zxid} \"{Encoding.UTF8.GetString(entry.Txn.Bytes.Span)}\"";
+    private static string TextOf(Entry entry) => $"{entry.Zxid} \"{Encoding.UTF8.GetString(entry.Txn.Bytes.Span)}\"";
 
-    private static string Named(Message message) => message switch
+    private static string TextOf(Message message) => message switch
     {
         Notification { Standing: Standing.Looking } m => $"NOTIFICATION vote for {m.Vote.Candidate}",
         Notification m => $"NOTIFICATION {m.Vote.Candidate} leads",
@@ -121,15 +121,15 @@ internal sealed class EnsembleScene : Scene
         NewLeader m => $"NEWLEADER {m.Epoch}",
         AckNewLeader m => $"ACKNEWLEADER {m.Epoch}",
         UpToDate => "UPTODATE",
-        Propose m => $"PROPOSE {Named(new Entry(m.Zxid, m.Txn))}",
+        Propose m => $"PROPOSE {TextOf(new Entry(m.Zxid, m.Txn))}",
         _ => $"{message}",
     };
 
-    private static string Named(Write write) => write switch
+    private static string TextOf(Write write) => write switch
     {
         AcceptEpoch w => $"writes accepted epoch {w.Epoch} to disk",
         EnterEpoch w => $"writes current epoch {w.Epoch} to disk",
-        Append w => $"writes {Named(new Entry(w.Zxid, w.Txn))} to disk",
+        Append w => $"writes {TextOf(new Entry(w.Zxid, w.Txn))} to disk",
         Truncate w => $"removes everything after {w.Zxid}",
         InstallSnapshot w => $"writes snapshot {w.Zxid} to disk",
         _ => $"writes {write}",

@@ -7,11 +7,10 @@ namespace Reference.Systematic.Scripts;
 /// <summary>A group of consumers that share the partitions of one topic.</summary>
 internal sealed class GroupScene : WorldScene<GroupWorld>
 {
-    private const int Many = 1_000;
+    private const int NoLimit = 1_000;
     private readonly int _consumers;
 
-    public GroupScene(int consumers, int partitions) : base(new(GroupWorlds.Group(members: consumers,
-        partitions: partitions, generations: Many, commits: Many, crashes: Many) with { IsCooperative = true }))
+    public GroupScene(int consumers, int partitions) : base(NewWorld(consumers, partitions))
     {
         _consumers = consumers;
         Commands["process t-N"] = a =>
@@ -23,6 +22,13 @@ internal sealed class GroupScene : WorldScene<GroupWorld>
         Commands["tick"] = _ => Tick();
     }
 
+    private static GroupWorld NewWorld(int consumers, int partitions)
+    {
+        var setup = GroupWorlds.Group(
+            members: consumers, partitions: partitions, generations: NoLimit, commits: NoLimit, crashes: NoLimit);
+        return new(setup with { IsCooperative = true });
+    }
+
     private int OwnerOf(TopicPartition partition) =>
         World.Members.Index().Single(m => m.Item.IsUp && m.Item.State.Owned.Contains(partition)).Index;
 
@@ -31,7 +37,7 @@ internal sealed class GroupScene : WorldScene<GroupWorld>
     {
         foreach (var (m, member) in World.Members.Index())
             if (!member.IsUp && World.Group!.Members.ContainsKey(member.State.Member))
-                Do("session due", _consumers, m, member.Ids);
+                Do("session due", _consumers, m, member.IdCount);
     }
 
     protected override int? Rank(string kind, Move move) => kind switch
@@ -43,7 +49,7 @@ internal sealed class GroupScene : WorldScene<GroupWorld>
         _ => null,
     };
 
-    protected override void Tell(GroupWorld before, string kind, Move move)
+    protected override void PrintMove(GroupWorld before, string kind, Move move)
     {
         var me = move.Owner + 1;
         var what = kind switch
@@ -56,7 +62,7 @@ internal sealed class GroupScene : WorldScene<GroupWorld>
             "session due" => $"the session of {move.Other + 1} ends",
             _ => null,
         };
-        if (what is not null) Tell(what, Changes(before));
+        if (what is not null) Print(what, Changes(before));
     }
 
     private IEnumerable<string> Changes(GroupWorld before)
@@ -78,10 +84,10 @@ internal sealed class GroupScene : WorldScene<GroupWorld>
         }
     }
 
-    protected override void Describe()
+    protected override void PrintState()
     {
         foreach (var (i, m) in World.Members.Index())
-            Tell($"{i + 1} {(m.IsUp ? "reads" : "is down")}",
+            Print($"{i + 1} {(m.IsUp ? "reads" : "is down")}",
                 m.IsUp ? m.Positions.Select(p => $"{p.Key} from offset {p.Value}") : []);
     }
 }

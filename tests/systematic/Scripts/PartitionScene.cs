@@ -9,13 +9,14 @@ namespace Reference.Systematic.Scripts;
 /// are simulated.</summary>
 internal sealed class PartitionScene : WorldScene<ReplicaWorld>
 {
-    private const int Many = 1_000;
+    private const int NoLimit = 1_000;
     private readonly HashSet<int> _cut = [];
     private readonly List<string> _records = [];
     private int _produced;
 
-    public PartitionScene(int brokers) : base(ReplicaWorld.Start(new(brokers, MinInSync: 2, Kills: Many, PowerLosses: 0,
-        Expiries: 0, Elections: 0, Breaks: Many, Records: Many, me => new Replica(me, ReplicaSetup.LagMs))))
+    public PartitionScene(int brokers) : base(ReplicaWorld.Start(new(
+        brokers, MinInSync: 2, Kills: NoLimit, PowerLosses: 0, Expiries: 0, Elections: 0, Breaks: NoLimit,
+        Records: NoLimit, me => new Replica(me, ReplicaSetup.LagMs))))
     {
         Commands["produce \"TEXT\""] = a => _records.Add($"\"{a[0]}\"");
         Commands["crash N"] = a => Do("!kill", Number(a[0]) - 1);
@@ -38,8 +39,8 @@ internal sealed class PartitionScene : WorldScene<ReplicaWorld>
             if (other != broker) Do("!break", Math.Min(broker, other), Math.Max(broker, other));
     }
 
-    /// <summary>Simulates the passing of time. The sessions of dead brokers end, and the leader checks which followers
-    /// lag. If the leader is dead, another broker becomes the leader.</summary>
+    /// <summary>Simulates the passing of time, so the sessions of dead brokers end. A live leader then checks which
+    /// followers lag. A dead leader is replaced by a live member of the ISR.</summary>
     private void Tick()
     {
         for (var i = 0; i < World.Brokers.Length; i++)
@@ -62,13 +63,14 @@ internal sealed class PartitionScene : WorldScene<ReplicaWorld>
         "unreachable" => 0,
         "order" or "store answers" => 1,
         "store" => move.Detail == 0 ? 1 : null,
-        "ring" => move.Detail == (int)ReplicaAlarm.Retry && World.Brokers[move.Owner].Asking is null
+        "ring" => move.Detail == (int)ReplicaAlarm.Retry && World.Brokers[move.Owner].Awaiting is null
             && World.Links.IsOpen(move.Owner, Leader) ? 1 : null,
         "deliver" => MessageOf(World, move) switch
         {
             null => 0,
-            FetchAsked fetch when !IsNews(World, move, fetch) && HighWatermark(move.Other) == HighWatermark(move.Owner)
-                => null,        // the leader lets the follower wait
+            // The leader lets the follower wait.
+            FollowerFetch fetch when !HasEffect(World, move, fetch)
+                && HighWatermark(move.Other) == HighWatermark(move.Owner) => null,
             _ => 2,
         },
         _ => null,
@@ -83,11 +85,12 @@ internal sealed class PartitionScene : WorldScene<ReplicaWorld>
 
     /// <summary>Returns whether a fetch request makes a difference: either the follower gets records, or the leader
     /// learns something new about the follower.</summary>
-    private static bool IsNews(ReplicaWorld world, Move move, FetchAsked fetch) =>
-        world.Brokers[move.Owner].State is not { Lead: { } lead } leader || fetch.From != leader.Log.End
+    private static bool HasEffect(ReplicaWorld world, Move move, FollowerFetch fetch) =>
+        world.Brokers[move.Owner].State is not { Lead: { } lead } leader
+        || fetch.From != leader.Log.End
         || lead.Followers.Single(f => f.Broker.Value == move.Other + 1).EndOffset < fetch.From;
 
-    protected override void Tell(ReplicaWorld before, string kind, Move move)
+    protected override void PrintMove(ReplicaWorld before, string kind, Move move)
     {
         var changes = Changes(before).ToList();
         var (me, other) = (move.Owner + 1, move.Other + 1);
@@ -103,15 +106,15 @@ internal sealed class PartitionScene : WorldScene<ReplicaWorld>
             "deliver" => MessageOf(before, move) switch
             {
                 null => null,
-                FetchAsked fetch when !IsNews(before, move, fetch) => null,
-                FetchGiven when changes.Count == 0 => null,
-                var message => $"{other} → {me} {Named(message)}",
+                FollowerFetch fetch when !HasEffect(before, move, fetch) => null,
+                FetchReply when changes.Count == 0 => null,
+                var message => $"{other} → {me} {TextOf(message)}",
             },
             _ => null,
         };
-        if (what is not null) Tell(what, changes);
+        if (what is not null) Print(what, changes);
         foreach (var promise in World.Acknowledged.Skip(before.Acknowledged.Count))
-            Tell($"{me} → producer {Named([promise.Record])} is committed");
+            Print($"{me} → producer {TextOf([promise.Record])} is committed");
     }
 
     private IEnumerable<string> Changes(ReplicaWorld before)
@@ -120,10 +123,11 @@ internal sealed class PartitionScene : WorldScene<ReplicaWorld>
         {
             var (was, now, records) = (before.Brokers[i].State, broker.State, before.Brokers[i].Records);
             if (now.Partition != was.Partition && now.Partition is { } partition && now.Phase != was.Phase)
-                yield return now.Lead is null ? $"{i + 1} follows {partition.Leader}"
+                yield return now.Lead is null
+                    ? $"{i + 1} follows {partition.Leader}"
                     : $"{i + 1} leads epoch {partition.LeaderEpoch}";
-            if (now.Log.End > was.Log.End) yield return $"{i + 1} appends {Named(broker.Records.Skip(records.Count))}";
-            if (now.Log.End < was.Log.End) yield return $"{i + 1} removes {Named(records.Skip(broker.Records.Count))}";
+            if (now.Log.End > was.Log.End) yield return $"{i + 1} appends {TextOf(broker.Records.Skip(records.Count))}";
+            if (now.Log.End < was.Log.End) yield return $"{i + 1} removes {TextOf(records.Skip(broker.Records.Count))}";
             if (now.HighWatermark > was.HighWatermark)
                 yield return $"{i + 1} moves its high watermark to {now.HighWatermark}";
             if (now.Lead?.Change is { } change && was.Lead?.Change is null)
@@ -131,28 +135,28 @@ internal sealed class PartitionScene : WorldScene<ReplicaWorld>
         }
     }
 
-    protected override void Describe()
+    protected override void PrintState()
     {
         foreach (var (i, broker) in World.Brokers.Index())
         {
             var committed = (int)broker.State.HighWatermark;
-            var (left, right) = (Named(broker.Records.Take(committed)), Named(broker.Records.Skip(committed)));
-            Tell($"{i + 1} {(!broker.IsUp ? "is down" : broker.State.Lead is null ? "follows" : "leads")}",
+            var (left, right) = (TextOf(broker.Records.Take(committed)), TextOf(broker.Records.Skip(committed)));
+            Print($"{i + 1} {(!broker.IsUp ? "is down" : broker.State.Lead is null ? "follows" : "leads")}",
                 right.Length == 0 ? left : $"{left} | {right}");
         }
-        Tell($"ISR {World.Stored.Isr}");
+        Print($"ISR {World.Stored.Isr}");
     }
 
-    private string Named(object message) => message switch
+    private string TextOf(object message) => message switch
     {
-        FetchAsked m => $"FETCH from offset {m.From}",
-        FetchGiven { Records.IsEmpty: true } m => $"high watermark {m.Answer.HighWatermark}",
-        FetchGiven m => Named(m.Records),
-        EpochEndAsked m => $"where does epoch {m.Asked} end?",
-        EpochEndGiven { Answer.End: var end } => $"epoch {end.Epoch} ends at offset {end.EndOffset}",
+        FollowerFetch m => $"FETCH from offset {m.From}",
+        FetchReply { Records.IsEmpty: true } m => $"high watermark {m.Answer.HighWatermark}",
+        FetchReply m => TextOf(m.Records),
+        EpochEndQuery m => $"where does epoch {m.Asked} end?",
+        EpochEndReply { Answer.End: var end } => $"epoch {end.Epoch} ends at offset {end.EndOffset}",
         _ => $"{message}",
     };
 
-    private string Named(IEnumerable<HistoryRecord> records) =>
+    private string TextOf(IEnumerable<HistoryRecord> records) =>
         string.Join(' ', records.Select(r => _records[(r.Value / 2) - 1]));
 }

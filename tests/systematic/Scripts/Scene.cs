@@ -6,9 +6,9 @@ namespace Reference.Systematic.Scripts;
 /// <summary>The simulated cluster that a script controls. Each kind of cluster has its own commands.</summary>
 internal abstract class Scene
 {
-    private const int Column = 40;
+    private const int ChangesColumn = 40;
 
-    private static readonly Dictionary<string, Func<string[], Scene>> Starts = new()
+    private static readonly Dictionary<string, Func<string[], Scene>> StartCommands = new()
     {
         ["start N servers"] = a => new EnsembleScene(Number(a[0])),
         ["start N replicas"] = a => new PartitionScene(Number(a[0])),
@@ -28,7 +28,7 @@ internal abstract class Scene
             Deliver();
             _trace.RemoveRange(start, _trace.Count - start);
         };
-        Commands["state"] = _ => Describe();
+        Commands["state"] = _ => PrintState();
     }
 
     /// <summary>The commands with which a script controls this simulated cluster. In a command's name, N stands for a
@@ -37,10 +37,9 @@ internal abstract class Scene
 
     /// <summary>Runs the first command of a test script. This command creates the simulated cluster, which the method
     /// returns.</summary>
-    public static Scene Start(string command) => Find(Starts, command, out var words)(words);
+    public static Scene Start(string command) => Find(StartCommands, command, out var args)(args);
 
-    /// <summary>Carries out a command.</summary>
-    public void Do(string command) => Find(Commands, command, out var words)(words);
+    public void Do(string command) => Find(Commands, command, out var args)(args);
 
     /// <summary>Returns the lines that were added to the trace since the last call of this method.</summary>
     public IReadOnlyCollection<string> TakeTrace()
@@ -55,11 +54,11 @@ internal abstract class Scene
     protected abstract bool Step();
 
     /// <summary>Adds a description of each server's state to the test script's output.</summary>
-    protected abstract void Describe();
+    protected abstract void PrintState();
 
     /// <summary>Adds an event to the trace, with the changes that it caused.</summary>
-    protected void Tell(string what, params IEnumerable<string> changes) =>
-        _trace.Add($"{what.PadRight(Column)}{string.Join(", ", changes)}".TrimEnd());
+    protected void Print(string what, params IEnumerable<string> changes) =>
+        _trace.Add($"{what.PadRight(ChangesColumn)}{string.Join(", ", changes)}".TrimEnd());
 
     protected static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
 
@@ -73,14 +72,14 @@ internal abstract class Scene
         if (until is not null) throw new ScriptException($"the trace never contains \"{until}\"");
     }
 
-    private static T Find<T>(Dictionary<string, T> commands, string command, out string[] words)
+    private static T Find<T>(Dictionary<string, T> commands, string command, out string[] args)
     {
         foreach (var (name, act) in commands)
         {
             var pattern = name.Replace("N", @"(\d+)", StringComparison.Ordinal)
                 .Replace("TEXT", "(.+)", StringComparison.Ordinal);
             if (Regex.Match(command, $"^{pattern}$") is not { Success: true } match) continue;
-            words = [.. match.Groups.Values.Skip(1).Select(g => g.Value)];
+            args = [.. match.Groups.Values.Skip(1).Select(g => g.Value)];
             return act;
         }
         throw new ScriptException($"unknown command. The commands are: {string.Join(", ", commands.Keys)}");

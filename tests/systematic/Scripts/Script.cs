@@ -4,8 +4,8 @@ namespace Reference.Systematic.Scripts;
 
 /// <summary>Runs test scripts. A script is a text file that contains commands for a simulated cluster, and their
 /// expected output.</summary>
-/// <remarks>A line that begins with <c>#</c> is a comment. Any other line is a command. The line <c>----</c> begins the
-/// trace of the commands above it, and an empty line ends the trace.</remarks>
+/// <remarks>A line that begins with <c>#</c> is a comment. The line <c>----</c> begins the trace of the commands above
+/// it, and an empty line ends the trace. All other non-empty lines are commands.</remarks>
 public static class Script
 {
     private const string Separator = "----";
@@ -58,5 +58,5 @@ public static class Script
     }
 }
 
-/// <summary>A script can't go on.</summary>
+/// <summary>A command of a test script is unknown or impossible, or breaks an invariant.</summary>
 public sealed class ScriptException(string message, Exception? cause = null) : Exception(message, cause);

@@ -28,7 +28,8 @@ public static class ScriptCommand
             var script = File.ReadAllText(file);
             var played = Script.Play(script);
             if (played == script) return true;
-            Console.Out.WriteLine(write ? $"{file}: written"
+            Console.Out.WriteLine(write
+                ? $"{file}: written"
                 : $"{file}: the trace has changed: run scripts --write, and read what is different");
             if (write) File.WriteAllText(file, played);
             return write;

@@ -13,7 +13,7 @@ internal abstract class WorldScene<TWorld>(TWorld world) : Scene where TWorld : 
     protected abstract int? Rank(string kind, Move move);
 
     /// <summary>Adds a simulated event to the trace.</summary>
-    protected abstract void Tell(TWorld before, string kind, Move move);
+    protected abstract void PrintMove(TWorld before, string kind, Move move);
 
     protected override bool Step()
     {
@@ -33,6 +33,6 @@ internal abstract class WorldScene<TWorld>(TWorld world) : Scene where TWorld : 
         var before = World;
         World = before.After(move) ?? throw new ScriptException("this can't happen now");
         if (World.Broken is { } broken) throw new ScriptException($"{broken}");
-        Tell(before, TWorld.Kinds[move.Kind], move);
+        PrintMove(before, TWorld.Kinds[move.Kind], move);
     }
 }

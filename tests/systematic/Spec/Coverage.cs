@@ -13,13 +13,14 @@ namespace Reference.Systematic.Spec;
 public static class Coverage
 {
     private const long Runs = 40;
-    private const string Dear = "heal";
+    private const string SlowWorld = "heal";
 
     /// <summary>Returns the text of the page spec/generated/coverage.md.</summary>
     public static string Page(RuleIndex index)
     {
-        var worlds = WorldCatalog.All.Where(w => w.Name != Dear).Select(Simulated).ToList();
-        var bugs = ZooBugs.All.Concat(ZooBugs.Controls).Select(a => (a.Id, Rules: RuleBreaking.Overridden(a))).ToList();
+        var worlds = WorldCatalog.All.Where(w => w.Name != SlowWorld).Select(Simulate).ToList();
+        var bugs = ZooBugs.All.Concat(ZooBugs.HarmlessChanges)
+            .Select(a => (a.Id, Rules: RuleBreaking.RulesBrokenBy(a))).ToList();
         var page = new StringBuilder($"""
             # Coverage: how often simulated runs apply each rule
 
@@ -31,28 +32,28 @@ public static class Coverage
             The last column lists the historical bugs that replace a method of the rule.
 
             """);
-        foreach (var file in index.Rules.Where(r => !r.Id.Contains("-INV-", StringComparison.Ordinal))
-            .GroupBy(r => r.File))
+        var files = index.Rules.Where(r => !r.Id.Contains("-INV-", StringComparison.Ordinal)).GroupBy(r => r.File);
+        foreach (var file in files)
         {
-            page.Append($"\n## {Path.GetFileNameWithoutExtension(file.Key)}\n\n| rule | code | in 1,000 moves | bugs "
-                + $"|\n|---|---|---|---|\n");
+            page.Append($"\n## {Path.GetFileNameWithoutExtension(file.Key)}\n\n"
+                + $"| rule | code | in 1,000 moves | bugs |\n|---|---|---|---|\n");
             foreach (var rule in file)
             {
-                var often = string.Join(", ", worlds.Where(w => w.Counts.ContainsKey(rule.Id))
+                var rates = string.Join(", ", worlds.Where(w => w.Counts.ContainsKey(rule.Id))
                     .Select(w => $"{w.Name} {OneDigit(w.Counts[rule.Id] * 1000.0 / w.Moves)}"));
-                var who = string.Join(", ", bugs.Where(a => a.Rules.Contains(rule.Id)).Select(a => a.Id));
-                page.Append($"| {rule.Id} | {string.Join("<br>", rule.Code)} | {(often.Length > 0 ? often : "–")} | "
-                    + $"{(who.Length > 0 ? who : "–")} |\n");
+                var bugIds = string.Join(", ", bugs.Where(a => a.Rules.Contains(rule.Id)).Select(a => a.Id));
+                page.Append($"| {rule.Id} | {string.Join("<br>", rule.Code)} | {(rates.Length > 0 ? rates : "–")} | "
+                    + $"{(bugIds.Length > 0 ? bugIds : "–")} |\n");
             }
         }
         return page.ToString();
     }
 
-    private static (string Name, long Moves, ImmutableSortedDictionary<string, long> Counts) Simulated(WorldEntry world)
+    private static (string Name, long Moves, ImmutableSortedDictionary<string, long> Counts) Simulate(WorldEntry world)
     {
         var log = new RuleLog();
-        var walked = world.Make(Rules.True.NotedIn(log), [], null).Simulate(1, Runs);
-        return (world.Name, Math.Max(1, walked.Steps), log.Counts);
+        var result = world.Make(Rules.Correct.WithLog(log), [], null).Simulate(1, Runs);
+        return (world.Name, Math.Max(1, result.Steps), log.Counts);
     }
 
     /// <summary>Rounds a number to one significant digit, for example from 43 to 40.</summary>

@@ -29,7 +29,7 @@ public static class NormalRun
 
     private static ZabWorld Make() => EnsembleWorlds.Zab(crashes: 0, breaks: 0, proposals: 1, snapshots: 0);
 
-    private static bool AllHaveApplied(ZabWorld world) => world.Servers.All(s => s.Service.Count == 1);
+    private static bool AllHaveApplied(ZabWorld world) => world.Servers.All(s => s.Applied.Count == 1);
 
     private static ImmutableArray<Move> Moves()
     {

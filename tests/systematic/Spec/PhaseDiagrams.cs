@@ -7,16 +7,15 @@ using Stateless;
 
 namespace Reference.Systematic.Spec;
 
-/// <summary>Draws one diagram for each protocol. The diagram shows the protocol's phases and the possible changes
-/// between phases.</summary>
+/// <summary>Draws state diagrams for the specification. Each diagram shows the phases of one state machine, and the
+/// allowed changes between them.</summary>
 public static class PhaseDiagrams
 {
     /// <summary>Returns the text of the page spec/generated/phases.md.</summary>
     public static string Page()
     {
-        var page =
-            new StringBuilder($"# Phases\n\n{SpecPages.Notice}\nEach core changes its phase only as its diagram "
-                + $"shows. The label of an arrow says what causes the change. Any other change throws an exception.\n");
+        var page = new StringBuilder($"# Phases\n\n{SpecPages.Notice}\nEach core changes its phase only as its diagram "
+            + $"shows. The label of an arrow says what causes the change. Any other change throws an exception.\n");
         Draw(page, "A ZAB server", Phases.Machine(Phase.Election));
         Draw(page, "A server of the coordination service", Reference.Coordination.Roles.Machine(default));
         Draw(page, "A client's connection", ConnectionPhases.Machine(default));
@@ -31,8 +30,8 @@ public static class PhaseDiagrams
     {
         page.Append($"\n## {title}\n\n```mermaid\nstateDiagram-v2\n    [*] --> {machine.State}\n");
         foreach (var state in machine.GetInfo().States.OrderBy(s => (int)s.UnderlyingState))
-            foreach (var moves in state.FixedTransitions.GroupBy(t => t.DestinationState.UnderlyingState)
-                .OrderBy(g => (int)g.Key))
+            foreach (var moves in state.FixedTransitions
+                .GroupBy(t => t.DestinationState.UnderlyingState).OrderBy(g => (int)g.Key))
             {
                 var causes = moves.Select(t => t.Trigger.UnderlyingTrigger.ToString()).Order(StringComparer.Ordinal);
                 page.Append($"    {state.UnderlyingState} --> {moves.Key}: {string.Join(", ", causes)}\n");

@@ -27,6 +27,8 @@ public static class SpecPages
 
     /// <summary>Returns the paths of pages whose file is missing or out of date.</summary>
     public static ImmutableArray<string> Differences(string root, ImmutableSortedDictionary<string, string> pages) =>
-        [.. pages.Where(p => !File.Exists(Path.Combine(root, p.Key))
-            || File.ReadAllText(Path.Combine(root, p.Key)) != p.Value).Select(p => p.Key)];
+        [.. pages
+            .Where(p => !File.Exists(Path.Combine(root, p.Key))
+                || File.ReadAllText(Path.Combine(root, p.Key)) != p.Value)
+            .Select(p => p.Key)];
 }

@@ -46,7 +46,7 @@ public class SpecTests
 
     [Fact]
     public void Every_saved_trace_breaks_the_same_invariant_again() =>
-        Assert.Equal([], SpecTrace.All.Where(t => !t.IsKept(RuleIndex.Root())).Select(t => t.Name));
+        Assert.Equal([], SpecTrace.All.Where(t => !t.IsCurrent(RuleIndex.Root())).Select(t => t.Name));
 
     [Fact]
     public void Every_trace_names_a_rule_of_the_specification()
@@ -71,16 +71,14 @@ public class SpecTests
                 Path.Combine(root, "src", "Broker", "Recovery.cs"));
             foreach (var file in (string[])["zab.md", "invariants.md", "kernel.md"])
                 File.Copy(Path.Combine(RuleIndex.Root(), "spec", file), Path.Combine(root, "spec", file));
-            bool IsOfZab(string fault) => fault.Contains("ZAB-", StringComparison.Ordinal);
-            Assert.DoesNotContain(RuleIndex.Read(root).Faults, IsOfZab);
+            bool IsOfZab(string error) => error.Contains("ZAB-", StringComparison.Ordinal);
+            Assert.DoesNotContain(RuleIndex.Read(root).Errors, IsOfZab);
 
             var zab = Path.Combine(root, "spec", "zab.md");
-            File.WriteAllLines(zab, File.ReadAllLines(zab)
-                .Where(line => !line.StartsWith("> **ZAB-SYNC-9**", StringComparison.Ordinal)));
-            Assert.Contains(RuleIndex.Read(root).Faults,
-                f =>
-                f.Contains("error RULE002: ZAB-SYNC-9 is cited, but spec/ defines no such rule",
-                    StringComparison.Ordinal));
+            File.WriteAllLines(zab,
+                File.ReadAllLines(zab).Where(line => !line.StartsWith("> **ZAB-SYNC-9**", StringComparison.Ordinal)));
+            Assert.Contains(RuleIndex.Read(root).Errors, f => f.Contains(
+                "error RULE002: ZAB-SYNC-9 is cited, but spec/ defines no such rule", StringComparison.Ordinal));
         }
         finally
         {
@@ -89,8 +87,8 @@ public class SpecTests
     }
 
     [Theory]
-    [InlineData(0.0, "0"), InlineData(0.034, "0.03"), InlineData(44.0, "40"), InlineData(960.0, "1000"),
-        InlineData(3.0, "3")]
-    public void Frequencies_are_rounded_to_one_digit(double number, string told) =>
-        Assert.Equal(told, Coverage.OneDigit(number));
+    [InlineData(0.0, "0"), InlineData(0.034, "0.03"), InlineData(44.0, "40"), InlineData(960.0, "1000")]
+    [InlineData(3.0, "3")]
+    public void Frequencies_are_rounded_to_one_digit(double number, string text) =>
+        Assert.Equal(text, Coverage.OneDigit(number));
 }

@@ -15,7 +15,7 @@ public class ClusterChecksTests
     [InlineData("spec-fence", "E3"), InlineData("spec-fence", "E14"), InlineData("spec-fence", "E15")]
     public void The_comparison_with_a_model_finds_a_known_bug(string simulation, string bug)
     {
-        var rules = ZooBugs.Find(bug)!.AddTo(Rules.True);
+        var rules = ZooBugs.Find(bug)!.AddTo(Rules.Correct);
         var stage = ClusterChecks.All.Single(world => world.Name == simulation).Unguarded(new(rules, []));
 
         var found = stage.Simulate(seed: 1, runs: 300).Found;
@@ -27,7 +27,7 @@ public class ClusterChecksTests
     [Theory, InlineData(typeof(ElectsAnyLiveReplica), "CTRL-INV-15"), InlineData(typeof(KeepsOldIsr), "CTRL-INV-16")]
     public void The_comparison_with_the_stored_partition_state_finds_a_wrong_controller(Type wrong, string invariant)
     {
-        var setup = ClusterWorlds.Cluster(Rules.True.With(wrong), brokers: 2, minInSync: 1, records: 0);
+        var setup = ClusterWorlds.Cluster(Rules.Correct.With(wrong), brokers: 2, minInSync: 1, records: 0);
         var stage = new Stage<ClusterWorld>(() => ClusterWorld.Start(setup)) { World = "cluster", Nodes = 2 };
 
         var found = stage.Simulate(seed: 1, runs: 1000, budget: null, stepsPerRun: 250).Found;
@@ -42,7 +42,7 @@ public class ClusterChecksTests
     /// replicas in ZooKeeper's copy of the ISR.</summary>
     private sealed class KeepsOldIsr(ControllerSettings settings) : Controller(settings)
     {
-        protected override MetadataOperation WriteOf(ControllerState s, Change change)
+        protected override MetadataOperation WriteOf(ControllerState s, PartitionChange change)
         {
             var oldIsr = s.Partitions[change.Partition].State?.Isr ?? BrokerSet.Empty;
             return base.WriteOf(s, change with { State = change.State with { Isr = change.State.Isr.Union(oldIsr) } });

@@ -18,7 +18,7 @@ public class EnsembleChecksTests
 
     private static void AssertFinds(string simulation, string bug)
     {
-        var rules = ZooBugs.Find(bug)!.AddTo(Rules.True);
+        var rules = ZooBugs.Find(bug)!.AddTo(Rules.Correct);
         var stage = EnsembleChecks.All.Single(world => world.Name == simulation).Unguarded(new(rules, []));
 
         var found = stage.Simulate(seed: 1, runs: 2000).Found;

@@ -13,7 +13,7 @@ public class GroupChecksTests
     public void The_specification_finds_each_known_bug_of_consumer_groups(string id)
     {
         var bug = ZooBugs.All.Single(bug => bug.Id == id);
-        var simulation = GroupChecks.All.First(bug.Fits).Unguarded(new(bug.AddTo(Rules.True), []));
+        var simulation = GroupChecks.All.First(bug.Fits).Unguarded(new(bug.AddTo(Rules.Correct), []));
 
         var result = simulation.Simulate(seed: 1, runs: 1000);
 

@@ -14,7 +14,7 @@ public class PartitionChecksTests
     [Theory, MemberData(nameof(Bugs))]
     public void The_specification_finds_each_known_bug_of_a_replica(string id)
     {
-        var rules = ZooBugs.All.Single(bug => bug.Id == id).AddTo(Rules.True);
+        var rules = ZooBugs.All.Single(bug => bug.Id == id).AddTo(Rules.Correct);
 
         var result = OneReplica.Unguarded(new(rules, [])).Simulate(seed: 1, runs: 1000);
 

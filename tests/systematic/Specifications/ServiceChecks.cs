@@ -14,7 +14,7 @@ public class ServiceChecksTests
     [Theory, MemberData(nameof(Bugs))]
     public void The_specification_finds_each_known_bug_of_the_coordination_service(string id)
     {
-        var rules = ZooBugs.Find(id)!.AddTo(Rules.True);
+        var rules = ZooBugs.Find(id)!.AddTo(Rules.Correct);
 
         var result = Service.Unguarded(new(rules, [])).Simulate(seed: 1, runs: 1000);
 

@@ -23,7 +23,7 @@ public class SpecifiedWorldTests
         Assert.Empty(Simulation(name).Accept(new Repeater()));
 
     private static Stage Simulation(string name) =>
-        SpecifiedWorlds.All.Single(world => world.Name == name).Unguarded(new(Rules.True, []));
+        SpecifiedWorlds.All.Single(world => world.Name == name).Unguarded(new(Rules.Correct, []));
 
     /// <summary>Checks that a simulation is deterministic. Executes each event of a random run twice, and returns the
     /// events that gave two different results.</summary>

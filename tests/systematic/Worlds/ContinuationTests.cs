@@ -22,8 +22,8 @@ public sealed class ContinuationTests
     [InlineData("1.7", "Waits 2 1.7, Leads 2 1.7, Follows 2 1.7", "Waits 1.1, Leads 1.1, Follows 1.1")]
     [InlineData("1.7", "Silent 1 1.7, Leads 1 1.7, Follows 1 1.8", "Down 1.1, Leads 1.1 1.2, Follows 1.1 1.2")]
     [InlineData("3.1", "Down -1, Leads 3 3.1, Follows 3 3.1", "Down, Leads 3.1, Follows 3.1")]
-    public void A_simulated_ensemble_has_the_real_roles_and_the_real_differences_between_logs(string committed,
-        string real, string simulated)
+    public void A_simulated_ensemble_has_the_real_roles_and_the_real_differences_between_logs(
+        string committed, string real, string simulated)
     {
         var world = Start<ZabWorld>(Log(real, committed));
 
@@ -59,26 +59,27 @@ public sealed class ContinuationTests
     [InlineData(1, "12", "0.50", "Leads 1 0.50, Follows 1 0.50, Waits 1 0.60",
         "Leading 0, Fetching 0, Truncating 0 0")]
     [InlineData(1, "1", "0.5", "Leads 0 0.5", "Leading 0")]
-    public void A_simulated_partition_has_the_real_leader_and_ISR_and_the_real_differences_between_logs(int leader,
-        string isr, string committed, string real, string simulated)
+    public void A_simulated_partition_has_the_real_leader_and_ISR_and_the_real_differences_between_logs(
+        int leader, string isr, string committed, string real, string simulated)
     {
-        var term = new PartitionTerm(1, leader, [], [.. isr.Select(id => id - '0')], [], Math.Min(2, isr.Length));
+        var status = new PartitionStatus(1, leader, [], [.. isr.Select(id => id - '0')], [], Math.Min(2, isr.Length));
 
-        var world = Start<IsrWorld>(Log(real, committed, term));
+        var world = Start<IsrWorld>(Log(real, committed, status));
 
         Assert.Equal((leader, isr), (world.Stored.Leader.Value, string.Concat(world.Stored.Isr)));
-        Assert.Equal(simulated, string.Join(", ", Enumerable.Range(0, world.Setup.Brokers).Select(world.Broker)
-            .Select(broker => Text(broker.State.Phase, broker.Records.Select(record => record.Epoch)))));
+        var brokers = Enumerable.Range(0, world.Setup.Brokers).Select(world.Broker)
+            .Select(broker => Text(broker.State.Phase, broker.Records.Select(record => record.Epoch)));
+        Assert.Equal(simulated, string.Join(", ", brokers));
     }
 
     [Theory]
     [InlineData("ZAB-SYNC-9", false)]
     [InlineData("REPL-ACK-3", true)]
-    public void A_search_from_a_real_moment_finds_the_harm_of_a_rule_that_is_off(string rule, bool isPartition)
+    public void A_search_from_a_real_cluster_state_finds_a_violation_if_a_rule_is_off(string rule, bool isPartition)
     {
         var log = Log("Down 1 1.7, Leads 1 1.9, Follows 1 1.9", "1.9",
             isPartition ? new(1, 2, [], [2, 3], [], 2) : null);
-        var scenario = new Scenario(new Continuation(log).Start.Name).Switch(rule);
+        var scenario = new Scenario(new Continuation(log).Start.Name).Toggle(rule);
 
         var found = RunSearch.Find(scenario, ["broken"], _ => { });
 
@@ -114,14 +115,14 @@ public sealed class ContinuationTests
         return ((Stage<TWorld>)stage).Start();
     }
 
-    private static ReplicatedLog Log(string servers, string committed, PartitionTerm? term = null) =>
-        new(term is null ? ReplicatedLog.EnsembleName : "orders-0", [.. servers.Split(", ").Select((server, i) =>
+    private static ReplicatedLog Log(string servers, string committed, PartitionStatus? status = null) =>
+        new(status is null ? ReplicatedLog.EnsembleName : "orders-0", [.. servers.Split(", ").Select((server, i) =>
         {
             var words = server.Split(' ');
             LogPosition[] ends = [.. words[2..].Select(Position)];
             var known = ends.Any(end => !Position(committed).IsAfter(end)) ? Position(committed) : LogPosition.None;
             return new LogCopy(i + 1, Enum.Parse<CopyRole>(words[0]), int.Parse(words[1]), ends,
-                ends.LastOrDefault(LogPosition.None), known, Term: term);
+                ends.LastOrDefault(LogPosition.None), known, Term: status);
         })]);
 
     private static LogPosition Position(string text) => new(int.Parse(text[..1]), long.Parse(text[2..]));

@@ -21,13 +21,14 @@ public class ExploredModelTests
 
     [Fact]
     public void The_model_notices_a_leader_that_commits_without_its_follower() => Assert.Equal("REPL-INV-25",
-        BrokenIn(new LoadWorld((me, lag) => new CommitsAlone(me, lag), ticks: 4, isJudged: true)));
+        BrokenIn(new LoadWorld((me, lag) => new CommitsAlone(me, lag), ticks: 4, isChecked: true)));
 
     private static void AssertOnlyTheModelNotices(ProducerRules rules)
     {
         var setup = PartitionWorlds.Producer(rules, records: 2, breaks: 1, refusals: 0, restarts: 0);
         Assert.Equal("REPL-INV-24", BrokenIn(new ProducerWorld(setup)));
-        Assert.Null(BrokenIn(new ProducerWorld(setup with { Judged = ["REPL-INV-20", "REPL-INV-21", "REPL-INV-23"] })));
+        var withoutModel = setup with { CheckedIds = ["REPL-INV-20", "REPL-INV-21", "REPL-INV-23"] };
+        Assert.Null(BrokenIn(new ProducerWorld(withoutModel)));
     }
 
     private static string? BrokenIn<TWorld>(TWorld start) where TWorld : class, IWorld<TWorld> =>
@@ -46,8 +47,9 @@ public class ExploredModelTests
 
     private sealed class FencedAsOutOfOrder : ProducerRules
     {
-        protected override ProducerVerdict OfOtherEpoch(ProducerState state, ProducerBatch batch) =>
-            batch.Epoch > state.Epoch ? base.OfOtherEpoch(state, batch)
+        protected override ProducerVerdict CheckOtherEpoch(ProducerState state, ProducerBatch batch) =>
+            batch.Epoch > state.Epoch
+                ? base.CheckOtherEpoch(state, batch)
                 : ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence);
     }
 

@@ -25,19 +25,21 @@ public class HealingTests
     {
         var result = SimulatedRuns.Run("heal", () => LivenessWorlds.Heal(), seed: 5, runs: 400);
         Assert.True(result.Found is null, result.ToString());
-        foreach (var goal in new[] { "healed while it stood", "healed by a new election", "healed by a time-out",
-            "committed", "diffed", "lost unsynced writes" }) Assert.True(result.Reached[goal] > 0,
-            $"no run reached '{goal}'");
+        string[] goals =
+        [
+            "healed while it stood", "healed by a new election", "healed by a time-out", "committed", "diffed",
+            "lost unsynced writes",
+        ];
+        foreach (var goal in goals) Assert.True(result.Reached[goal] > 0, $"no run reached '{goal}'");
     }
 
     [Fact, Trait("Rule", "ZAB-LIVE-1"), Trait("Rule", "ZAB-VOTE-2")]
     public void A_new_ensemble_recovers_from_every_crash()
     {
-        var result =
-            SimulatedRuns.Run("heal-new",
-                () =>
-                new HealWorld(ZabWorld.Start(EnsembleWorlds.LostDisk() with { Crashes = 3, LostDisks = 0 }),
-                    Schedules: 2), seed: 1, runs: 100);
+        var result = SimulatedRuns.Run("heal-new",
+            () => new HealWorld(
+                ZabWorld.Start(EnsembleWorlds.LostDisk() with { Crashes = 3, LostDisks = 0 }), Schedules: 2),
+            seed: 1, runs: 100);
         Assert.True(result.Found is null, result.ToString());
         Assert.True(result.Reached["committed"] > 0, result.ToString());
     }
@@ -45,11 +47,11 @@ public class HealingTests
     [Fact, Trait("Rule", "ZAB-LIVE-1"), Trait("Rule", "ZAB-VOTE-4")]
     public void An_ensemble_recovers_from_every_state_that_a_lost_disk_causes()
     {
-        var standing = StandingEnsemble.Of(3, crashes: 0, breaks: 0, proposals: 0, timeOuts: 0, rings: 0);
-        var explored =
-            Explorer.Run(new WorldModel<StandingEnsemble>(() => standing
-                with { Ensemble = standing.Ensemble with { LostDisks = 1 } }, judge: world =>
-                Healing.Judge(world.Ensemble)), new Bounds(20_000));
+        var running = RunningEnsemble.Of(3, crashes: 0, breaks: 0, proposals: 0, timeOuts: 0, shortAlarms: 0);
+        var model = new WorldModel<RunningEnsemble>(
+            () => running with { Ensemble = running.Ensemble with { LostDisks = 1 } },
+            judge: world => Healing.Check(world.Ensemble));
+        var explored = Explorer.Run(model, new Bounds(20_000));
         Assert.True(explored.Violation is null, explored.ToString());
         Assert.True(explored.States > 1_000, explored.ToString());
     }
@@ -58,17 +60,17 @@ public class HealingTests
     public void Servers_with_empty_disks_soon_begin_a_new_ensemble()
     {
         var setup = EnsembleWorlds.LostDisk() with { Crashes = 0, Breaks = 0, LostDisks = 0 };
-        var result = SimulatedRuns.Run("new", () => new HealWorld(ZabWorld.Start(setup), Schedules: 2), seed: 1,
-            runs: 100, stepsPerRun: 80);
+        var result = SimulatedRuns.Run("new", () => new HealWorld(ZabWorld.Start(setup), Schedules: 2),
+            seed: 1, runs: 100, stepsPerRun: 80);
         Assert.True(result.Found is null, result.ToString());
     }
 
     [Fact, Trait("Rule", "ZAB-LIVE-1")]
     public void An_ensemble_of_five_servers_recovers()
     {
-        var result =
-            SimulatedRuns.Run("heal5", () => LivenessWorlds.Heal(servers: 5, schedules: 2, judged: ["ZAB-LIVE-1"]),
-                seed: 6, runs: 60, stepsPerRun: 400);
+        var result = SimulatedRuns.Run("heal5",
+            () => LivenessWorlds.Heal(servers: 5, schedules: 2, invariants: ["ZAB-LIVE-1"]),
+            seed: 6, runs: 60, stepsPerRun: 400);
         Assert.True(result.Found is null, result.ToString());
     }
 
@@ -76,10 +78,10 @@ public class HealingTests
     public void A_recovery_is_the_same_each_time_and_can_be_described()
     {
         var world = StatesOfARun(EnsembleWorlds.Zab(), seed: 3, steps: 300, every: 299).Last();
-        var (silent, told) = (Healing.Heal(world, seed: 7), Healing.Heal(world, seed: 7, tell: true));
-        Assert.Equal(silent.World.Fingerprint(0), told.World.Fingerprint(0));
-        Assert.Equal(told.Rounds, told.Story.Count(line => line.StartsWith("round", StringComparison.Ordinal)));
-        Assert.Contains(told.Story, line => line.Contains("proposes transaction", StringComparison.Ordinal));
+        var (silent, traced) = (Healing.Heal(world, seed: 7), Healing.Heal(world, seed: 7, narrates: true));
+        Assert.Equal(silent.World.Fingerprint(0), traced.World.Fingerprint(0));
+        Assert.Equal(traced.Rounds, traced.Trail.Count(line => line.StartsWith("round", StringComparison.Ordinal)));
+        Assert.Contains(traced.Trail, line => line.Contains("proposes transaction", StringComparison.Ordinal));
     }
 
     [Theory, Trait("Rule", "ZAB-LIVE-1")]
@@ -89,8 +91,8 @@ public class HealingTests
     public void An_ensemble_recovers_from_every_state_that_a_few_faults_cause(
         int servers, int crashes, int breaks, int timeOuts, int rings)
     {
-        StandingEnsemble Make() => StandingEnsemble.Of(servers, crashes, breaks, proposals: 0, timeOuts, rings);
-        var model = new WorldModel<StandingEnsemble>(Make, judge: world => Healing.Judge(world.Ensemble));
+        RunningEnsemble Make() => RunningEnsemble.Of(servers, crashes, breaks, proposals: 0, timeOuts, rings);
+        var model = new WorldModel<RunningEnsemble>(Make, judge: world => Healing.Check(world.Ensemble));
         var explored = Explorer.Run(model);
         Assert.True(explored.Violation is null && explored.Fixpoint, explored.ToString());
     }
@@ -101,18 +103,17 @@ public class HealingTests
     [Theory, Trait("Rule", "ZAB-LIVE-1"), MemberData(nameof(Broken))]
     public void The_check_finds_a_core_that_cannot_recover_and_describes_the_run(string name)
     {
-        HealWorld Make() =>
-            LivenessWorlds.Heal(settings => Mutant(name, settings), schedules: 1,
-                judged: [Liveness.AllServeAsOne.Rule]);
+        HealWorld Make() => LivenessWorlds.Heal(
+            settings => Mutant(name, settings), schedules: 1, invariants: [Liveness.AllServeAsOne.Rule]);
         var result = SimulatedRuns.Run("heal", Make, seed: 1, runs: 500);
         Assert.True(result.Found is not null, $"{name} recovers: {result}");
         Assert.Equal(Liveness.AllServeAsOne.Rule, result.Found.Broken.Invariant);
 
         var shrunk = SimulatedRuns.Shrink(Make, result.Found);
-        var told = new StringWriter();
-        Story.Tell(new Stage<HealWorld>(Make) { World = "heal", Nodes = 3 }, shrunk, told);
-        Assert.Contains("faults stop", told.ToString(), StringComparison.Ordinal);
-        Assert.Contains("round 1", told.ToString(), StringComparison.Ordinal);
+        var traced = new StringWriter();
+        Story.Print(new Stage<HealWorld>(Make) { World = "heal", Nodes = 3 }, shrunk, traced);
+        Assert.Contains("faults stop", traced.ToString(), StringComparison.Ordinal);
+        Assert.Contains("round 1", traced.ToString(), StringComparison.Ordinal);
     }
 
     private static Peer Mutant(string name, PeerSettings settings) => name switch

@@ -20,8 +20,9 @@ public class LeadsWithoutAQuorum(PeerSettings settings) : Peer(settings)
         s.IsEstablished ? new(s, [new SetAlarm(Alarm.QuorumCheck)]) : base.OnQuorumCheck(s);
 }
 
-/// <summary>A bug: a follower waits forever if its leader stops responding at the beginning of an epoch.</summary>
-public class WaitsForEver(PeerSettings settings) : Peer(settings)
+/// <summary>A bug: a server ignores the timeout of the discovery phase. So a follower waits forever if its leader stops
+/// responding during discovery.</summary>
+public class IgnoresDiscoveryTimeout(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
     protected override Step OnDiscoveryLimit(NodeState s) => new(s, []);
@@ -29,7 +30,7 @@ public class WaitsForEver(PeerSettings settings) : Peer(settings)
 
 /// <summary>A bug: a server continues to follow its leader even after the leader has stopped sending
 /// messages.</summary>
-public class WaitsForTheDead(PeerSettings settings) : Peer(settings)
+public class FollowsSilentLeader(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
     protected override Step OnLeaderSilent(NodeState s) => new(s, [new SetAlarm(Alarm.LeaderSilent)]);
@@ -37,44 +38,48 @@ public class WaitsForTheDead(PeerSettings settings) : Peer(settings)
 
 /// <summary>A bug: a server follows a leader based only on reports from other followers, without hearing from the
 /// leader itself. The leader may already be dead.</summary>
-public class TrustsVotesFromOutside(PeerSettings settings) : Peer(settings)
+public class FollowsUnconfirmedLeader(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
     protected override Step Decide(NodeState s)
     {
-        var outside = s.Ballots.Values.FirstOrDefault(b => b.Standing == Standing.Following && b.Vote.Candidate != Self
+        var outside = s.Ballots.Values.FirstOrDefault(b => b.Standing == Standing.Following
+            && b.Vote.Candidate != Self
             && HasQuorum([.. FollowersOf(s, b.Vote.Candidate), b.Vote.Candidate]));
         return s.Phase == Phase.Election && outside is not null
-            ? Follow(s with { Vote = outside.Vote, Round = outside.Round }) : base.Decide(s);
+            ? Follow(s with { Vote = outside.Vote, Round = outside.Round })
+            : base.Decide(s);
     }
 }
 
 /// <summary>A bug: a follower stays connected to its old leader. Because messages from the old leader still arrive, the
 /// follower doesn't notice that its new leader is silent.</summary>
-public class OldLeadersCount(PeerSettings settings) : Peer(settings)
+public class CountsOldLeadersPings(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
-    protected override Step Leave(NodeState s, string why) =>
-        s.Following is null ? base.Leave(s, why) : base.Leave(s, why) is var left
-        ? new(left.State with { Connected = s.Connected }, [.. left.Effects.Where(e => e is not Disconnect)])
-        : default;
+    protected override Step Leave(NodeState s, string why)
+    {
+        var left = base.Leave(s, why);
+        if (s.Following is null) return left;
+        return new(left.State with { Connected = s.Connected }, [.. left.Effects.Where(e => e is not Disconnect)]);
+    }
 
     /// <inheritdoc/>
     protected override Step OnPing(NodeState s, NodeId from) => new(s, [new Send(from, new Pong())]);
 
     /// <inheritdoc/>
-    protected override bool HearsLeader(NodeState s, NodeId from) => s.Following?.Stage == FollowerStage.Serving;
+    protected override bool IsServingUnder(NodeState s, NodeId from) => s.Following?.Stage == FollowerStage.Serving;
 }
 
 /// <summary>A bug: a follower doesn't respond to the leader's heartbeats.</summary>
-public class ForgetsToSayPong(PeerSettings settings) : Peer(settings)
+public class SendsNoPong(PeerSettings settings) : Peer(settings)
 {
     /// <inheritdoc/>
     protected override Step OnPing(NodeState s, NodeId from) => base.OnPing(s, from) with { Effects = [] };
 }
 
 /// <summary>A bug: the sessions of dead clients never expire.</summary>
-public class KeepsTheDead(Reference.Coordination.Settings settings) : Reference.Coordination.Server(settings)
+public class NeverExpiresSessions(Reference.Coordination.Settings settings) : Reference.Coordination.Server(settings)
 {
     /// <inheritdoc/>
     protected override Reference.Kernel.Step<Reference.Coordination.ServerState, Reference.Coordination.Effect> Expire(

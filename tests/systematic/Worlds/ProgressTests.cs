@@ -11,7 +11,7 @@ public class ProgressTests
     [InlineData("heal-group-outage"), InlineData("heal-writes"), InlineData("heal-load"), InlineData("heal-cluster")]
     public void Correct_rules_recover_from_random_faults(string world)
     {
-        var result = Check(world).World.Make(Rules.True, [], null).Simulate(seed: 1, runs: 30, stepsPerRun: 100);
+        var result = Check(world).World.Make(Rules.Correct, [], null).Simulate(seed: 1, runs: 30, stepsPerRun: 100);
         Assert.Null(result.Found);
         Assert.InRange(result.Reached["recovered"], 15, 30);
     }
@@ -30,7 +30,7 @@ public class ProgressTests
     [Trait("Rule", "COORD-LIVE-3")]
     public void A_wrong_rule_that_prevents_recovery_breaks_a_progress_property(string world, Type core, string rule)
     {
-        var (check, rules) = (Check(world), Rules.True.With(core));
+        var (check, rules) = (Check(world), Rules.Correct.With(core));
         var found = check.Find(rules, 1);
         Assert.Equal(rule, found?.Broken.Invariant);
 
@@ -41,7 +41,7 @@ public class ProgressTests
     [Fact, Trait("Rule", "ZAB-LIVE-2"), Trait("Rule", "ZAB-ELECT-7")]
     public void Every_election_ends_after_two_crashes()
     {
-        var explored = ElectionCheck.TwoCrashes.Explore(Rules.True, seed: 0, new());
+        var explored = ElectionCheck.TwoCrashes.Explore(Rules.Correct, seed: 0, new());
         Assert.True(explored.Fixpoint, $"{explored}");
         Assert.NotEqual(0, explored.Reached["elected"]);
     }
@@ -50,7 +50,8 @@ public class ProgressTests
     public void Every_election_ends_if_one_voter_notices_that_its_candidate_is_dead()
     {
         var check = Check("election-ends-silent");
-        if (check.Find(Rules.True, 1) is { } found) Assert.Fail(Drawn(check.World.Make(Rules.True, [], null), found));
+        if (check.Find(Rules.Correct, 1) is { } found)
+            Assert.Fail(Drawn(check.World.Make(Rules.Correct, [], null), found));
     }
 
     [Fact, Trait("Rule", "ZAB-LIVE-2")]
@@ -67,7 +68,7 @@ public class ProgressTests
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
     public void A_server_that_keeps_a_candidate_without_data_causes_a_livelock()
     {
-        var rules = Rules.True.With(typeof(KeepsLostCandidate));
+        var rules = Rules.Correct.With(typeof(KeepsLostCandidate));
         var explored = ElectionCheck.TwoCrashes.Explore(rules, seed: 0, new());
         Assert.Equal("ZAB-LIVE-2", explored.Violation?.Broken.Invariant);
     }
@@ -77,7 +78,7 @@ public class ProgressTests
     private static string Drawn(Stage stage, Finding finding)
     {
         var text = new StringWriter();
-        Story.Tell(stage, finding, text);
+        Story.Print(stage, finding, text);
         return text.ToString();
     }
 }

@@ -7,22 +7,23 @@ using Reference.Worlds.Services;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Simulates the ZooKeeper service without any injected bugs. All invariants must hold.</summary>
+/// <summary>Simulates the ZooKeeper service. The correct code must keep all invariants, and each deliberate bug must
+/// break one.</summary>
 public class ServiceWorldTests
 {
     public static TheoryData<string> Names => [.. ServiceWorlds.All.Keys];
 
     [Theory, MemberData(nameof(Names))]
     public void Simulated_runs_of_the_service_break_no_invariant(string name) =>
-        NoBug(SimulatedRuns.Run(name, () => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.True), seed: 5,
-            runs: 400));
+        AssertNoBug(SimulatedRuns.Run(
+            name, () => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.Correct), seed: 5, runs: 400));
 
     [Fact]
     public void Simulated_runs_of_the_large_world_reach_every_goal()
     {
-        var result = SimulatedRuns.Run("service", () => ServiceWorlds.Start(ServiceWorlds.Large, Rules.True), seed: 1,
-            runs: 500);
-        NoBug(result);
+        var result = SimulatedRuns.Run("service", () => ServiceWorlds.Start(ServiceWorlds.Large, Rules.Correct),
+            seed: 1, runs: 500);
+        AssertNoBug(result);
         Assert.Empty(result.Reached.Where(goal => goal.Value == 0).Select(goal => goal.Key));
     }
 
@@ -30,8 +31,8 @@ public class ServiceWorldTests
     public void The_same_seed_gives_the_same_state_hashes()
     {
         static ulong Chain(ulong seed) =>
-            SimulatedRuns.Run("service", () => ServiceWorlds.Start(ServiceWorlds.Large, Rules.True), seed, runs: 10,
-                chain: true).Chain;
+            SimulatedRuns.Run("service", () => ServiceWorlds.Start(ServiceWorlds.Large, Rules.Correct),
+                seed, runs: 10, chain: true).Chain;
         Assert.Equal(Chain(11), Chain(11));
         Assert.NotEqual(Chain(11), Chain(12));
     }
@@ -39,9 +40,10 @@ public class ServiceWorldTests
     [Fact]
     public void Coyote_finds_no_bug_in_the_service()
     {
+        var strategy = Configuration.Create()
+            .WithTestingIterations(40).WithPrioritizationStrategy(false, 10).WithRandomGeneratorSeed(2);
         var report =
-            CoyoteRuns.Explore(() => ServiceWorlds.Start(ServiceWorlds.Large, Rules.True), Configuration.Create()
-                .WithTestingIterations(40).WithPrioritizationStrategy(false, 10).WithRandomGeneratorSeed(2), nodes: 6);
+            CoyoteRuns.Explore(() => ServiceWorlds.Start(ServiceWorlds.Large, Rules.Correct), strategy, nodes: 6);
         Assert.Empty(report.BugReports);
         Assert.Empty(report.UncontrolledInvocations);
     }
@@ -49,20 +51,22 @@ public class ServiceWorldTests
     // Explores small worlds completely. The expected number of states shows when a change of the code changes a world.
     // The commands `explore service3m` and `explore service2t` explore the two larger worlds.
     [Theory]
-    [InlineData("service1", 46_624, "a leader had several outstanding transactions", "a multi failed",
-        "a multi succeeded", "a sequential znode was created", "a read waited for a write",
-        "transactions were replayed")]
-    [InlineData("service1r", 58_770, "transactions were replayed", "a proposal was lost", "a proposal outlived its "
-        + "leader", "a multi succeeded")]
-    [InlineData("service2", 156_572, "a client had seen newer data than its server", "a reconnected client got a "
-        + "missed event", "a watch fired", "a session closed",
-        "a session moved", "a server caught up by a snapshot", "a deposed server closed its connections")]
-    [InlineData("service3", 170_197, "a server was left behind", "a sync was answered", "a leader had several "
-        + "outstanding transactions", "a proposal was lost")]
+    [InlineData("service1", 46_624,
+        "a leader had several outstanding transactions", "a multi failed", "a multi succeeded",
+        "a sequential znode was created", "a read waited for a write", "transactions were replayed")]
+    [InlineData("service1r", 58_770,
+        "transactions were replayed", "a proposal was lost", "a proposal outlived its leader", "a multi succeeded")]
+    [InlineData("service2", 156_572,
+        "a client had seen newer data than its server", "a reconnected client got a missed event", "a watch fired",
+        "a session closed", "a session moved", "a server caught up by a snapshot",
+        "a deposed server closed its connections")]
+    [InlineData("service3", 170_197,
+        "a server was left behind", "a sync was answered", "a leader had several outstanding transactions",
+        "a proposal was lost")]
     public void No_state_of_a_small_world_breaks_an_invariant(string name, long states, params string[] goals)
     {
-        var found =
-            Explorer.Run(new WorldModel<ServiceWorld>(() => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.True)));
+        var found = Explorer.Run(
+            new WorldModel<ServiceWorld>(() => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.Correct)));
         Assert.True(found is { Fixpoint: true, Violation: null }, found.ToString());
         Assert.Equal(states, found.States);
         foreach (var goal in goals) Assert.True(found.Reached[goal] > 0, $"no run reached '{goal}'");
@@ -71,23 +75,24 @@ public class ServiceWorldTests
     /// <summary>Injects a made-up bug, and tests that the given invariant detects it. This test covers invariants that
     /// no known real-world bug violates.</summary>
     [Theory]
-    [InlineData(typeof(SyncAnsweredFromHere), "COORD-INV-18")]
+    [InlineData(typeof(SyncAnsweredLocally), "COORD-INV-18")]
     [InlineData(typeof(RefusalAnsweredAsDone), "COORD-INV-18")]
     [InlineData(typeof(ReadsWhatIsProposed), "COORD-INV-19")]
     [InlineData(typeof(ReportsAreForgotten), "COORD-INV-22")]
-    public void An_invariant_notices_the_bug_that_it_is_there_for(Type mutant, string claim)
+    public void An_invariant_notices_the_bug_that_it_is_there_for(Type mutant, string invariant)
     {
-        var setup = claim == "COORD-INV-22" ? ServiceWorlds.TwoTimed
-            with { Asks = 6, Ticks = 8, Epochs = 0, Wishes = [Wish.Ping] } : ServiceWorlds.Large;
-        var result = SimulatedRuns.Run("service", () => ServiceWorlds.Start(setup, Rules.True.With(mutant), [claim]),
-            seed: 1, runs: 3_000);
-        Assert.Equal(claim, result.Found?.Broken.Invariant);
-        NoBug(SimulatedRuns.Run("service", () => ServiceWorlds.Start(setup, Rules.True, [claim]), seed: 1,
-            runs: result.Runs));
+        var setup = invariant == "COORD-INV-22"
+            ? ServiceWorlds.TwoTimed with { MaxRequests = 6, Ticks = 8, Epochs = 0, RequestKinds = [RequestKind.Ping] }
+            : ServiceWorlds.Large;
+        var result = SimulatedRuns.Run("service",
+            () => ServiceWorlds.Start(setup, Rules.Correct.With(mutant), [invariant]), seed: 1, runs: 3_000);
+        Assert.Equal(invariant, result.Found?.Broken.Invariant);
+        AssertNoBug(SimulatedRuns.Run("service", () => ServiceWorlds.Start(setup, Rules.Correct, [invariant]),
+            seed: 1, runs: result.Runs));
     }
 
     /// <summary>A bug: a server responds to a sync request immediately, without waiting for the leader.</summary>
-    public sealed class SyncAnsweredFromHere(Settings settings) : Server(settings)
+    public sealed class SyncAnsweredLocally(Settings settings) : Server(settings)
     {
         /// <inheritdoc/>
         protected override Step<ServerState, Effect> OnRequested(ServerState s, Requested i) =>
@@ -103,8 +108,11 @@ public class ServiceWorldTests
         /// <inheritdoc/>
         protected override ServerState Answer(ServerState s, Transaction transaction, Applied applied,
             ImmutableArray<Effect>.Builder effects) =>
-            base.Answer(s, transaction.Operation is Fail { Error: ErrorCode.BadVersion }
-                ? transaction with { Operation = new SetData("/a", Blob.None, 0) } : transaction, applied, effects);
+            base.Answer(s,
+                transaction.Operation is Fail { Error: ErrorCode.BadVersion }
+                    ? transaction with { Operation = new SetData("/a", Blob.None, 0) }
+                    : transaction,
+                applied, effects);
     }
 
     /// <summary>A bug: clients of the leader can read transactions that aren't committed yet.</summary>
@@ -115,8 +123,8 @@ public class ServiceWorldTests
             ImmutableArray<Effect>.Builder effects)
         {
             var first = effects.Count;
-            var after = base.AnswerRead(s.Leadership is { } l ? s with { Committed = l.Proposed } : s, c, read, effects)
-                with { Committed = s.Committed };
+            var exposed = s.Leadership is { } l ? s with { Committed = l.Proposed } : s;
+            var after = base.AnswerRead(exposed, c, read, effects) with { Committed = s.Committed };
             for (var i = first; i < effects.Count; i++)
                 if (effects[i] is Reply reply) effects[i] = reply with { Zxid = s.Committed.LastZxid };
             return after;
@@ -130,5 +138,5 @@ public class ServiceWorldTests
         protected override Step<ServerState, Effect> OnTouched(ServerState s, Touched m, Moment at) => new(s, []);
     }
 
-    private static void NoBug(SimulationResult result) => Assert.True(result.Found is null, result.ToString());
+    private static void AssertNoBug(SimulationResult result) => Assert.True(result.Found is null, result.ToString());
 }

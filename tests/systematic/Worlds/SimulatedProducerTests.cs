@@ -14,12 +14,14 @@ public class SimulatedProducerTests
 {
     private static readonly SortedDictionary<string, (string Invariant, Func<BrokerId, Replica> Make)> Mutants =
         new(StringComparer.Ordinal)
-    {
-        ["appends a batch after a gap"] = ("REPL-INV-20", me => With(me, new OutOfOrderSequenceTaken())),
-        ["forgets the producers in its log"] = ("REPL-INV-20", me => With(me, new ProducerStateForgotten())),
-        ["acknowledges a repeated batch before it is committed"] = ("REPL-INV-21", me => new RepeatsAtOnce(me)),
-        ["appends the batches of a former producer"] = ("REPL-INV-23", me => With(me, new FormerProducerAccepted())),
-    };
+        {
+            ["appends a batch after a gap"] = ("REPL-INV-20", me => With(me, new OutOfOrderSequenceTaken())),
+            ["forgets the producers in its log"] = ("REPL-INV-20", me => With(me, new ProducerStateForgotten())),
+            ["acknowledges a repeated batch before it is committed"] =
+                ("REPL-INV-21", me => new AcksDuplicateEarly(me)),
+            ["appends the batches of a former producer"] =
+                ("REPL-INV-23", me => With(me, new FormerProducerAccepted())),
+        };
 
     public static TheoryData<string> Names => [.. Mutants.Keys];
 
@@ -34,15 +36,15 @@ public class SimulatedProducerTests
 
     private static Replica With(BrokerId me, ProducerRules producers) => new(me, ReplicaSetup.LagMs, producers);
 
-    private sealed class RepeatsAtOnce(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+    private sealed class AcksDuplicateEarly(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
     {
-        protected override Step Repeat(ReplicaState s, ProduceReceived i, ProducerBatch first) =>
+        protected override Step OnDuplicate(ReplicaState s, ProduceReceived i, ProducerBatch first) =>
             new(s, [new AnswerProduce(i.Token, ReplicaError.None, first.BaseOffset)]);
     }
 
     private sealed class FormerProducerAccepted : ProducerRules
     {
-        protected override ProducerVerdict OfOtherEpoch(ProducerState state, ProducerBatch batch) =>
+        protected override ProducerVerdict CheckOtherEpoch(ProducerState state, ProducerBatch batch) =>
             ProducerVerdict.Append;
     }
 }

@@ -8,8 +8,8 @@ namespace Reference.Systematic.Worlds;
 /// <summary>Tests the heartbeats and timeouts of ZAB. The servers are simulated, and so are their clocks.</summary>
 public class TimedTests
 {
-    [Theory, InlineData(1), InlineData(2), Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"),
-        Trait("Rule", "ZAB-TIME-3")]
+    [Theory, InlineData(1), InlineData(2)]
+    [Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"), Trait("Rule", "ZAB-TIME-3")]
     public void Simulated_runs_with_clocks_break_no_invariant_and_reach_every_goal(ulong seed)
     {
         var result = SimulatedRuns.Run("timed3", () => LivenessWorlds.Timed3(), seed, runs: 600, stepsPerRun: 1500);
@@ -21,11 +21,11 @@ public class TimedTests
     [Fact, Trait("Rule", "ZAB-TIME-1")]
     public void A_syncLimit_that_is_too_short_deposes_a_healthy_leader()
     {
-        var result =
-            SimulatedRuns.Run("timed3",
-                () =>
-                LivenessWorlds.Timed3(setup: new(InitLimit: 8, SyncLimit: 1, MessageTicks: 1, DiskTicks: 1, Pauses: 0,
-                    LongestPause: 0), judged: ["ZAB-TIME-1"]), seed: 1, runs: 300, stepsPerRun: 600);
+        var result = SimulatedRuns.Run("timed3",
+            () => LivenessWorlds.Timed3(
+                setup: new(InitLimit: 8, SyncLimit: 1, MessageTicks: 1, DiskTicks: 1, Pauses: 0, LongestPause: 0),
+                invariants: ["ZAB-TIME-1"]),
+            seed: 1, runs: 300, stepsPerRun: 600);
         Assert.Equal("ZAB-TIME-1", result.Found?.Broken.Invariant);
     }
 
@@ -33,42 +33,40 @@ public class TimedTests
     [InlineData(3, 0, 0, 2, 0, 24_898)]
     [InlineData(2, 1, 0, 3, 0, 8_440)]
     [InlineData(2, 0, 0, 2, 1, 224_265)]
-    public void No_state_of_a_small_world_with_clocks_breaks_an_invariant(int servers, int messageTicks, int diskTicks,
-        int syncLimit, int pauses, long states)
+    public void No_state_of_a_small_world_with_clocks_breaks_an_invariant(
+        int servers, int messageTicks, int diskTicks, int syncLimit, int pauses, long states)
     {
-        var explored =
-            Explorer.Run(
-                new WorldModel<TimedZab>(() =>
-                    LivenessWorlds.Timed3(servers: servers, crashes: 0, breaks: 0, proposals: 0,
-                        setup: new(InitLimit: 4, syncLimit, messageTicks, diskTicks, pauses, LongestPause: 12))));
+        var explored = Explorer.Run(new WorldModel<TimedZab>(() => LivenessWorlds.Timed3(
+            servers: servers, crashes: 0, breaks: 0, proposals: 0,
+            setup: new(InitLimit: 4, syncLimit, messageTicks, diskTicks, pauses, LongestPause: 12))));
         Assert.True(explored.Fixpoint, explored.ToString());
         Assert.Equal(states, explored.States);
     }
 
     public static TheoryData<string, string> Broken => new()
     {
-        { nameof(LeadsWithoutAQuorum), "ZAB-TIME-2" }, { nameof(WaitsForTheDead), "ZAB-TIME-3" },
-        { nameof(WaitsForEver), "ZAB-TIME-3" }, { nameof(TrustsVotesFromOutside), "ZAB-TIME-3" },
-        { nameof(OldLeadersCount), "ZAB-TIME-3" }, { nameof(ForgetsToSayPong), "ZAB-TIME-1" },
+        { nameof(LeadsWithoutAQuorum), "ZAB-TIME-2" }, { nameof(FollowsSilentLeader), "ZAB-TIME-3" },
+        { nameof(IgnoresDiscoveryTimeout), "ZAB-TIME-3" }, { nameof(FollowsUnconfirmedLeader), "ZAB-TIME-3" },
+        { nameof(CountsOldLeadersPings), "ZAB-TIME-3" }, { nameof(SendsNoPong), "ZAB-TIME-1" },
     };
 
-    [Theory, MemberData(nameof(Broken)), Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"),
-        Trait("Rule", "ZAB-TIME-3")]
-    public void The_check_finds_a_core_with_wrong_timeouts(string name, string claim)
+    [Theory, MemberData(nameof(Broken))]
+    [Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"), Trait("Rule", "ZAB-TIME-3")]
+    public void The_check_finds_a_core_with_wrong_timeouts(string name, string invariant)
     {
-        TimedZab Make() => LivenessWorlds.Timed3(settings => Mutant(name, settings), judged: [claim]);
+        TimedZab Make() => LivenessWorlds.Timed3(settings => Mutant(name, settings), invariants: [invariant]);
         var result = SimulatedRuns.Run("timed3", Make, seed: 1, runs: 600, stepsPerRun: 1500);
         Assert.True(result.Found is not null, $"{name} broke no invariant: {result}");
-        Assert.Equal(claim, result.Found.Broken.Invariant);
+        Assert.Equal(invariant, result.Found.Broken.Invariant);
     }
 
     private static Peer Mutant(string name, PeerSettings settings) => name switch
     {
         nameof(LeadsWithoutAQuorum) => new LeadsWithoutAQuorum(settings),
-        nameof(WaitsForTheDead) => new WaitsForTheDead(settings),
-        nameof(WaitsForEver) => new WaitsForEver(settings),
-        nameof(TrustsVotesFromOutside) => new TrustsVotesFromOutside(settings),
-        nameof(OldLeadersCount) => new OldLeadersCount(settings),
-        _ => new ForgetsToSayPong(settings),
+        nameof(FollowsSilentLeader) => new FollowsSilentLeader(settings),
+        nameof(IgnoresDiscoveryTimeout) => new IgnoresDiscoveryTimeout(settings),
+        nameof(FollowsUnconfirmedLeader) => new FollowsUnconfirmedLeader(settings),
+        nameof(CountsOldLeadersPings) => new CountsOldLeadersPings(settings),
+        _ => new SendsNoPong(settings),
     };
 }

@@ -14,7 +14,8 @@ public class WalkTests
         public static IReadOnlyList<string> Kinds => ["count", "!reset"];
         public static IReadOnlyList<string> Goals => ["left at 3"];
         public Broken? Broken => Left >= Limit && Right >= Limit
-            ? new("TEST-1", "not both counters are at the limit", $"{Left} and {Right}") : null;
+            ? new("TEST-1", "not both counters are at the limit", $"{Left} and {Right}")
+            : null;
         public ulong Reached => Left >= 3 ? 1ul : 0;
         public IReadOnlyList<string> Trail => [];
 
@@ -66,12 +67,12 @@ public class WalkTests
     [Fact]
     public void Coyote_explores_the_same_world_with_its_own_strategies()
     {
-        var clean = CoyoteRuns.Explore(() => new Counters(0, 0, 1000), Configuration.Create()
-            .WithTestingIterations(50), nodes: 2, stepsPerRun: 30);
+        var clean = CoyoteRuns.Explore(() => new Counters(0, 0, 1000),
+            Configuration.Create().WithTestingIterations(50), nodes: 2, stepsPerRun: 30);
         Assert.Empty(clean.BugReports);
         Assert.Empty(clean.UncontrolledInvocations);
-        var broken = CoyoteRuns.Explore(() => new Counters(0, 0, 3), Configuration.Create()
-            .WithTestingIterations(200), nodes: 2, stepsPerRun: 60);
+        var broken = CoyoteRuns.Explore(() => new Counters(0, 0, 3),
+            Configuration.Create().WithTestingIterations(200), nodes: 2, stepsPerRun: 60);
         Assert.Equal(1, broken.NumOfFoundBugs);
         Assert.Contains("TEST-1", broken.BugReports.Single());
     }
@@ -79,9 +80,8 @@ public class WalkTests
     [Fact]
     public void Coyote_replays_a_counterexample_move_by_move()
     {
-        var found =
-            SimulatedRuns.Shrink(() => new Counters(0, 0, 3),
-                SimulatedRuns.Run("counters", () => new Counters(0, 0, 3), seed: 1, runs: 1000).Found!);
+        var found = SimulatedRuns.Shrink(() => new Counters(0, 0, 3),
+            SimulatedRuns.Run("counters", () => new Counters(0, 0, 3), seed: 1, runs: 1000).Found!);
         var report = CoyoteRuns.Replay(() => new Counters(0, 0, 3), found, nodes: 2);
         Assert.Equal(1, report.NumOfFoundBugs);
         Assert.Contains("TEST-1", report.BugReports.Single());

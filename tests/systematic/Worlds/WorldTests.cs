@@ -13,21 +13,22 @@ public class WorldTests
     [InlineData(1)]
     [InlineData(20)]
     public void Simulated_runs_of_an_ensemble_break_no_invariant_and_reach_every_goal(ulong seed) =>
-        Clean(SimulatedRuns.Run("zab", () => EnsembleWorlds.Zab(), seed, runs: 3_000));
+        AssertNoBugAndAllGoals(SimulatedRuns.Run("zab", () => EnsembleWorlds.Zab(), seed, runs: 3_000));
 
     [Fact]
     public void Simulated_runs_of_five_servers_break_no_invariant() =>
-        NoBug(SimulatedRuns.Run("zab5", () => EnsembleWorlds.Zab(servers: 5), seed: 3, runs: 600, stepsPerRun: 400));
+        AssertNoBug(
+            SimulatedRuns.Run("zab5", () => EnsembleWorlds.Zab(servers: 5), seed: 3, runs: 600, stepsPerRun: 400));
 
     [Theory]
     [InlineData(1)]
     [InlineData(20)]
     public void Simulated_runs_of_three_replicas_break_no_invariant_and_reach_every_goal(ulong seed) =>
-        Clean(SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(), seed, runs: 2_500));
+        AssertNoBugAndAllGoals(SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(), seed, runs: 2_500));
 
     [Fact]
     public void Simulated_runs_of_two_replicas_break_no_invariant() =>
-        NoBug(SimulatedRuns.Run("partition2", () => PartitionWorlds.Partition2(), seed: 4, runs: 2_500));
+        AssertNoBug(SimulatedRuns.Run("partition2", () => PartitionWorlds.Partition2(), seed: 4, runs: 2_500));
 
     [Fact]
     public void The_same_seed_gives_the_same_state_hashes_in_every_world()
@@ -70,9 +71,9 @@ public class WorldTests
     public void An_ensemble_elects_a_leader_and_commits_under_Coyote()
     {
         ulong reached = 0;
-        CoyoteRuns.Explore(() => EnsembleWorlds.Zab(), Configuration.Create().WithTestingIterations(60)
-            .WithRandomStrategy().WithRandomGeneratorSeed(5), nodes: 3, stepsPerRun: 600, atEnd: world =>
-            reached |= world.Reached);
+        CoyoteRuns.Explore(() => EnsembleWorlds.Zab(),
+            Configuration.Create().WithTestingIterations(60).WithRandomStrategy().WithRandomGeneratorSeed(5),
+            nodes: 3, stepsPerRun: 600, atEnd: world => reached |= world.Reached);
         foreach (var goal in new[] { "elected", "established", "committed" })
             Assert.True((reached >> ZabWorld.Goals.ToList().IndexOf(goal) & 1) == 1, $"no schedule reached '{goal}'");
     }
@@ -86,11 +87,11 @@ public class WorldTests
             .WithRandomGeneratorSeed(3);
     }
 
-    private static void Clean(SimulationResult result)
+    private static void AssertNoBugAndAllGoals(SimulationResult result)
     {
-        NoBug(result);
+        AssertNoBug(result);
         Assert.Empty(result.Reached.Where(goal => goal.Value == 0).Select(goal => goal.Key));
     }
 
-    private static void NoBug(SimulationResult result) => Assert.True(result.Found is null, result.ToString());
+    private static void AssertNoBug(SimulationResult result) => Assert.True(result.Found is null, result.ToString());
 }

@@ -30,16 +30,16 @@ internal static class Given
         return step;
     }
 
-    public static Input Says(this NodeId from, Message message) => new Received(from, message);
+    public static Input Sends(this NodeId from, Message message) => new Received(from, message);
 
     public static Input Votes(this NodeId from, NodeId candidate, int round = 1, Standing standing = Standing.Looking,
         int epoch = 0, Zxid last = default) =>
-        from.Says(new Notification(new(candidate, epoch, last), round, standing));
+        from.Sends(new Notification(new(candidate, epoch, last), round, standing));
 
     /// <summary>Returns a server that is electing a leader and is connected to both other servers.</summary>
     public static NodeState Looking(Peer peer, Durable? disk = null) =>
-        peer.After(Peer.Recover(disk ?? Durable.New), new Started(), new Connected(One), new Connected(Two),
-            new Connected(Three)).State;
+        peer.After(Peer.Recover(disk ?? Durable.New),
+            new Started(), new Connected(One), new Connected(Two), new Connected(Three)).State;
 
     /// <summary>Creates a state in which server 3 has won the election, but has no followers yet.</summary>
     public static NodeState Leading(Peer three, Durable? disk = null) =>
@@ -48,22 +48,22 @@ internal static class Given
     /// <summary>Creates a state in which server 3 leads epoch 1. Server 1 follows it, but server 2 hasn't joined
     /// yet.</summary>
     public static NodeState Established(Peer three) => three.After(
-        Leading(three), One.Says(new CEpoch(0)), new Persisted(1),
-            One.Says(new AckEpoch(true, 0, Zxid.Zero, [Zxid.Zero])), new Persisted(1),
-            One.Says(new AckNewLeader(1, Zxid.Zero))).State;
+        Leading(three), One.Sends(new CEpoch(0)), new Persisted(1),
+        One.Sends(new AckEpoch(true, 0, Zxid.Zero, [Zxid.Zero])), new Persisted(1),
+        One.Sends(new AckNewLeader(1, Zxid.Zero))).State;
 
     /// <summary>Creates a state in which server 1 follows server 3 and waits for the NEWEPOCH message.</summary>
-    public static NodeState Asking(Peer one, Durable? disk = null) =>
-        one.After(Looking(one, disk), Three.Votes(Three, epoch: 9),
-            Three.Votes(Three, 1, Standing.Leading, epoch: 9)).State;
+    public static NodeState AwaitsEpoch(Peer one, Durable? disk = null) =>
+        one.After(Looking(one, disk),
+            Three.Votes(Three, epoch: 9), Three.Votes(Three, 1, Standing.Leading, epoch: 9)).State;
 
     /// <summary>Creates a state in which server 1 follows server 3 in epoch 9 and waits for the leader's
     /// history.</summary>
-    public static NodeState Awaiting(Peer one, Durable? disk = null) =>
-        one.After(Asking(one, disk), Three.Says(new NewEpoch(9)), new Persisted(1)).State;
+    public static NodeState AwaitsHistory(Peer one, Durable? disk = null) =>
+        one.After(AwaitsEpoch(one, disk), Three.Sends(new NewEpoch(9)), new Persisted(1)).State;
 
     /// <summary>Returns a state of server 1 in which it serves clients and follows server 3 in epoch 9.</summary>
     public static NodeState Serving(Peer one) => one.After(
-        Awaiting(one), Three.Says(new Diff(Zxid.Zero)), Three.Says(new NewLeader(9, Zxid.Zero)), new Persisted(1),
-            Three.Says(new UpToDate(Zxid.Zero))).State;
+        AwaitsHistory(one), Three.Sends(new Diff(Zxid.Zero)), Three.Sends(new NewLeader(9, Zxid.Zero)),
+        new Persisted(1), Three.Sends(new UpToDate(Zxid.Zero))).State;
 }

@@ -18,14 +18,14 @@ public class PeerDiscoveryTests
     [Fact, Trait("Rule", "ZAB-DISC-2")]
     public void The_new_epoch_is_greater_than_the_accepted_epochs_of_a_quorum()
     {
-        var step = Server(3).After(Leading(Server(3), Disk(2, 2)), One.Says(new CEpoch(6)));
+        var step = Server(3).After(Leading(Server(3), Disk(2, 2)), One.Sends(new CEpoch(6)));
         Assert.Equal<Effect>([new Persist(new AcceptEpoch(7))], step.Effects);
     }
 
     [Fact, Trait("Rule", "ZAB-DISC-3")]
     public void A_leader_steps_down_if_a_follower_has_accepted_a_later_epoch()
     {
-        var step = Server(3).After(Established(Server(3)), Two.Says(new CEpoch(8)));
+        var step = Server(3).After(Established(Server(3)), Two.Sends(new CEpoch(8)));
         Assert.Contains(new Persist(new AcceptEpoch(8)), step.Effects);
         Assert.Equal((Phase.Election, 8), (step.State.Phase, step.State.Durable.AcceptedEpoch));
     }
@@ -33,9 +33,9 @@ public class PeerDiscoveryTests
     [Fact, Trait("Rule", "ZAB-DISC-4")]
     public void A_leader_sends_NEWEPOCH_only_after_the_epoch_is_on_its_own_disk()
     {
-        var chosen = Server(3).After(Leading(Server(3)), One.Says(new CEpoch(0)));
+        var chosen = Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0)));
         Assert.DoesNotContain(chosen.Effects, e => e is Send);
-        var more = Server(3).After(chosen.State, Two.Says(new CEpoch(0)));
+        var more = Server(3).After(chosen.State, Two.Sends(new CEpoch(0)));
         Assert.Empty(more.Effects);
         Assert.Equal<Effect>([new Send(One, new NewEpoch(1)), new Send(Two, new NewEpoch(1))],
             Server(3).After(more.State, new Persisted(1)).Effects);
@@ -44,22 +44,22 @@ public class PeerDiscoveryTests
     [Fact, Trait("Rule", "ZAB-DISC-5")]
     public void A_follower_promises_an_epoch_only_after_the_epoch_is_on_disk()
     {
-        var told = Server(1).After(Asking(Server(1)), Three.Says(new NewEpoch(9)));
-        Assert.Equal<Effect>([new Persist(new AcceptEpoch(9))], told.Effects);
-        Assert.Contains(new Send(Three, Promise), Server(1).After(told.State, new Persisted(1)).Effects);
+        var received = Server(1).After(AwaitsEpoch(Server(1)), Three.Sends(new NewEpoch(9)));
+        Assert.Equal<Effect>([new Persist(new AcceptEpoch(9))], received.Effects);
+        Assert.Contains(new Send(Three, Promise), Server(1).After(received.State, new Persisted(1)).Effects);
     }
 
     [Fact, Trait("Rule", "ZAB-DISC-5")]
     public void A_follower_joins_an_epoch_that_it_accepted_before_but_does_not_promise_it_again()
     {
-        var step = Server(1).After(Asking(Server(1), Disk(9, 0)), Three.Says(new NewEpoch(9)));
+        var step = Server(1).After(AwaitsEpoch(Server(1), Disk(9, 0)), Three.Sends(new NewEpoch(9)));
         Assert.Contains(new Send(Three, Promise with { Promised = false }), step.Effects);
     }
 
     [Fact, Trait("Rule", "ZAB-DISC-5")]
     public void A_follower_leaves_a_leader_of_an_earlier_epoch()
     {
-        var step = Server(1).After(Asking(Server(1), Disk(10, 0)), Three.Says(new NewEpoch(9)));
+        var step = Server(1).After(AwaitsEpoch(Server(1), Disk(10, 0)), Three.Sends(new NewEpoch(9)));
         Assert.Equal(Phase.Election, step.State.Phase);
         Assert.Contains(step.Effects, e => e is Disconnect { Peer.Value: 3 });
     }
@@ -67,8 +67,8 @@ public class PeerDiscoveryTests
     [Fact, Trait("Rule", "ZAB-DISC-6")]
     public void ACKEPOCH_contains_the_last_zxid_of_each_epoch()
     {
-        var step = Server(1).After(Asking(Server(1), Disk(9, 4, Z(1, 1), Z(1, 2), Z(4, 1))),
-            Three.Says(new NewEpoch(9)));
+        var step = Server(1).After(AwaitsEpoch(Server(1), Disk(9, 4, Z(1, 1), Z(1, 2), Z(4, 1))),
+            Three.Sends(new NewEpoch(9)));
         Assert.Contains(new Send(Three, new AckEpoch(false, 4, Z(4, 1), [Zxid.Zero, Z(1, 2), Z(4, 1)])), step.Effects);
     }
 
@@ -80,28 +80,28 @@ public class PeerDiscoveryTests
     public void A_leader_steps_down_if_a_follower_has_a_more_recent_history(
         int current, int epoch, uint counter, bool leaves)
     {
-        var asked = Server(3).After(Leading(Server(3), Disk(1, 1, Z(1, 1), Z(1, 2))), One.Says(new CEpoch(1)),
+        var asked = Server(3).After(Leading(Server(3), Disk(1, 1, Z(1, 1), Z(1, 2))), One.Sends(new CEpoch(1)),
             new Persisted(1)).State;
         var step = Server(3).After(asked,
-            One.Says(new AckEpoch(true, current, Z(epoch, counter), [Zxid.Zero, Z(epoch, counter)])));
+            One.Sends(new AckEpoch(true, current, Z(epoch, counter), [Zxid.Zero, Z(epoch, counter)])));
         Assert.Equal(leaves, step.State.Leading is null);
     }
 
     [Fact, Trait("Rule", "ZAB-DISC-8")]
     public void Synchronization_begins_only_after_a_quorum_has_promised_the_epoch()
     {
-        var asked = Server(3).After(Leading(Server(3)), One.Says(new CEpoch(0)), Two.Says(new CEpoch(0)),
+        var asked = Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0)), Two.Sends(new CEpoch(0)),
             new Persisted(1)).State;
-        var followed = Server(3).After(asked, One.Says(Promise with { Promised = false })).State;
+        var followed = Server(3).After(asked, One.Sends(Promise with { Promised = false })).State;
         Assert.Equal(Phase.Discovery, followed.Phase);
-        Assert.Equal(Phase.Synchronization, Server(3).After(followed, Two.Says(Promise)).State.Phase);
+        Assert.Equal(Phase.Synchronization, Server(3).After(followed, Two.Sends(Promise)).State.Phase);
     }
 
     [Fact, Trait("Rule", "ZAB-DISC-9")]
     public void A_leader_begins_again_when_a_quorum_answers_without_a_promise()
     {
-        var asked = Server(3).After(Leading(Server(3)), One.Says(new CEpoch(0)), new Persisted(1)).State;
-        var step = Server(3).After(asked, One.Says(Promise with { Promised = false }));
+        var asked = Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0)), new Persisted(1)).State;
+        var step = Server(3).After(asked, One.Sends(Promise with { Promised = false }));
         Assert.Equal(Phase.Election, step.State.Phase);
     }
 
@@ -111,10 +111,10 @@ public class PeerDiscoveryTests
         var five = new Peer(new(new(5), [.. Enumerable.Range(1, 5).Select(i => new NodeId(i))]));
         var leading = five.After(Peer.Recover(Durable.New), new Started(), new Connected(One), new Connected(Two),
             One.Votes(new(5)), Two.Votes(new(5))).State;
-        var asked = five.After(leading, One.Says(new CEpoch(0)), Two.Says(new CEpoch(0)), new Persisted(1),
-            One.Says(Promise)).State;
-        var again = five.After(asked, new Disconnected(One), new Connected(One), One.Says(new CEpoch(1)),
-            One.Says(Promise)).State;
+        var asked = five.After(leading, One.Sends(new CEpoch(0)), Two.Sends(new CEpoch(0)), new Persisted(1),
+            One.Sends(Promise)).State;
+        var again = five.After(asked, new Disconnected(One), new Connected(One), One.Sends(new CEpoch(1)),
+            One.Sends(Promise)).State;
         Assert.Equal(Phase.Discovery, again.Phase);
     }
 }

@@ -19,8 +19,8 @@ public class PeerElectionTests
     [InlineData(2, 1, 1, 1, 1, 5, true)]
     [InlineData(1, 1, 2, 1, 1, 1, true)]
     [InlineData(1, 2, 1, 1, 1, 9, true)]
-    public void The_better_vote_has_the_greater_epoch_then_zxid_then_id(int epoch, int zxidEpoch, uint counter,
-        int ownEpoch, int ownZxidEpoch, uint ownCounter, bool better)
+    public void The_better_vote_has_the_greater_epoch_then_zxid_then_id(
+        int epoch, int zxidEpoch, uint counter, int ownEpoch, int ownZxidEpoch, uint ownCounter, bool better)
     {
         var own = Disk(9, ownEpoch) with { History = new(Z(ownZxidEpoch, ownCounter), []) };
         var step = Server(2).After(Looking(Server(2), own), One.Votes(One, epoch: epoch, last: Z(zxidEpoch, counter)));
@@ -36,7 +36,7 @@ public class PeerElectionTests
     {
         var later = Server(3).After(Looking(Server(3)), One.Votes(One, round: 4)).State;
         Assert.Equal(4, later.Round);
-        var step = Server(3).After(later, Two.Votes(Three, round: 3), new AlarmRang(Alarm.ElectionSettles));
+        var step = Server(3).After(later, Two.Votes(Three, round: 3), new AlarmFired(Alarm.ElectionSettles));
         Assert.Equal(Phase.Election, step.State.Phase);
     }
 
@@ -57,7 +57,7 @@ public class PeerElectionTests
 
     [Fact, Trait("Rule", "ZAB-ELECT-4")]
     public void An_electing_server_repeats_its_vote() =>
-        Assert.Equal(3, Server(1).After(Looking(Server(1)), new AlarmRang(Alarm.ElectionResend)).Effects.Length);
+        Assert.Equal(3, Server(1).After(Looking(Server(1)), new AlarmFired(Alarm.ElectionResend)).Effects.Length);
 
     [Fact, Trait("Rule", "ZAB-ELECT-5")]
     public void A_candidate_leads_at_once_if_all_connected_servers_vote_for_it() =>
@@ -70,7 +70,7 @@ public class PeerElectionTests
         Assert.Equal(Phase.Election, waiting.State.Phase);
         Assert.Contains(new SetAlarm(Alarm.ElectionSettles), waiting.Effects);
         Assert.Equal(Standing.Leading,
-            Server(3).After(waiting.State, new AlarmRang(Alarm.ElectionSettles)).State.Standing);
+            Server(3).After(waiting.State, new AlarmFired(Alarm.ElectionSettles)).State.Standing);
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-6")]
@@ -129,11 +129,11 @@ public class PeerElectionTests
     public void A_new_leader_or_follower_reports_this_to_every_connected_server()
     {
         var leads = Server(3).After(Looking(Server(3)), One.Votes(Three), Two.Votes(Three));
-        var told = new Notification(new(Three, 0, Zxid.Zero), 1, Standing.Leading);
-        Assert.Equal<Effect>([new Send(One, told), new Send(Two, told), new SetAlarm(Alarm.Discovery)], leads.Effects);
+        var vote = new Notification(new(Three, 0, Zxid.Zero), 1, Standing.Leading);
+        Assert.Equal<Effect>([new Send(One, vote), new Send(Two, vote), new SetAlarm(Alarm.Discovery)], leads.Effects);
 
         var follows = Server(1).After(Looking(Server(1)), Three.Votes(Three), Three.Votes(Three, 1, Standing.Leading));
-        Assert.Contains(new Send(Two, told with { Standing = Standing.Following }), follows.Effects);
+        Assert.Contains(new Send(Two, vote with { Standing = Standing.Following }), follows.Effects);
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-8")]
@@ -152,7 +152,7 @@ public class PeerElectionTests
     [InlineData(3, Standing.Looking)]
     public void A_follower_leaves_a_leader_that_reports_that_it_does_not_lead(int candidate, Standing standing)
     {
-        var asking = Asking(Server(1));
+        var asking = AwaitsEpoch(Server(1));
         Assert.Equal(Phase.Discovery, Server(1).After(asking, Three.Votes(Three, 1, Standing.Leading)).State.Phase);
         Assert.Equal(Phase.Election, Server(1).After(asking, Three.Votes(new(candidate), 1, standing)).State.Phase);
     }

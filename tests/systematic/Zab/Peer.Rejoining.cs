@@ -8,9 +8,9 @@ public class PeerRejoiningTests
     [Fact, Trait("Rule", "ZAB-VOTE-1")]
     public void A_leader_does_not_count_followers_without_a_vote_when_it_chooses_its_epoch()
     {
-        var asked = Server(3).After(Leading(Server(3)), One.Says(new CEpoch(0) { HasVote = false }));
+        var asked = Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0) { HasVote = false }));
         Assert.Equal(0, asked.State.Leading!.Epoch);
-        Assert.Equal(1, Server(3).After(asked.State, Two.Says(new CEpoch(0))).State.Leading!.Epoch);
+        Assert.Equal(1, Server(3).After(asked.State, Two.Sends(new CEpoch(0))).State.Leading!.Epoch);
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-1")]
@@ -21,12 +21,12 @@ public class PeerRejoiningTests
             Three.Votes(Three, standing: Standing.Leading));
         Assert.Contains(new Send(Three, new CEpoch(0) { HasVote = false }), joining.Effects);
 
-        var answered = Server(1).After(joining.State, Three.Says(new NewEpoch(1)), new Persisted(1));
+        var answered = Server(1).After(joining.State, Three.Sends(new NewEpoch(1)), new Persisted(1));
         Assert.False(answered.Effects.OfType<Send>().Select(s => s.Message).OfType<AckEpoch>().Single().Promised);
 
-        var proposed = Server(1).After(answered.State, Three.Says(new Diff(Zxid.Zero)),
-            Three.Says(new NewLeader(1, Zxid.Zero)), new Persisted(1), Three.Says(new UpToDate(Zxid.Zero)),
-            Three.Says(new Propose(Z(1, 1), Text)), new Persisted(1));
+        var proposed = Server(1).After(answered.State, Three.Sends(new Diff(Zxid.Zero)),
+            Three.Sends(new NewLeader(1, Zxid.Zero)), new Persisted(1), Three.Sends(new UpToDate(Zxid.Zero)),
+            Three.Sends(new Propose(Z(1, 1), Text)), new Persisted(1));
         Assert.Empty(proposed.Effects);
     }
 
@@ -34,7 +34,7 @@ public class PeerRejoiningTests
     public void A_new_ensemble_elects_a_leader_only_after_all_its_servers_have_started()
     {
         var ensemble = new SmallEnsemble();
-        foreach (var id in (int[])[1, 2, 3]) ensemble.Lose(id);
+        foreach (var id in (int[])[1, 2, 3]) ensemble.LoseDisk(id);
         ensemble.Start(1, 2).Run();
         Assert.All([ensemble[1], ensemble[2]], s => Assert.Equal((Phase.Election, false), (s.Phase, s.HasVote)));
 
@@ -47,16 +47,16 @@ public class PeerRejoiningTests
     public void A_server_that_gains_its_vote_late_still_completes_a_quorum()
     {
         var ensemble = new SmallEnsemble();
-        foreach (var id in (int[])[1, 2, 3]) ensemble.Lose(id);
-        ensemble.Hold(1);
+        foreach (var id in (int[])[1, 2, 3]) ensemble.LoseDisk(id);
+        ensemble.HoldDisk(1);
         ensemble.Start(1, 2, 3);
-        while (!ensemble[2].HasVote) Assert.True(ensemble.Once());
+        while (!ensemble[2].HasVote) Assert.True(ensemble.RunOneEvent());
 
         // Server 2 votes for server 3, but dies before it accepts the new epoch. Server 1 is still recording on disk
         // that it may vote.
-        ensemble.Hold(2);
+        ensemble.HoldDisk(2);
         ensemble.Run().Kill(2);
-        ensemble.Hold(1, held: false);
+        ensemble.HoldDisk(1, held: false);
         ensemble.Run();
 
         Assert.Equal((Phase.Broadcast, Phase.Broadcast), (ensemble[1].Phase, ensemble[3].Phase));
@@ -69,8 +69,8 @@ public class PeerRejoiningTests
         ensemble.Propose(ensemble.Leader, "a");
         ensemble.Run();
         foreach (var id in (int[])[1, 2, 3]) ensemble.Kill(id);
-        ensemble.Lose(1);
-        ensemble.Lose(2);
+        ensemble.LoseDisk(1);
+        ensemble.LoseDisk(2);
 
         ensemble.Start(1, 2, 3).Run();
         Assert.All([ensemble[1], ensemble[2], ensemble[3]], s => Assert.False(s.IsEstablished));
@@ -84,7 +84,7 @@ public class PeerRejoiningTests
         var ensemble = new SmallEnsemble().Start(1, 2, 3).Run();
         ensemble.Propose(ensemble.Leader, "a");
         ensemble.Run();
-        ensemble.Lose(emptied);
+        ensemble.LoseDisk(emptied);
         ensemble.Run().Start(emptied).Run();
         Assert.True(ensemble[emptied].HasVote);
 
@@ -100,11 +100,15 @@ public class PeerRejoiningTests
     [Fact, Trait("Rule", "ZAB-VOTE-3")]
     public void A_leader_proposes_an_empty_transaction_for_a_follower_that_waits_for_its_vote()
     {
-        var filled = Server(3).After(Established(Server(3)), Two.Says(new CEpoch(0) { HasVote = false }),
-            Two.Says(new AckEpoch(false, 0, Zxid.Zero, [Zxid.Zero])), Two.Says(new AckNewLeader(1, Zxid.Zero)));
-        Assert.Equal<Effect>([new Send(Two, new UpToDate(Zxid.Zero)), new Persist(new Append(Z(1, 1), Payload.Empty)),
-            new Send(One, new Propose(Z(1, 1), Payload.Empty)), new Send(Two, new Propose(Z(1, 1), Payload.Empty))],
-            filled.Effects);
+        var filled = Server(3).After(Established(Server(3)), Two.Sends(new CEpoch(0) { HasVote = false }),
+            Two.Sends(new AckEpoch(false, 0, Zxid.Zero, [Zxid.Zero])), Two.Sends(new AckNewLeader(1, Zxid.Zero)));
+        Assert.Equal<Effect>(
+        [
+            new Send(Two, new UpToDate(Zxid.Zero)),
+            new Persist(new Append(Z(1, 1), Payload.Empty)),
+            new Send(One, new Propose(Z(1, 1), Payload.Empty)),
+            new Send(Two, new Propose(Z(1, 1), Payload.Empty)),
+        ], filled.Effects);
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-4")]
@@ -112,14 +116,14 @@ public class PeerRejoiningTests
     {
         var joined = Server(1).After(Peer.Recover(Durable.Empty), new Started(), new Connected(Two),
             new Connected(Three), Two.Votes(Three, standing: Standing.Following),
-            Three.Votes(Three, standing: Standing.Leading), Three.Says(new NewEpoch(1)), new Persisted(1),
-            Three.Says(new Diff(Zxid.Zero)), Three.Says(new Propose(Z(1, 1), Text)),
-            Three.Says(new NewLeader(1, Z(1, 1))), new Persisted(2), Three.Says(new UpToDate(Zxid.Zero)),
-            Three.Says(new Commit(Z(1, 1))));
+            Three.Votes(Three, standing: Standing.Leading), Three.Sends(new NewEpoch(1)), new Persisted(1),
+            Three.Sends(new Diff(Zxid.Zero)), Three.Sends(new Propose(Z(1, 1), Text)),
+            Three.Sends(new NewLeader(1, Z(1, 1))), new Persisted(2), Three.Sends(new UpToDate(Zxid.Zero)),
+            Three.Sends(new Commit(Z(1, 1))));
         Assert.False(joined.State.Durable.HasVote);
 
-        var proven = Server(1).After(joined.State, Three.Says(new Propose(Z(1, 2), Payload.Empty)), new Persisted(1),
-            Three.Says(new Commit(Z(1, 2))));
+        var proven = Server(1).After(joined.State, Three.Sends(new Propose(Z(1, 2), Payload.Empty)), new Persisted(1),
+            Three.Sends(new Commit(Z(1, 2))));
         Assert.Contains(new Persist(new GainVote()), proven.Effects);
         Assert.Contains(new Send(Three, new Ack(Z(1, 2))), Server(1).After(proven.State, new Persisted(1)).Effects);
     }

@@ -8,7 +8,7 @@ public class PeerStorageTests
     [Fact, Trait("Rule", "ZAB-DISK-1")]
     public void A_write_counts_as_durable_only_after_it_has_finished()
     {
-        var issued = Server(1).After(Asking(Server(1)), Three.Says(new NewEpoch(9))).State;
+        var issued = Server(1).After(AwaitsEpoch(Server(1)), Three.Sends(new NewEpoch(9))).State;
         Assert.Equal((9, 0), (issued.Durable.AcceptedEpoch, issued.SyncedAcceptedEpoch));
         var done = Server(1).After(issued, new Persisted(1));
         Assert.Equal(9, done.State.SyncedAcceptedEpoch);
@@ -18,7 +18,7 @@ public class PeerStorageTests
     [Fact, Trait("Rule", "ZAB-DISK-2")]
     public void A_write_of_an_ended_term_stays_in_the_history_but_is_not_acknowledged()
     {
-        var left = Server(1).After(Serving(Server(1)), Three.Says(new Propose(Z(9, 1), Text)), new Disconnected(Three),
+        var left = Server(1).After(Serving(Server(1)), Three.Sends(new Propose(Z(9, 1), Text)), new Disconnected(Three),
             new Connected(Three)).State;
         Assert.Equal(Z(9, 1), left.LastZxid);
         var step = Server(1).After(left, new Persisted(1));
@@ -29,12 +29,12 @@ public class PeerStorageTests
     [Fact, Trait("Rule", "ZAB-DISK-2")]
     public void A_follower_that_rejoins_an_epoch_acknowledges_only_the_writes_of_its_new_term()
     {
-        var entering = Server(1).After(Awaiting(Server(1)), Three.Says(new Diff(Zxid.Zero)),
-            Three.Says(new NewLeader(9, Zxid.Zero))).State;
+        var entering = Server(1).After(AwaitsHistory(Server(1)), Three.Sends(new Diff(Zxid.Zero)),
+            Three.Sends(new NewLeader(9, Zxid.Zero))).State;
         var again = Server(1).After(entering, new Disconnected(Three), new Connected(Three),
             Three.Votes(Three, 2, epoch: 9), Three.Votes(Three, 2, Standing.Leading, epoch: 9),
-            Three.Says(new NewEpoch(9)), Three.Says(new Diff(Zxid.Zero)), Three.Says(new Propose(Z(9, 1), Text)),
-            Three.Says(new NewLeader(9, Z(9, 1)))).State;
+            Three.Sends(new NewEpoch(9)), Three.Sends(new Diff(Zxid.Zero)), Three.Sends(new Propose(Z(9, 1), Text)),
+            Three.Sends(new NewLeader(9, Z(9, 1)))).State;
         var half = Server(1).After(again, new Persisted(1));
         Assert.Empty(half.Effects);
         Assert.Equal<Effect>([new Send(Three, new AckNewLeader(9, Z(9, 1)))],
@@ -58,8 +58,8 @@ public class PeerStorageTests
     [Fact, Trait("Rule", "ZAB-DISK-4")]
     public void A_snapshot_contains_only_delivered_transactions()
     {
-        var proposed = Server(1).After(Serving(Server(1)), Three.Says(new Propose(Z(9, 1), Text)),
-            Three.Says(new Propose(Z(9, 2), Text)), Three.Says(new Commit(Z(9, 1)))).State;
+        var proposed = Server(1).After(Serving(Server(1)), Three.Sends(new Propose(Z(9, 1), Text)),
+            Three.Sends(new Propose(Z(9, 2), Text)), Three.Sends(new Commit(Z(9, 1)))).State;
         Assert.Equal<Effect>([new TakeSnapshot(Z(9, 1))], Server(1).After(proposed, new SnapshotWanted()).Effects);
     }
 
@@ -69,9 +69,9 @@ public class PeerStorageTests
     [InlineData(9, 0u)]
     public void A_snapshot_removes_all_but_the_last_covered_transactions_from_memory(int retained, uint counter)
     {
-        var delivered = Server(1).After(Serving(Server(1)), Three.Says(new Propose(Z(9, 1), Text)),
-            Three.Says(new Propose(Z(9, 2), Text)), Three.Says(new Propose(Z(9, 3), Text)),
-            Three.Says(new Commit(Z(9, 2)))).State;
+        var delivered = Server(1).After(Serving(Server(1)), Three.Sends(new Propose(Z(9, 1), Text)),
+            Three.Sends(new Propose(Z(9, 2), Text)), Three.Sends(new Propose(Z(9, 3), Text)),
+            Three.Sends(new Commit(Z(9, 2)))).State;
         var step = Server(1, retained: retained).After(delivered, new SnapshotTaken(Z(9, 2)));
         Assert.Equal(counter == 0 ? Zxid.Zero : Z(9, counter), step.State.Durable.History.Base);
         Assert.Equal(Z(9, 3), step.State.LastZxid);

@@ -34,7 +34,7 @@ public class PeerTests
         var run = new SmallEnsemble().Start(1, 2).Run();
         Assert.Equal(2, run.Leader);
         run.Start(3).Run();
-        run.Ring(3, Alarm.ElectionResend);
+        run.Fire(3, Alarm.ElectionResend);
         run.Run();
         Assert.Equal(2, run.Leader);
         Assert.Equal(Phase.Broadcast, run[3].Phase);
@@ -61,7 +61,7 @@ public class PeerTests
         run.Run().Kill(1);
         run.Propose(3, "b");
         run.Run().Start(1).Run();
-        run.Ring(1, Alarm.ElectionResend);
+        run.Fire(1, Alarm.ElectionResend);
         run.Run();
         Assert.Contains((3, 1, new Diff(Z(1, 1))), run.Sent);
         Assert.Equal([Z(1, 1), Z(1, 2)], run.Applied(1));
@@ -76,16 +76,16 @@ public class PeerTests
         run.Cut(1, 3);
         run.Cut(2, 3);
         run.Propose(3, "lost");
-        run.Ring(3, Alarm.QuorumCheck);     // the first check still counts servers that were heard before the cut
-        run.Ring(3, Alarm.QuorumCheck);
+        run.Fire(3, Alarm.QuorumCheck);     // the first check still counts servers that were heard before the cut
+        run.Fire(3, Alarm.QuorumCheck);
         run.Run();
         Assert.Equal(2, run.Leader);
         run.Propose(2, "b");
         run.Run();
-        run.Join(1, 3);
-        run.Join(2, 3);
+        run.Heal(1, 3);
+        run.Heal(2, 3);
         run.Run();
-        run.Ring(3, Alarm.ElectionResend);
+        run.Fire(3, Alarm.ElectionResend);
         run.Run();
         Assert.Contains((2, 3, new Trunc(Z(1, 1))), run.Sent);
         Assert.Equal([Z(1, 1), Z(2, 1)], run.Applied(3));
@@ -102,7 +102,7 @@ public class PeerTests
         run.Run().Snapshot(3);
         run.Propose(3, "c");
         run.Run().Start(1).Run();
-        run.Ring(1, Alarm.ElectionResend);
+        run.Fire(1, Alarm.ElectionResend);
         run.Run();
         Assert.Contains(run.Sent, m => m is (3, 1, Snap { Zxid: var zxid }) && zxid == Z(1, 3));
         Assert.Equal([Z(1, 1), Z(1, 2), Z(1, 3)], run.Applied(1));
@@ -117,11 +117,11 @@ public class PeerTests
     {
         var run = new SmallEnsemble().Start(2, 3).Run();
         run.Start(1);
-        run.Hold(1);
+        run.HoldDisk(1);
         run.Run();
-        run.Ring(1, Alarm.ElectionResend);
+        run.Fire(1, Alarm.ElectionResend);
         run.Run();
-        run.Hold(1, false);
+        run.HoldDisk(1, false);
         run.Run();
         run.Propose(3, "a");
         run.Run();

@@ -6,8 +6,8 @@ namespace Reference.Systematic.Zab;
 
 /// <summary>Simulates a few ZAB servers without random faults. The test decides when a server or a connection
 /// fails.</summary>
-/// <remarks>The service of each server is a list of zxids, and a snapshot is a copy of this list. Writes finish at
-/// once, unless a test holds the disk.</remarks>
+/// <remarks>The application state of each server is a list of zxids, and a snapshot is a copy of this list. Disk writes
+/// finish before the next message arrives, unless a test has called <see cref="HoldDisk"/>.</remarks>
 internal sealed class SmallEnsemble
 {
     private readonly SortedDictionary<int, Server> _servers = [];
@@ -27,7 +27,7 @@ internal sealed class SmallEnsemble
     public EnsembleHistory Ensemble { get; private set; }
 
     /// <summary>Called after each step of a server, before the effects of this step are carried out.</summary>
-    public Action<int, Input, NodeState, Step>? Watch { get; init; }
+    public Action<int, Input, NodeState, Step>? OnStep { get; init; }
 
     /// <summary>All messages that the servers have sent in this run, in order.</summary>
     public List<(int From, int To, Message Message)> Sent { get; } = [];
@@ -62,7 +62,7 @@ internal sealed class SmallEnsemble
     }
 
     /// <summary>Kills a server and deletes the data on its disk.</summary>
-    public void Lose(int id)
+    public void LoseDisk(int id)
     {
         Kill(id);
         _servers[id].Disk = Durable.Empty;
@@ -70,16 +70,16 @@ internal sealed class SmallEnsemble
     }
 
     /// <summary>Breaks the connection between two servers. They can't connect again until the test calls
-    /// <see cref="Join"/>.</summary>
+    /// <see cref="Heal"/>.</summary>
     public void Cut(int a, int b)
     {
         _cut.Add((Math.Min(a, b), Math.Max(a, b)));
         Break(a, b);
     }
 
-    public void Join(int a, int b) => _cut.Remove((Math.Min(a, b), Math.Max(a, b)));
+    public void Heal(int a, int b) => _cut.Remove((Math.Min(a, b), Math.Max(a, b)));
 
-    public void Hold(int id, bool held = true) => _servers[id].IsHeld = held;
+    public void HoldDisk(int id, bool held = true) => _servers[id].IsDiskHeld = held;
 
     public void Take(int id, Input input)
     {
@@ -93,31 +93,31 @@ internal sealed class SmallEnsemble
         foreach (var invariant in NodeState.StepInvariants)
             Assert.True(invariant.Holds((before, step.State)),
                 $"{invariant} after {id} {input}: {before} -> {step.State}");
-        var taken = new Taken(new(id), before, input, step, Ensemble.Members);
-        foreach (var invariant in Taken.Invariants)
+        var taken = new TakenStep(new(id), before, input, step, Ensemble.Members);
+        foreach (var invariant in TakenStep.Invariants)
             Assert.True(invariant.Holds(taken), $"{invariant} after {id} {input}: {before} -> {step.State}");
         foreach (var invariant in EnsembleHistory.Invariants)
             Assert.True(invariant.Holds(Ensemble), $"{invariant} after {id} {input}");
-        Watch?.Invoke(id, input, before, step);
+        OnStep?.Invoke(id, input, before, step);
         foreach (var effect in step.Effects) Run(server, effect);
     }
 
     public void Propose(int id, string text) => Take(id, new Proposed(new(Encoding.UTF8.GetBytes(text))));
 
-    public void Ring(int id, Alarm alarm) => Take(id, new AlarmRang(alarm));
+    public void Fire(int id, Alarm alarm) => Take(id, new AlarmFired(alarm));
 
     public void Snapshot(int id) => Take(id, new SnapshotWanted());
 
     /// <summary>Runs the servers until they have nothing left to do.</summary>
     public SmallEnsemble Run()
     {
-        for (var steps = 0; Once(); steps++) Assert.True(steps < 10_000, "the ensemble didn't come to rest");
+        for (var steps = 0; RunOneEvent(); steps++) Assert.True(steps < 10_000, "the ensemble didn't come to rest");
         return this;
     }
 
     /// <summary>Simulates one event that is possible now, such as the arrival of a message. Returns false if nothing
     /// can happen.</summary>
-    public bool Once()
+    public bool RunOneEvent()
     {
         var live = _servers.Values.Where(s => s.State is not null).ToList();
         foreach (var a in live)
@@ -135,9 +135,9 @@ internal sealed class SmallEnsemble
 
         foreach (var server in live)
         {
-            if (server.IsHeld || server.Writes.Count == 0) continue;
+            if (server.IsDiskHeld || server.Writes.Count == 0) continue;
             var count = server.Writes.Count;
-            while (server.Writes.TryDequeue(out var write)) server.Do(write);
+            while (server.Writes.TryDequeue(out var write)) server.Apply(write);
             Take(server.Id, new Persisted(count));
             return true;
         }
@@ -151,7 +151,7 @@ internal sealed class SmallEnsemble
 
         foreach (var server in live.Where(s => s.State is { Phase: Phase.Election, Settling: true }))
         {
-            Ring(server.Id, Alarm.ElectionSettles);
+            Fire(server.Id, Alarm.ElectionSettles);
             return true;
         }
 
@@ -164,11 +164,11 @@ internal sealed class SmallEnsemble
         switch (effect)
         {
             case Send e:
-                Put(server.Id, e.To.Value, e.Message);
+                Enqueue(server.Id, e.To.Value, e.Message);
                 break;
             case SendSnapshot e:
-                Put(server.Id, e.To.Value,
-                    new Snap(server.Service.Count == 0 ? Zxid.Zero : server.Service[^1], Server.Write(server.Service)));
+                var last = server.Service.Count == 0 ? Zxid.Zero : server.Service[^1];
+                Enqueue(server.Id, e.To.Value, new Snap(last, Server.Encode(server.Service)));
                 break;
             case Disconnect e:
                 Break(server.Id, e.Peer.Value);
@@ -180,7 +180,7 @@ internal sealed class SmallEnsemble
                 server.Service.Add(e.Zxid);
                 break;
             case Restore e:
-                server.Service = Server.Read(e.Content);
+                server.Service = Server.Decode(e.Content);
                 break;
             case TakeSnapshot e:
                 server.Snapshot = [.. server.Service];
@@ -190,7 +190,7 @@ internal sealed class SmallEnsemble
         }
     }
 
-    private void Put(int from, int to, Message message)
+    private void Enqueue(int from, int to, Message message)
     {
         Sent.Add((from, to, message));
         if (_links.TryGetValue((from, to), out var link)) link.Enqueue(message);
@@ -223,18 +223,18 @@ internal sealed class SmallEnsemble
 
         public List<Effect> Effects { get; } = [];
 
-        public bool IsHeld { get; set; }
+        public bool IsDiskHeld { get; set; }
 
-        public void Do(Write write)
+        public void Apply(Write write)
         {
-            if (write is InstallSnapshot install) Snapshot = Read(install.Content);
+            if (write is InstallSnapshot install) Snapshot = Decode(install.Content);
             Disk = Disk.After(write);
         }
 
-        public static Payload Write(List<Zxid> service) =>
+        public static Payload Encode(List<Zxid> service) =>
             new(Encoding.UTF8.GetBytes(string.Join(' ', service.Select(z => z.Value))));
 
-        public static List<Zxid> Read(Payload content) =>
+        public static List<Zxid> Decode(Payload content) =>
             [.. Encoding.UTF8.GetString(content.Bytes.Span).Split(' ', StringSplitOptions.RemoveEmptyEntries)
                 .Select(z => new Zxid(long.Parse(z, System.Globalization.CultureInfo.InvariantCulture)))];
     }

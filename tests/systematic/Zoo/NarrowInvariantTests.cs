@@ -15,18 +15,18 @@ public class NarrowInvariantTests
 
     [Theory, MemberData(nameof(Ids))]
     [Trait("Rule", "ZAB-LIVE-3"), Trait("Rule", "REPL-LIVE-3"), Trait("Rule", "CTRL-LIVE-8")]
-    public void The_checks_find_a_bug_by_its_harm(string id)
+    public void The_checks_find_a_bug_without_any_bug_specific_invariant(string id)
     {
-        var bug = ZooBugs.Find(id)!.ByHarm();
+        var bug = ZooBugs.Find(id)!.DetectedByHarm();
         Assert.False(bug.UsesNarrowInvariant());
 
-        var found = bug.Hunt(Seed, Effort.Usual with { Workers = 1 }).Found;
+        var found = bug.Search(Seed, Effort.Default with { Workers = 1 }).Found;
         Assert.NotNull(found);
         Assert.Contains(found.Broken.Invariant, bug.Invariants);
 
-        var replayed = Mutants.Stage(bug.World, id, found.Broken.Invariant)!.Do(found.Moves);
+        var replayed = Mutants.Stage(bug.World, id, found.Broken.Invariant)!.Replay(found.Moves);
         Assert.Equal(found.Broken.Invariant, replayed.Broken?.Invariant);
-        Assert.Null(bug.Home.Make(Rules.True, [], null).Do(found.Moves).Broken);
+        Assert.Null(bug.Simulation.Make(Rules.Correct, [], null).Replay(found.Moves).Broken);
     }
 
     [Fact]

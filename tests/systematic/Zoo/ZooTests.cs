@@ -13,7 +13,7 @@ public class ZooTests
     public void The_checks_find_a_bug_by_the_invariant_that_it_breaks(string id)
     {
         var bug = ZooBugs.All.Single(a => a.Id == id);
-        var result = bug.Hunt(3, Effort.Usual with { Workers = 1 });
+        var result = bug.Search(3, Effort.Default with { Workers = 1 });
         Assert.True(result.Found is not null, $"{bug.Name} wasn't found in {result.Work:N0} runs or states");
         Assert.Contains(result.Found.Broken.Invariant, bug.Invariants);
 
@@ -25,16 +25,16 @@ public class ZooTests
         Assert.Contains(shrunk.Broken.Invariant, Assert.Single(report.BugReports));
 
         var unchanged =
-            bug.HuntUnchanged(3, new(Math.Max(500, result.Work), Math.Max(10_000, result.Work), Workers: 1));
+            bug.SearchWithoutBug(3, new(Math.Max(500, result.Work), Math.Max(10_000, result.Work), Workers: 1));
         Assert.True(unchanged.Found is null, $"the correct rules break an invariant in {bug.World}: {unchanged.Found}");
     }
 
     [Fact]
     public void The_checks_report_no_equivalent_mutant()
     {
-        foreach (var control in ZooBugs.Controls)
+        foreach (var control in ZooBugs.HarmlessChanges)
         {
-            var result = control.Hunt(1, new(1_000, 100_000));
+            var result = control.Search(1, new(1_000, 100_000));
             Assert.True(result.Found is null, $"{control.Name} does no harm, but was reported: {result.Found}");
         }
     }
@@ -43,6 +43,6 @@ public class ZooTests
     public void Every_engine_reports_a_false_invariant_in_every_world()
     {
         foreach (var bug in ZooBugs.All.DistinctBy(a => (a.Engine, a.World)))
-            Assert.True(bug.Canary().Found?.Broken == Canaries.Dead, $"{bug.World}, {bug.Engine}");
+            Assert.True(bug.RunCanary().Found?.Broken == Canaries.Violation, $"{bug.World}, {bug.Engine}");
     }
 }

@@ -25,20 +25,20 @@ public static class Assignor
     /// <param name="partitions">The number of partitions of each topic.</param>
     /// <returns>Each member's partitions, by member id.</returns>
     [Rule("GROUP-MEMBER-6")]
-    public static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> Share(string? name,
+    public static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> Assign(string? name,
         ImmutableSortedDictionary<string, Subscription> members, ImmutableSortedDictionary<string, int> partitions) =>
         name switch
-    {
-        Range => ByRange(members, partitions),
-        RoundRobin => InTurn(members, partitions),
-        CooperativeSticky => Sticky(members, partitions),
-        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "There is no assignor with this name."),
-    };
+        {
+            Range => ByRange(members, partitions),
+            RoundRobin => ByRoundRobin(members, partitions),
+            CooperativeSticky => Sticky(members, partitions),
+            _ => throw new ArgumentOutOfRangeException(nameof(name), name, "There is no assignor with this name."),
+        };
 
     private static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> ByRange(
         ImmutableSortedDictionary<string, Subscription> members, ImmutableSortedDictionary<string, int> partitions)
     {
-        var shares = Nothing(members);
+        var shares = EmptyShares(members);
         foreach (var (topic, count) in partitions)
         {
             var readers = ReadersOf(topic, members);
@@ -46,13 +46,13 @@ public static class Assignor
                 for (var share = (count / readers.Count) + (r < count % readers.Count ? 1 : 0); share > 0; share--)
                     shares[readers[r]].Add(new(topic, next++));
         }
-        return Done(shares);
+        return ToImmutable(shares);
     }
 
-    private static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> InTurn(
+    private static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> ByRoundRobin(
         ImmutableSortedDictionary<string, Subscription> members, ImmutableSortedDictionary<string, int> partitions)
     {
-        var shares = Nothing(members);
+        var shares = EmptyShares(members);
         var ids = members.Keys.ToList();
         var turn = 0;
         foreach (var partition in AllOf(partitions))
@@ -65,13 +65,13 @@ public static class Assignor
                 break;
             }
         }
-        return Done(shares);
+        return ToImmutable(shares);
     }
 
     private static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> Sticky(
         ImmutableSortedDictionary<string, Subscription> members, ImmutableSortedDictionary<string, int> partitions)
     {
-        var shares = Nothing(members);
+        var shares = EmptyShares(members);
         var owners = OwnersOf(members, partitions);
         foreach (var (partition, owner) in owners) shares[owner].Add(partition);
         foreach (var partition in AllOf(partitions).Where(p => !owners.ContainsKey(p)))
@@ -82,7 +82,7 @@ public static class Assignor
             foreach (var (id, share) in shares)
                 // The owner must first give up the partition. The new owner gets it in the next generation.
                 if (id != owner) share.Remove(partition);
-        return Done(shares);
+        return ToImmutable(shares);
     }
 
     /// <summary>Evens out the assignment by moving one partition. The receiving member must have at least two fewer
@@ -116,8 +116,10 @@ public static class Assignor
         {
             foreach (var partition in subscription.Owned)
             {
-                if (!subscription.Topics.Contains(partition.Topic) || partition.Partition < 0
-                    || partition.Partition >= partitions.GetValueOrDefault(partition.Topic)) continue;
+                if (!subscription.Topics.Contains(partition.Topic)
+                    || partition.Partition < 0
+                    || partition.Partition >= partitions.GetValueOrDefault(partition.Topic))
+                    continue;
                 if (claimed.Add(partition)) owners[partition] = id;
                 else owners.Remove(partition);
             }
@@ -131,7 +133,7 @@ public static class Assignor
     private static IEnumerable<TopicPartition> AllOf(ImmutableSortedDictionary<string, int> partitions) =>
         partitions.SelectMany(t => Enumerable.Range(0, t.Value).Select(p => new TopicPartition(t.Key, p)));
 
-    private static SortedDictionary<string, SortedSet<TopicPartition>> Nothing(
+    private static SortedDictionary<string, SortedSet<TopicPartition>> EmptyShares(
         ImmutableSortedDictionary<string, Subscription> members)
     {
         var shares = new SortedDictionary<string, SortedSet<TopicPartition>>(StringComparer.Ordinal);
@@ -139,7 +141,7 @@ public static class Assignor
         return shares;
     }
 
-    private static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> Done(
+    private static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> ToImmutable(
         SortedDictionary<string, SortedSet<TopicPartition>> shares) =>
         shares.ToImmutableSortedDictionary(s => s.Key, s => s.Value.ToImmutableSortedSet(), StringComparer.Ordinal);
 }

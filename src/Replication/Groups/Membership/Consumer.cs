@@ -1,13 +1,13 @@
-using Step =
-    Reference.Kernel.Step<Reference.Replication.Groups.Membership.ConsumerState,
-        Reference.Replication.Groups.Membership.ConsumerEffect>;
+using Step = Reference.Kernel.Step<
+    Reference.Replication.Groups.Membership.ConsumerState,
+    Reference.Replication.Groups.Membership.ConsumerEffect>;
 
 namespace Reference.Replication.Groups.Membership;
 
 /// <summary>The state machine of a consumer that belongs to a group. The consumer reacts to its application and to the
 /// group's coordinator.</summary>
 /// <remarks>A consumer joins its group when its application polls for records, and sends heartbeats in the background.
-/// Two times are limited: the time without a response from the coordinator, and the time between two polls. The class
+/// The consumer gives up its partitions if the coordinator stops responding or the application stops polling. The class
 /// has no state of its own.</remarks>
 public class GroupConsumer(ConsumerGroupSettings settings)
 {
@@ -15,18 +15,18 @@ public class GroupConsumer(ConsumerGroupSettings settings)
     /// out.</summary>
     public Step Take(ConsumerState s, ConsumerInput input) =>
         s.Phase == ConsumerPhase.Closed ? new(s, [], Ignored: "the consumer is closed") : input switch
-    {
-        Polled i => OnPolled(s with { PolledMs = i.NowMs }),
-        Released => OnReleased(s),
-        Ticked i => OnTicked(s, i.NowMs),
-        CoordinatorFound => OnCoordinatorFound(s with { KnowsCoordinator = true }),
-        JoinTold i => OnJoinTold(s, i),
-        SyncTold i => OnSyncTold(s, i),
-        BeatTold i => OnBeatTold(s, i),
-        CoordinatorLost => OnCoordinatorLost(s),
-        Closing => OnClosing(s),
-        _ => throw new ArgumentException($"A consumer can't handle the input {input}.", nameof(input)),
-    };
+        {
+            Polled i => OnPolled(s with { PolledMs = i.NowMs }),
+            Released => OnReleased(s),
+            Ticked i => OnTicked(s, i.NowMs),
+            CoordinatorFound => OnCoordinatorFound(s with { KnowsCoordinator = true }),
+            JoinAnswered i => OnJoinAnswered(s, i),
+            SyncAnswered i => OnSyncAnswered(s, i),
+            HeartbeatAnswered i => OnHeartbeatAnswered(s, i),
+            CoordinatorLost => OnCoordinatorLost(s),
+            Closing => OnClosing(s),
+            _ => throw new ArgumentException($"A consumer can't handle the input {input}.", nameof(input)),
+        };
 
     /// <summary>A member joins its group only when its application polls for records. A poll shows that the application
     /// has processed all earlier records, so the member can safely give up partitions.</summary>
@@ -46,7 +46,8 @@ public class GroupConsumer(ConsumerGroupSettings settings)
         settings.IsCooperative ? [] : s.Owned;
 
     private Step Release(ConsumerState s) => ToRelease(s) is { IsEmpty: false } released
-        ? new(s with { Phase = ConsumerPhase.Releasing }, [new Revoke(released)]) : Join(s);
+        ? new(s with { Phase = ConsumerPhase.Releasing }, [new Revoke(released)])
+        : Join(s);
 
     private Step OnReleased(ConsumerState s)
     {
@@ -57,9 +58,10 @@ public class GroupConsumer(ConsumerGroupSettings settings)
     private Step Join(ConsumerState s)
     {
         var metadata = ConsumerProtocol.Write(new Subscription(settings.Topics, s.Owned));
-        return new(s with { Phase = ConsumerPhase.Joining, Request = s.Request + 1, MustRejoin = false },
-            [new SendJoin(s.Request + 1, s.Member,
-                [.. settings.Assignors.Select(a => new GroupProtocol(a, metadata))])]);
+        var protocols = settings.Assignors.Select(a => new GroupProtocol(a, metadata));
+        return new(
+            s with { Phase = ConsumerPhase.Joining, Request = s.Request + 1, MustRejoin = false },
+            [new SendJoin(s.Request + 1, s.Member, [.. protocols])]);
     }
 
     private Step OnCoordinatorFound(ConsumerState s) =>
@@ -72,116 +74,135 @@ public class GroupConsumer(ConsumerGroupSettings settings)
     {
         ConsumerPhase.Finding => new(s, [], Ignored: "the consumer is already looking for the coordinator"),
         ConsumerPhase.Joining or ConsumerPhase.Syncing =>
-            new(s with { Phase = ConsumerPhase.Outside, KnowsCoordinator = false, IsBeating = false }, []),
-        _ =>
-            new(s with { KnowsCoordinator = false, IsBeating = false }, s.KnowsCoordinator ? [new FindCoordinator()]
-                : []),
+            new(s with { Phase = ConsumerPhase.Outside, KnowsCoordinator = false, HeartbeatInFlight = false }, []),
+        _ => new(
+            s with { KnowsCoordinator = false, HeartbeatInFlight = false },
+            s.KnowsCoordinator ? [new FindCoordinator()] : []),
     };
 
-    private Step OnJoinTold(ConsumerState s, JoinTold i)
+    private Step OnJoinAnswered(ConsumerState s, JoinAnswered i)
     {
         if (s.Phase != ConsumerPhase.Joining || i.Request != s.Request)
             return new(s, [], Ignored: "the response is to an earlier request");
         switch (i.Answer.Error)
         {
             case GroupError.None:
-                var joined = s
-                    with { Phase = ConsumerPhase.Syncing, Member = i.Answer.Member, Generation = i.Answer.Generation,
-                        Request = s.Request + 1, HeardMs = i.NowMs };
-                return new(joined,
-                    [new SendSync(joined.Request, joined.Generation, joined.Member, i.Answer.Leader == i.Answer.Member
-                        ? Assigned(i) : ImmutableSortedDictionary.Create<string, Opaque>(StringComparer.Ordinal))]);
+                var joined = s with
+                {
+                    Phase = ConsumerPhase.Syncing,
+                    Member = i.Answer.Member,
+                    Generation = i.Answer.Generation,
+                    Request = s.Request + 1,
+                    LastHeardMs = i.NowMs,
+                };
+                var assignments = i.Answer.Leader == i.Answer.Member
+                    ? AssignmentsOf(i)
+                    : ImmutableSortedDictionary.Create<string, Opaque>(StringComparer.Ordinal);
+                return new(joined, [new SendSync(joined.Request, joined.Generation, joined.Member, assignments)]);
             case GroupError.MemberIdRequired:
                 return Join(s with { Member = i.Answer.Member });
             default:
-                return Refused(s, i.Answer.Error);
+                return OnError(s, i.Answer.Error);
         }
     }
 
     /// <summary>The group leader divides the partitions with the strategy that the coordinator has chosen. A member
     /// whose subscription is unreadable gets no partitions.</summary>
     [Rule("GROUP-MEMBER-6")]
-    protected virtual ImmutableSortedDictionary<string, Opaque> Assigned(JoinTold i)
+    protected virtual ImmutableSortedDictionary<string, Opaque> AssignmentsOf(JoinAnswered i)
     {
-        var members =
-            i.Answer.Members.ToImmutableSortedDictionary(m => m.Id, m => ConsumerProtocol.ReadSubscription(m.Metadata)
-                ?? new Subscription([], []), StringComparer.Ordinal);
-        return Assignor.Share(i.Answer.Protocol, members, i.Partitions)
+        var members = i.Answer.Members.ToImmutableSortedDictionary(
+            m => m.Id,
+            m => ConsumerProtocol.ReadSubscription(m.Metadata) ?? new Subscription([], []),
+            StringComparer.Ordinal);
+        return Assignor.Assign(i.Answer.Protocol, members, i.Partitions)
             .ToImmutableSortedDictionary(s => s.Key, s => ConsumerProtocol.Write(s.Value), StringComparer.Ordinal);
     }
 
-    private Step OnSyncTold(ConsumerState s, SyncTold i)
+    private Step OnSyncAnswered(ConsumerState s, SyncAnswered i)
     {
         if (s.Phase != ConsumerPhase.Syncing || i.Request != s.Request)
             return new(s, [], Ignored: "the response is to an earlier request");
-        if (i.Answer.Error != GroupError.None) return Refused(s, i.Answer.Error);
+        if (i.Answer.Error != GroupError.None) return OnError(s, i.Answer.Error);
         if (ConsumerProtocol.ReadAssignment(i.Answer.Assignment) is not { } assigned)
-            return Ends(s, GroupError.InconsistentProtocol, "the group leader sent an unreadable assignment");
-        return Settle(s with { HeardMs = i.NowMs, BeatMs = i.NowMs, IsBeating = false }, assigned);
+            return CloseWithError(s, GroupError.InconsistentProtocol, "the group leader sent an unreadable assignment");
+        var synced = s with { LastHeardMs = i.NowMs, LastHeartbeatMs = i.NowMs, HeartbeatInFlight = false };
+        return ApplyAssignment(synced, assigned);
     }
 
     /// <summary>Makes this consumer start reading the partitions in <c>assigned</c>. If the consumer owns any other
     /// partitions, it gives them up and then rejoins the group.</summary>
     [Rule("GROUP-MEMBER-7")]
-    protected virtual Step Settle(ConsumerState s, ImmutableSortedSet<TopicPartition> assigned)
+    protected virtual Step ApplyAssignment(ConsumerState s, ImmutableSortedSet<TopicPartition> assigned)
     {
         var (revoked, added) = (s.Owned.Except(assigned), assigned.Except(s.Owned));
-        var next = s
-            with { Phase = revoked.IsEmpty ? ConsumerPhase.Stable : ConsumerPhase.Releasing, Owned = assigned };
+        var next = s with
+        {
+            Phase = revoked.IsEmpty ? ConsumerPhase.Stable : ConsumerPhase.Releasing,
+            Owned = assigned,
+        };
         return new(next, [.. revoked.IsEmpty ? (ConsumerEffect[])[] : [new Revoke(revoked)], new Assign(added)]);
     }
 
     /// <summary>The coordinator has responded to a heartbeat. An error in the response can mean that the member must
     /// join again.</summary>
     [Rule("GROUP-MEMBER-4")]
-    protected virtual Step OnBeatTold(ConsumerState s, BeatTold i)
+    protected virtual Step OnHeartbeatAnswered(ConsumerState s, HeartbeatAnswered i)
     {
-        if (!s.Beats || i.Generation != s.Generation)
-            return new(s with { IsBeating = false }, [], Ignored: "the heartbeat was for an earlier generation");
-        var heard = s with { IsBeating = false };
+        var next = s with { HeartbeatInFlight = false };
+        if (!s.SendsHeartbeats || i.Generation != s.Generation)
+            return new(next, [], Ignored: "the heartbeat was for an earlier generation");
         return i.Error switch
         {
-            GroupError.None => new(heard with { HeardMs = i.NowMs }, []),
-            GroupError.RebalanceInProgress => new(heard with { HeardMs = i.NowMs, MustRejoin = true }, []),
-            _ => Refused(heard, i.Error),
+            GroupError.None => new(next with { LastHeardMs = i.NowMs }, []),
+            GroupError.RebalanceInProgress => new(next with { LastHeardMs = i.NowMs, MustRejoin = true }, []),
+            _ => OnError(next, i.Error),
         };
     }
 
     /// <summary>The coordinator has responded with an error. Depending on the error, the member joins again, looks for
     /// another coordinator, or stops.</summary>
     [Rule("GROUP-MEMBER-4")]
-    protected virtual Step Refused(ConsumerState s, GroupError error) => error switch
+    protected virtual Step OnError(ConsumerState s, GroupError error) => error switch
     {
         GroupError.NotCoordinator or GroupError.NotAvailable => OnCoordinatorLost(s),
         GroupError.LoadInProgress or GroupError.RebalanceInProgress =>
-            s.Beats ? new(s, []) : new(s with { Phase = ConsumerPhase.Outside }, []),
-        GroupError.UnknownMemberId =>
-            LoseAll(s with { Member = "" }, $"the group goes on without this member ({error}). The member sent no "
-                + $"heartbeat for session.timeout.ms ({settings.SessionTimeoutMs} ms), or somebody removed it"),
+            s.SendsHeartbeats ? new(s, []) : new(s with { Phase = ConsumerPhase.Outside }, []),
+        GroupError.UnknownMemberId => LoseAll(s with { Member = "" },
+            $"the group goes on without this member ({error}). The member sent no "
+            + $"heartbeat for session.timeout.ms ({settings.SessionTimeoutMs} ms), or somebody removed it"),
         GroupError.IllegalGeneration =>
             LoseAll(s, $"the group has started another generation without this member ({error})"),
-        GroupError.FencedInstanceId =>
-            Ends(s, error, $"another consumer uses group.instance.id={settings.Instance}. Give each consumer its own"),
-        GroupError.InconsistentProtocol =>
-            Ends(s, error, $"the other members don't support partition.assignment.strategy="
-                + $"{string.Join(',', settings.Assignors)}, or they aren't consumers. All members of a group need a "
-                + "common strategy, and programs such as Kafka Connect need groups of their own"),
-        GroupError.InvalidSessionTimeout =>
-            Ends(s, error, $"the brokers allow no session.timeout.ms={settings.SessionTimeoutMs}. See their settings "
-                + $"group.min.session.timeout.ms and group.max.session.timeout.ms"),
-        _ => Ends(s, error, "the coordinator has refused this member"),
+        GroupError.FencedInstanceId => CloseWithError(s, error,
+            $"another consumer uses group.instance.id={settings.Instance}. Give each consumer its own"),
+        GroupError.InconsistentProtocol => CloseWithError(s, error,
+            $"the other members don't support partition.assignment.strategy="
+            + $"{string.Join(',', settings.Assignors)}, or they aren't consumers. All members of a group need a "
+            + "common strategy, and programs such as Kafka Connect need groups of their own"),
+        GroupError.InvalidSessionTimeout => CloseWithError(s, error,
+            $"the brokers allow no session.timeout.ms={settings.SessionTimeoutMs}. See their settings "
+            + $"group.min.session.timeout.ms and group.max.session.timeout.ms"),
+        _ => CloseWithError(s, error, "the coordinator has refused this member"),
     };
 
     /// <summary>The member immediately stops reading all its partitions, because other members may already own them.
     /// The member joins again when its application polls next.</summary>
-    private static Step LoseAll(ConsumerState s, string why) =>
-        new(s
-            with { Phase = ConsumerPhase.Outside, Generation = -1, Owned = [], MustRejoin = false, IsBeating = false },
-            s.Owned.IsEmpty ? [new Say(why)] : [new Lose(s.Owned), new Say(why)]);
+    private static Step LoseAll(ConsumerState s, string why)
+    {
+        var outside = s with
+        {
+            Phase = ConsumerPhase.Outside,
+            Generation = -1,
+            Owned = [],
+            MustRejoin = false,
+            HeartbeatInFlight = false,
+        };
+        return new(outside, s.Owned.IsEmpty ? [new NotifyUser(why)] : [new Lose(s.Owned), new NotifyUser(why)]);
+    }
 
-    private static Step Ends(ConsumerState s, GroupError error, string why) =>
-        new(s with { Phase = ConsumerPhase.Closed, Owned = [] }, s.Owned.IsEmpty ? [new Fail(error, why)]
-            : [new Lose(s.Owned), new Fail(error, why)]);
+    private static Step CloseWithError(ConsumerState s, GroupError error, string why) =>
+        new(s with { Phase = ConsumerPhase.Closed, Owned = [] },
+            s.Owned.IsEmpty ? [new Fail(error, why)] : [new Lose(s.Owned), new Fail(error, why)]);
 
     private Step OnTicked(ConsumerState s, long nowMs)
     {
@@ -190,22 +211,24 @@ public class GroupConsumer(ConsumerGroupSettings settings)
             return LoseAll(s with { KnowsCoordinator = false },
                 $"the coordinator hasn't responded for session.timeout.ms ({settings.SessionTimeoutMs} ms). Other "
                 + $"members may now own the partitions of this member");
-        return MustBeat(s, nowMs)
-            ? new(s with { IsBeating = true, BeatMs = nowMs }, [new SendBeat(s.Generation, s.Member)]) : new(s, []);
+        if (!IsHeartbeatDue(s, nowMs)) return new(s, []);
+        return new(s with { HeartbeatInFlight = true, LastHeartbeatMs = nowMs },
+            [new SendHeartbeat(s.Generation, s.Member)]);
     }
 
     /// <summary>Returns whether the member must send its next heartbeat now. The member sends heartbeats even while its
     /// application processes records.</summary>
     [Rule("GROUP-MEMBER-2")]
-    protected virtual bool MustBeat(ConsumerState s, long nowMs) =>
-        s.Beats && s.KnowsCoordinator && !s.IsBeating && nowMs - s.BeatMs >= settings.HeartbeatMs;
+    protected virtual bool IsHeartbeatDue(ConsumerState s, long nowMs) =>
+        s.SendsHeartbeats && s.KnowsCoordinator && !s.HeartbeatInFlight
+        && nowMs - s.LastHeartbeatMs >= settings.HeartbeatMs;
 
     /// <summary>Returns whether the application's last poll was more than max.poll.interval.ms ago.</summary>
     /// <remarks>The limit applies to members that send heartbeats or own partitions. While a cooperative member rejoins
     /// its group, it owns partitions but sends no heartbeats.</remarks>
     [Rule("GROUP-MEMBER-3")]
     protected virtual bool IsPollOverdue(ConsumerState s, long nowMs) =>
-        (s.Beats || !s.Owned.IsEmpty) && nowMs - s.PolledMs > settings.MaxPollMs;
+        (s.SendsHeartbeats || !s.Owned.IsEmpty) && nowMs - s.PolledMs > settings.MaxPollMs;
 
     /// <summary>The application hasn't polled for too long, so the member leaves its group. The member joins again when
     /// the application polls next.</summary>
@@ -213,11 +236,10 @@ public class GroupConsumer(ConsumerGroupSettings settings)
     [Rule("GROUP-MEMBER-3")]
     protected virtual Step LeaveOverdue(ConsumerState s, long nowMs)
     {
-        var lost =
-            LoseAll(s with { Member = settings.Instance is null ? "" : s.Member },
-                $"max.poll.interval.ms ({settings.MaxPollMs} ms) is exceeded. The last poll was {nowMs - s.PolledMs} "
-                + $"ms ago, so the group goes on without this member until it polls again. "
-                + "Process records faster, poll fewer at a time (max.poll.records), or raise max.poll.interval.ms");
+        var lost = LoseAll(s with { Member = settings.Instance is null ? "" : s.Member },
+            $"max.poll.interval.ms ({settings.MaxPollMs} ms) is exceeded. The last poll was {nowMs - s.PolledMs} "
+            + $"ms ago, so the group goes on without this member until it polls again. "
+            + "Process records faster, poll fewer at a time (max.poll.records), or raise max.poll.interval.ms");
         return settings.Instance is null ? lost.Then(new SendLeave(s.Member)) : lost;
     }
 
@@ -226,12 +248,12 @@ public class GroupConsumer(ConsumerGroupSettings settings)
     [Rule("GROUP-MEMBER-5")]
     protected virtual bool IsSessionOver(ConsumerState s, long nowMs) =>
         s.Generation >= 0 && s.Phase is not (ConsumerPhase.Joining or ConsumerPhase.Syncing) && !s.Owned.IsEmpty
-            && nowMs - s.HeardMs >= settings.SessionTimeoutMs;
+        && nowMs - s.LastHeardMs >= settings.SessionTimeoutMs;
 
     /// <summary>The application closes the consumer, which immediately leaves its group. A static member doesn't leave,
     /// because it is likely to restart soon.</summary>
     [Rule("GROUP-MEMBER-9")]
     protected virtual Step OnClosing(ConsumerState s) =>
-        new(s with { Phase = ConsumerPhase.Closed, Owned = [] }, s.Member.Length > 0 && settings.Instance is null
-            ? [new SendLeave(s.Member)] : []);
+        new(s with { Phase = ConsumerPhase.Closed, Owned = [] },
+            s.Member.Length > 0 && settings.Instance is null ? [new SendLeave(s.Member)] : []);
 }

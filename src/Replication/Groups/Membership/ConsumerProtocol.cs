@@ -21,7 +21,7 @@ public static class ConsumerProtocol
     /// <summary>Encodes a group member's subscription in version 1 of Kafka's consumer protocol.</summary>
     public static Opaque Write(Subscription subscription)
     {
-        var to = new Bytes();
+        var to = new Writer();
         to.Int16(1);
         to.Int32(subscription.Topics.Length);
         foreach (var topic in subscription.Topics) to.Text(topic);
@@ -30,10 +30,10 @@ public static class ConsumerProtocol
         return to.Done();
     }
 
-    /// <summary>Encodes an assignment of partitions in version 1 of the format.</summary>
+    /// <summary>Encodes an assignment of partitions in version 1 of Kafka's consumer protocol.</summary>
     public static Opaque Write(ImmutableSortedSet<TopicPartition> assignment)
     {
-        var to = new Bytes();
+        var to = new Writer();
         to.Int16(1);
         to.Partitions(assignment);
         to.Int32(-1);
@@ -62,11 +62,12 @@ public static class ConsumerProtocol
     {
         if (bytes.Bytes.IsEmpty) return [];
         var from = new Reader(bytes.Bytes.AsSpan());
-        return from.TryInt16(out var version) && version >= 0 && from.TryPartitions(out var partitions) ? partitions
+        return from.TryInt16(out var version) && version >= 0 && from.TryPartitions(out var partitions)
+            ? partitions
             : null;
     }
 
-    private sealed class Bytes
+    private sealed class Writer
     {
         private readonly ImmutableArray<byte>.Builder _bytes = ImmutableArray.CreateBuilder<byte>();
 

@@ -23,17 +23,17 @@ public sealed record CoordinatorFound(long NowMs) : ConsumerInput(NowMs);
 /// <param name="Partitions">The number of partitions of each topic that a member reads. Only the group leader needs
 /// it.</param>
 /// <param name="NowMs">The time on the consumer's clock, in milliseconds.</param>
-public sealed record JoinTold(long Request, JoinAnswer Answer, ImmutableSortedDictionary<string, int> Partitions,
+public sealed record JoinAnswered(long Request, JoinAnswer Answer, ImmutableSortedDictionary<string, int> Partitions,
     long NowMs) : ConsumerInput(NowMs);
 
 /// <summary>The coordinator has responded to the consumer's SyncGroup request.</summary>
-public sealed record SyncTold(long Request, SyncAnswer Answer, long NowMs) : ConsumerInput(NowMs);
+public sealed record SyncAnswered(long Request, SyncAnswer Answer, long NowMs) : ConsumerInput(NowMs);
 
 /// <summary>The coordinator has responded to the consumer's heartbeat.</summary>
 /// <param name="Generation">The generation that the heartbeat named.</param>
 /// <param name="Error">The coordinator's error, or None.</param>
 /// <param name="NowMs">The time on the consumer's clock, in milliseconds.</param>
-public sealed record BeatTold(int Generation, GroupError Error, long NowMs) : ConsumerInput(NowMs);
+public sealed record HeartbeatAnswered(int Generation, GroupError Error, long NowMs) : ConsumerInput(NowMs);
 
 /// <summary>The consumer can't reach its coordinator any more, or another broker has become the coordinator. The
 /// consumer can't know whether its last request has arrived.</summary>
@@ -50,19 +50,19 @@ public abstract record ConsumerEffect;
 /// receives <see cref="CoordinatorFound"/>.</summary>
 public sealed record FindCoordinator : ConsumerEffect;
 
-/// <summary>The consumer sends JoinGroup to the coordinator. The result arrives as the input <see cref="JoinTold"/> or
-/// <see cref="CoordinatorLost"/>.</summary>
+/// <summary>The consumer sends JoinGroup to the coordinator. The result arrives as the input <see cref="JoinAnswered"/>
+/// or <see cref="CoordinatorLost"/>.</summary>
 public sealed record SendJoin(long Request, string Member, ImmutableArray<GroupProtocol> Protocols) : ConsumerEffect;
 
 /// <summary>The consumer sends SyncGroup to the coordinator. The consumer's state machine later receives either
-/// <see cref="SyncTold"/> or <see cref="CoordinatorLost"/>.</summary>
+/// <see cref="SyncAnswered"/> or <see cref="CoordinatorLost"/>.</summary>
 /// <remarks>Only the group leader sends assignments, and it sends those of all members.</remarks>
 public sealed record SendSync(long Request, int Generation, string Member,
     ImmutableSortedDictionary<string, Opaque> Assignments) : ConsumerEffect;
 
-/// <summary>The consumer sends a heartbeat to the coordinator. The result arrives as the input <see cref="BeatTold"/>
-/// or <see cref="CoordinatorLost"/>.</summary>
-public sealed record SendBeat(int Generation, string Member) : ConsumerEffect;
+/// <summary>The consumer sends a heartbeat to the coordinator. The result arrives as the input
+/// <see cref="HeartbeatAnswered"/> or <see cref="CoordinatorLost"/>.</summary>
+public sealed record SendHeartbeat(int Generation, string Member) : ConsumerEffect;
 
 /// <summary>The consumer tells the coordinator that it leaves the group. The consumer doesn't wait for a
 /// response.</summary>
@@ -81,7 +81,7 @@ public sealed record Lose(ImmutableSortedSet<TopicPartition> Partitions) : Consu
 public sealed record Assign(ImmutableSortedSet<TopicPartition> Partitions) : ConsumerEffect;
 
 /// <summary>The consumer shows a message to the user.</summary>
-public sealed record Say(string What) : ConsumerEffect;
+public sealed record NotifyUser(string Text) : ConsumerEffect;
 
 /// <summary>The consumer can't continue, and reports the reason to its application.</summary>
 public sealed record Fail(GroupError Error, string Why) : ConsumerEffect;

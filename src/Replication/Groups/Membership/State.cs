@@ -36,23 +36,23 @@ public enum ConsumerPhase
 /// <param name="Request">The number of the latest JoinGroup or SyncGroup request. The consumer ignores responses to
 /// earlier requests.</param>
 /// <param name="PolledMs">When the application last polled.</param>
-/// <param name="HeardMs">When the coordinator last confirmed that the consumer is a member.</param>
-/// <param name="BeatMs">When the consumer last sent a heartbeat.</param>
-/// <param name="IsBeating">Whether a heartbeat still waits for its response.</param>
+/// <param name="LastHeardMs">When the coordinator last confirmed that the consumer is a member.</param>
+/// <param name="LastHeartbeatMs">When the consumer last sent a heartbeat.</param>
+/// <param name="HeartbeatInFlight">Whether a heartbeat still waits for its response.</param>
 /// <param name="MustRejoin">Whether the group is rebalancing, so that the consumer must join again at the next
 /// poll.</param>
 /// <param name="KnowsCoordinator">Whether the consumer knows which broker is the coordinator.</param>
 public sealed partial record ConsumerState(ConsumerPhase Phase, string Member, int Generation,
-    ImmutableSortedSet<TopicPartition> Owned, long Request, long PolledMs, long HeardMs, long BeatMs, bool IsBeating,
-    bool MustRejoin, bool KnowsCoordinator) : IFingerprinted
+    ImmutableSortedSet<TopicPartition> Owned, long Request, long PolledMs, long LastHeardMs, long LastHeartbeatMs,
+    bool HeartbeatInFlight, bool MustRejoin, bool KnowsCoordinator) : IFingerprinted
 {
     /// <summary>The state of a consumer whose application hasn't polled yet.</summary>
     public static readonly ConsumerState Start =
         new(ConsumerPhase.Outside, "", -1, [], 0, 0, 0, 0, false, false, false);
 
-    /// <summary>Whether the consumer belongs to a generation of the group. Such a consumer must send
-    /// heartbeats.</summary>
-    public bool Beats => Phase is ConsumerPhase.Stable or ConsumerPhase.Releasing && Generation >= 0;
+    /// <summary>Whether the consumer must send heartbeats: it belongs to a generation of the group, and isn't waiting
+    /// for a JoinGroup or SyncGroup response.</summary>
+    public bool SendsHeartbeats => Phase is ConsumerPhase.Stable or ConsumerPhase.Releasing && Generation >= 0;
 }
 
 /// <summary>The settings of a consumer in a group.</summary>

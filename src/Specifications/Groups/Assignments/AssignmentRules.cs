@@ -30,19 +30,19 @@ internal static class AssignmentRules
     public static Broken? Check(string assignor, AssignmentTask task,
         IReadOnlyDictionary<string, ImmutableSortedSet<TopicPartition>> shares)
     {
-        var wanted = task.Wanted.ToList();
+        var wanted = task.Partitions.ToList();
         Dictionary<TopicPartition, string> owners = [];
         var isValid = task.Members.Keys.ToHashSet().SetEquals(shares.Keys);
         foreach (var (id, share) in shares)
             foreach (var p in share)
-                isValid &= wanted.Contains(p) && task.Readers(p.Topic).Contains(id) && owners.TryAdd(p, id);
+                isValid &= wanted.Contains(p) && task.Subscribers(p.Topic).Contains(id) && owners.TryAdd(p, id);
 
         return IsValid.Check(isValid, Facts) ?? assignor switch
         {
             Range => HasOwners(OwnersByRange(task)),
-            RoundRobin => HasOwners(OwnersInTurn(task)),
+            RoundRobin => HasOwners(OwnersByRoundRobin(task)),
             _ => IsCooperative.Check(wanted.All(IsHandedOverSafely), Facts)
-                ?? IsSticky.Check(KeepsMost(task, owners), Facts)
+                ?? IsSticky.Check(MovesFewest(task, owners), Facts)
                 ?? IsEven.Check(owners.Count < wanted.Count || wanted.All(HasFairOwner), Facts),
         };
 
@@ -54,7 +54,7 @@ internal static class AssignmentRules
             task.Owner(p) is { } former ? owners.GetValueOrDefault(p, former) == former : owners.ContainsKey(p);
 
         bool HasFairOwner(TopicPartition p) =>
-            task.Readers(p.Topic).All(other => shares[owners[p]].Count <= shares[other].Count + 1);
+            task.Subscribers(p.Topic).All(other => shares[owners[p]].Count <= shares[other].Count + 1);
 
         string Facts() => $"{task}, assignment {Print.List(shares.Select(s => $"{s.Key}: {Print.List(s.Value)}"))}";
     }
@@ -62,17 +62,17 @@ internal static class AssignmentRules
     /// <summary>Returns the owner that the assignor <c>range</c> must choose for each partition. Each topic is divided
     /// evenly into consecutive ranges, which go to the subscribers in the order of their ids.</summary>
     private static IEnumerable<string> OwnersByRange(AssignmentTask task) =>
-        from topic in task.Wanted.GroupBy(partition => partition.Topic)
-        let readers = task.Readers(topic.Key)
+        from topic in task.Partitions.GroupBy(partition => partition.Topic)
+        let readers = task.Subscribers(topic.Key)
         from owner in topic.Select(p => readers[p.Partition % readers.Count]).Order(StringComparer.Ordinal)
         select owner;
 
     /// <summary>Returns the owner that the assignor <c>roundrobin</c> must choose for each partition. The members take
     /// turns, and a member is skipped if it doesn't subscribe to the partition's topic.</summary>
-    private static IEnumerable<string> OwnersInTurn(AssignmentTask task)
+    private static IEnumerable<string> OwnersByRoundRobin(AssignmentTask task)
     {
         var previous = "";
-        foreach (var readers in task.Wanted.Select(partition => task.Readers(partition.Topic)))
+        foreach (var readers in task.Partitions.Select(partition => task.Subscribers(partition.Topic)))
         {
             previous = readers.Find(id => string.CompareOrdinal(id, previous) > 0) ?? readers[0];
             yield return previous;
@@ -81,13 +81,13 @@ internal static class AssignmentRules
 
     /// <summary>Returns whether a new assignment moves only as many partitions as are needed to balance the consumer
     /// group. Always returns true if the group's members subscribe to different topics.</summary>
-    private static bool KeepsMost(AssignmentTask task, Dictionary<TopicPartition, string> owners)
+    private static bool MovesFewest(AssignmentTask task, Dictionary<TopicPartition, string> owners)
     {
-        var wanted = task.Wanted.ToList();
-        if (wanted.Any(partition => task.Readers(partition.Topic).Count < task.Members.Count)) return true;
+        var wanted = task.Partitions.ToList();
+        if (wanted.Any(partition => task.Subscribers(partition.Topic).Count < task.Members.Count)) return true;
         var (quota, spare) = Math.DivRem(wanted.Count, task.Members.Count);
         var owned = wanted.Select(task.Owner).OfType<string>().CountBy(id => id).Select(count => count.Value).ToList();
-        var most = owned.Sum(count => Math.Min(count, quota)) + Math.Min(spare, owned.Count(count => count > quota));
-        return owners.Count(owner => task.Owner(owner.Key) == owner.Value) == most;
+        var maxKept = owned.Sum(count => Math.Min(count, quota)) + Math.Min(spare, owned.Count(count => count > quota));
+        return owners.Count(owner => task.Owner(owner.Key) == owner.Value) == maxKept;
     }
 }

@@ -10,39 +10,39 @@ namespace Reference.Specifications.Groups.Assignments;
 internal sealed record AssignmentTask(
     ImmutableSortedDictionary<string, Subscription> Members, ImmutableSortedDictionary<string, int> Topics)
 {
-    private const int MostPartitions = 6;
+    private const int MaxPartitions = 6;
 
     private static readonly ImmutableArray<string> TopicNames = ["t", "u"];
 
     /// <summary>The partitions of all topics that have at least one subscriber, in sorted order.</summary>
-    public IEnumerable<TopicPartition> Wanted =>
+    public IEnumerable<TopicPartition> Partitions =>
         from topic in Topics
-        where Readers(topic.Key).Count > 0
+        where Subscribers(topic.Key).Count > 0
         from number in Enumerable.Range(0, topic.Value)
         select new TopicPartition(topic.Key, number);
 
     /// <summary>Generates topics and subscriptions. Members may claim partitions that don't exist, or that another
     /// member claims too.</summary>
-    public static AssignmentTask Draw(Dice dice, ImmutableArray<string> ids)
+    public static AssignmentTask Random(Dice dice, ImmutableArray<string> ids)
     {
         var topics = TopicNames.Where(_ => !dice.OneIn(8))
-            .ToImmutableSortedDictionary(name => name, _ => dice.Below(MostPartitions + 1), StringComparer.Ordinal);
+            .ToImmutableSortedDictionary(name => name, _ => dice.Below(MaxPartitions + 1), StringComparer.Ordinal);
         var allReadTheSame = dice.OneIn(2);
         return new(ids.ToImmutableSortedDictionary(id => id, _ => AnySubscription(), StringComparer.Ordinal), topics);
 
         Subscription AnySubscription() => new(allReadTheSame ? TopicNames : dice.SomeOf(TopicNames),
             [.. Enumerable.Range(0, dice.AnyOf(0, 2, 10)).Select(_ => AnyPartition())]);
 
-        TopicPartition AnyPartition() => new(dice.AnyIn(TopicNames), dice.Below(MostPartitions + 1) - 1);
+        TopicPartition AnyPartition() => new(dice.AnyIn(TopicNames), dice.Below(MaxPartitions + 1) - 1);
     }
 
-    public List<string> Readers(string topic) =>
+    public List<string> Subscribers(string topic) =>
         [.. Members.Where(member => member.Value.Topics.Contains(topic)).Select(member => member.Key)];
 
     /// <summary>Returns the subscriber that claims to own a partition. Returns null if no subscriber or several
     /// subscribers claim the partition.</summary>
     public string? Owner(TopicPartition partition) =>
-        Readers(partition.Topic).FindAll(id => Members[id].Owned.Contains(partition)) is [var owner] ? owner : null;
+        Subscribers(partition.Topic).FindAll(id => Members[id].Owned.Contains(partition)) is [var owner] ? owner : null;
 
     public override string ToString() =>
         $"topics {Print.List(Topics.Select(topic => $"{topic.Key} with {topic.Value} partitions"))}, "

@@ -6,7 +6,7 @@ namespace Reference.Specifications.Groups.Consumers;
 
 internal sealed partial class ConsumerModel
 {
-    private void Joined(JoinAnswer response)
+    private void OnJoin(JoinAnswer response)
     {
         switch (response.Error)
         {
@@ -20,20 +20,20 @@ internal sealed partial class ConsumerModel
                 Id = response.Member;
                 Join();
                 break;
-            default: Refused(response.Error); break;
+            default: OnError(response.Error); break;
         }
     }
 
-    private void Synced(SyncAnswer response)
+    private void OnSync(SyncAnswer response)
     {
-        if (response.Error != GroupError.None) Refused(response.Error);
-        else if (WireFormat.DecodeAssignment(response.Assignment) is { } partitions) Own(partitions);
+        if (response.Error != GroupError.None) OnError(response.Error);
+        else if (WireFormat.DecodeAssignment(response.Assignment) is { } partitions) ApplyAssignment(partitions);
         else Stop(GroupError.InconsistentProtocol);
     }
 
     /// <summary>Applies the member's new partition assignment, and tells the application which partitions were added or
     /// removed (GROUP-MEMBER-7).</summary>
-    private void Own(ImmutableSortedSet<TopicPartition> partitions)
+    private void ApplyAssignment(ImmutableSortedSet<TopicPartition> partitions)
     {
         (_awaited, _isAssigned, _knowsOfRebalance) = (null, true, false);
         (_awaitsHeartbeat, _heartbeatDueMs) = (false, _nowMs + settings.HeartbeatMs);
@@ -43,27 +43,28 @@ internal sealed partial class ConsumerModel
         Owned = partitions;
     }
 
-    private void Heard(GroupError error)
+    private void OnHeartbeat(GroupError error)
     {
         _knowsOfRebalance |= error == GroupError.RebalanceInProgress;
         if (error is GroupError.None or GroupError.RebalanceInProgress) ExtendSession();
-        else Refused(error);
+        else OnError(error);
     }
 
     /// <summary>Handles an error from the coordinator (GROUP-MEMBER-4). The member always abandons its current attempt
     /// to join the group. Some errors also make it lose its id, lose its partitions, or stop permanently.</summary>
-    private void Refused(GroupError error)
+    private void OnError(GroupError error)
     {
         if (error is GroupError.NotCoordinator or GroupError.NotAvailable) LoseCoordinator();
-        else if (error is GroupError.UnknownMemberId or GroupError.IllegalGeneration) DropOut(new Say($"{error}"));
+        else if (error is GroupError.UnknownMemberId or GroupError.IllegalGeneration)
+            DropOut(new NotifyUser($"{error}"));
         else if (error is not (GroupError.LoadInProgress or GroupError.RebalanceInProgress)) Stop(error);
         if (error == GroupError.UnknownMemberId) Id = "";
         if (IsJoining) _awaited = null;
     }
 
-    /// <summary>Handles a consumer's loss of contact with its coordinator (GROUP-MEMBER-8). Normally, the consumer
-    /// looks for the new coordinator immediately. A consumer that was joining its group waits until the application
-    /// polls again.</summary>
+    /// <summary>Handles a consumer's loss of contact with its coordinator (GROUP-MEMBER-8). A consumer that was joining
+    /// its group waits until the application polls again. Any other consumer that had a coordinator looks for the new
+    /// one immediately.</summary>
     private void LoseCoordinator()
     {
         if (IsJoining) _awaited = null;

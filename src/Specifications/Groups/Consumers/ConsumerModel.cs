@@ -33,8 +33,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>The effects that the consumer under test must return for the latest input. A log message (<c>Say</c>)
-    /// matches if it contains the expected text.</summary>
+    /// <summary>The effects that the consumer under test must return for the latest input. A message for the user only
+    /// has to contain the expected text.</summary>
     public IReadOnlyList<ConsumerEffect> Effects => _effects;
 
     public ImmutableArray<long> Deadlines => [PollDueMs, _heartbeatDueMs, _sessionEndMs];
@@ -57,15 +57,15 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
     private void Take(ConsumerInput input)
     {
         _knowsCoordinator |= input is CoordinatorFound;
-        _awaitsHeartbeat &= input is not BeatTold;
+        _awaitsHeartbeat &= input is not HeartbeatAnswered;
         switch (input, _awaited)
         {
             case (Polled, _): Poll(); break;
             case (Ticked, _): CheckDeadlines(); break;
             case (CoordinatorFound, FindCoordinator) or (Released, Revoke): Join(); break;
-            case (JoinTold told, SendJoin sent) when told.Request == sent.Request: Joined(told.Answer); break;
-            case (SyncTold told, SendSync sent) when told.Request == sent.Request: Synced(told.Answer); break;
-            case (BeatTold told, _) when _isAssigned && told.Generation == Generation: Heard(told.Error); break;
+            case (JoinAnswered i, SendJoin sent) when i.Request == sent.Request: OnJoin(i.Answer); break;
+            case (SyncAnswered i, SendSync sent) when i.Request == sent.Request: OnSync(i.Answer); break;
+            case (HeartbeatAnswered i, _) when _isAssigned && i.Generation == Generation: OnHeartbeat(i.Error); break;
             case (CoordinatorLost, _): LoseCoordinator(); break;
             case (Closing, _):
                 Leave();
@@ -101,17 +101,17 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
     {
         if ((_isAssigned || !Owned.IsEmpty) && _nowMs > PollDueMs)
         {
-            DropOut(new Say($" {_nowMs - _polledMs} ms ago"));
+            DropOut(new NotifyUser($" {_nowMs - _polledMs} ms ago"));
             Leave();
         }
         if (!Owned.IsEmpty && !IsJoining && _nowMs >= _sessionEndMs)
         {
-            DropOut(new Say("session.timeout.ms"));
+            DropOut(new NotifyUser("session.timeout.ms"));
             _knowsCoordinator = false;
         }
         if (_isAssigned && _knowsCoordinator && !_awaitsHeartbeat && _nowMs >= _heartbeatDueMs)
         {
-            _effects.Add(new SendBeat(Generation, Id));
+            _effects.Add(new SendHeartbeat(Generation, Id));
             (_awaitsHeartbeat, _heartbeatDueMs) = (true, _nowMs + settings.HeartbeatMs);
         }
     }

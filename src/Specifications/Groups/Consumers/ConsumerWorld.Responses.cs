@@ -27,14 +27,14 @@ internal sealed partial class ConsumerWorld
         var error = effect switch
         {
             SendJoin { Member: "" } when Dice.OneIn(2) => GroupError.MemberIdRequired,
-            SendBeat or SendSync when Dice.OneIn(3) => GroupError.RebalanceInProgress,
+            SendHeartbeat or SendSync when Dice.OneIn(3) => GroupError.RebalanceInProgress,
             _ => GroupError.None,
         };
         Complete(effect, error, WireFormat.Encode(Dice.SomeOf(Partitions)));
     }
 
-    /// <summary>Responds to a member's request with a random error code. A response to SyncGroup also has an empty or
-    /// invalid assignment.</summary>
+    /// <summary>Responds to a member's request with a random error code, which may be <c>None</c>. A response to
+    /// SyncGroup has an empty or invalid assignment.</summary>
     private void Refuse(ConsumerEffect effect)
     {
         var error = Dice.OneIn(2) ? Dice.AnyIn(CommonErrors)
@@ -56,8 +56,8 @@ internal sealed partial class ConsumerWorld
         {
             case FindCoordinator: Give(new CoordinatorFound(_nowMs)); break;
             case Revoke: Give(new Released(_nowMs)); break;
-            case SendBeat heartbeat: Give(new BeatTold(heartbeat.Generation, error, _nowMs)); break;
-            case SendSync sync: Give(new SyncTold(sync.Request, new(error, assignment), _nowMs)); break;
+            case SendHeartbeat heartbeat: Give(new HeartbeatAnswered(heartbeat.Generation, error, _nowMs)); break;
+            case SendSync sync: Give(new SyncAnswered(sync.Request, new(error, assignment), _nowMs)); break;
             case SendJoin join: CompleteJoin(join, error); break;
         }
     }
@@ -67,7 +67,7 @@ internal sealed partial class ConsumerWorld
         var id = join.Member == "" ? Dice.AnyOf("m", $"m{join.Request}") : join.Member;
         var response = new JoinAnswer(error, Dice.Below(4), Dice.AnyIn(_settings.Assignors), OtherMember, id, []);
         if (Dice.OneIn(5)) MakeLeader(join, response with { Leader = id });
-        else if (Give(new JoinTold(join.Request, response, ImmutableSortedDictionary<string, int>.Empty, _nowMs))
+        else if (Give(new JoinAnswered(join.Request, response, ImmutableSortedDictionary<string, int>.Empty, _nowMs))
             is [SendSync sync]) Report(OnlyLeaderAssigns.SameItems([], sync.Assignments.Keys));
     }
 
@@ -75,14 +75,15 @@ internal sealed partial class ConsumerWorld
     /// assignment that the consumer computes.</summary>
     private void MakeLeader(SendJoin join, JoinAnswer response)
     {
-        var task = AssignmentTask.Draw(Dice, [response.Member, OtherMember]);
+        var task = AssignmentTask.Random(Dice, [response.Member, OtherMember]);
         var members = task.Members.Select(m => new JoinedMember(m.Key, null, WireFormat.Encode(m.Value))).ToList();
         if (Dice.OneIn(3))
         {
             members.Add(new(UnreadableMember, null, new(InvalidBytes)));
             task = task with { Members = task.Members.Add(UnreadableMember, new([], [])) };
         }
-        var effects = Give(new JoinTold(join.Request, response with { Members = [.. members] }, task.Topics, _nowMs));
+        var effects =
+            Give(new JoinAnswered(join.Request, response with { Members = [.. members] }, task.Topics, _nowMs));
         if (effects is not [SendSync sync]) return;
         var shares = sync.Assignments.ToDictionary(a => a.Key, a => WireFormat.DecodeAssignment(a.Value) ?? []);
         Report(AssignmentRules.Check(response.Protocol!, task, shares));

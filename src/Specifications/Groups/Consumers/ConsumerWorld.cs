@@ -8,9 +8,9 @@ namespace Reference.Specifications.Groups.Consumers;
 
 /// <summary>Simulates the application, the clock and the coordinator of one group member. Each step of the member is
 /// compared with <see cref="ConsumerModel"/>.</summary>
-internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWorld>, IWorld<ConsumerWorld>
+internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerWorld>, IWorld<ConsumerWorld>
 {
-    private const int MostRoundsToRecover = 30;
+    private const int MaxRoundsToRecover = 30;
     private const string Led = "the member assigns partitions", Moved = "a cooperative member gives up a partition",
         Lost = "the member loses partitions in a timeout", Left = "the member leaves because of a late poll",
         Failed = "the member stops after a fatal error", Recovered = "the member recovers after the faults stop";
@@ -62,10 +62,10 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
             SessionTimeoutMs: Dice.AnyOf(12, 30), HeartbeatMs: Dice.AnyOf(1, 4), MaxPollMs: Dice.AnyOf(10, 50));
         _consumer = rules.New<GroupConsumer>(_settings);
         (_state, _model, _open, _late) = (ConsumerState.Start, new(_settings), [], []);
-        Say(() => $"a consumer starts with {Print.Of(_settings)}");
+        Note(() => $"a consumer starts with {Print.Of(_settings)}");
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var kind = Event.Poll; kind <= Event.Recover; kind++)
             for (var copies = Weight(kind); copies > 0; copies--) moves.Add(new((int)kind, 0));
@@ -119,11 +119,12 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
     private ImmutableArray<ConsumerEffect> Give(ConsumerInput input)
     {
         if (Broken is not null) return [];
-        Say(() => Print.Of(input));
+        Note(() => Print.Of(input));
         (_state, var effects, _) = _consumer.Take(_state, input);
         _model = _model.After(input, _nowMs);
-        _open = _open.AddRange(effects.Where(e => e is FindCoordinator or SendJoin or SendSync or SendBeat or Revoke));
-        foreach (var effect in effects) Say(() => Print.Of(effect));
+        _open = _open.AddRange(
+            effects.Where(e => e is FindCoordinator or SendJoin or SendSync or SendHeartbeat or Revoke));
+        foreach (var effect in effects) Note(() => Print.Of(effect));
         Report(InputHasTime.Same(_nowMs, input.NowMs));
         Compare(effects);
         Reach(Moved, effects is [Revoke, Assign]);
@@ -136,9 +137,9 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
     private void Compare(ImmutableArray<ConsumerEffect> effects)
     {
         Report(EffectsAreSpecified.SameItems(_model.Effects.Select(Print.Of), effects.Select(Print.Of)));
-        foreach (var (reason, message) in _model.Effects.OfType<Say>().Zip(effects.OfType<Say>()))
-            Report(UserLearnsWhy.Check(message.What.Contains(reason.What, StringComparison.Ordinal),
-                () => $"'{reason.What}' is missing in '{message.What}'"));
+        foreach (var (reason, message) in _model.Effects.OfType<NotifyUser>().Zip(effects.OfType<NotifyUser>()))
+            Report(UserLearnsWhy.Check(message.Text.Contains(reason.Text, StringComparison.Ordinal),
+                () => $"'{reason.Text}' is missing in '{message.Text}'"));
         Report(CommitsAsSpecified.SameItems(_model.Owned, _state.Owned));
         if (!_model.IsClosed)
             Report(CommitsAsSpecified.Same((_model.Id, _model.Generation), (_state.Member, _state.Generation)));
@@ -146,14 +147,14 @@ internal sealed partial class ConsumerWorld(Rules rules) : DrawnWorld<ConsumerWo
 
     private void RunWithoutFaults()
     {
-        Say(() => "the faults stop until the consumer sends a heartbeat");
+        Note(() => "the faults stop until the consumer sends a heartbeat");
         var sendsHeartbeat = false;
-        for (var round = 0; round < MostRoundsToRecover && !sendsHeartbeat; round++)
+        for (var round = 0; round < MaxRoundsToRecover && !sendsHeartbeat; round++)
         {
             _nowMs += _settings.HeartbeatMs;
             Give(new Polled(_nowMs));
             foreach (var effect in _open) Complete(effect, GroupError.None, WireFormat.Encode(Partitions));
-            sendsHeartbeat = Give(new Ticked(_nowMs)) is [SendBeat];
+            sendsHeartbeat = Give(new Ticked(_nowMs)) is [SendHeartbeat];
         }
         Report(MemberRecovers.Check(sendsHeartbeat, () => $"the member stays in the phase {_state.Phase}"));
         Reach(Recovered);

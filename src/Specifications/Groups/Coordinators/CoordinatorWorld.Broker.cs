@@ -17,7 +17,7 @@ internal sealed partial class CoordinatorWorld
     /// <summary>Starts the broker's process. Only the log survives a restart.</summary>
     private void StartBroker()
     {
-        Say(() => $"the broker starts with {Print.Of(_settings)}");
+        Note(() => $"the broker starts with {Print.Of(_settings)}");
         CutOffAppends();
         (_state, _model) = (CoordinatorState.Start, new(_settings));
         (_appends, _timers, _unanswered) = ([], [], []);
@@ -27,7 +27,7 @@ internal sealed partial class CoordinatorWorld
     private void Give(GroupInput input)
     {
         if (Broken is not null) return;
-        Say(() => (input is GroupRequest or ListRequested ? "2→1 " : "") + Print.Of(input));
+        Note(() => (input is GroupRequest or ListRequested ? "2→1 " : "") + Print.Of(input));
         if (input is GroupRequest or ListRequested) _unanswered = _unanswered.Add(_token);
         if (input is GroupRequest request) Report(RequestHasTime.Same(_nowMs, request.NowMs));
         var (before, modelBefore, step) = (_state, _model, _coordinator.Take(_state, input));
@@ -42,7 +42,7 @@ internal sealed partial class CoordinatorWorld
 
     private void Run(GroupEffect effect)
     {
-        Say(() => (effect is Answer ? "1→2 " : "") + Print.Of(effect));
+        Note(() => (effect is Answer ? "1→2 " : "") + Print.Of(effect));
         switch (effect)
         {
             case Answer answer:
@@ -50,7 +50,7 @@ internal sealed partial class CoordinatorWorld
                 _unanswered = _unanswered.Remove(answer.Token);
                 break;
             case Append append:
-                if (_appends.IsEmpty && Dice.OneIn(4)) _stalledEvents = Dice.Below(LongestStall);
+                if (_appends.IsEmpty && Dice.OneIn(4)) _stalledEvents = Dice.Below(MaxStallEvents);
                 _appends = _appends.Add(append);
                 break;
             case Load: StartLoading(); break;
@@ -152,7 +152,7 @@ internal sealed partial class CoordinatorWorld
         if (_model.Epoch is not { } latest) return;
         var epoch = _model.Phase == CoordinatorPhase.Idle ? latest : latest - 1;
         if (epoch < 0) return;
-        Say(() => "a late result arrives from an earlier attempt to read the log");
+        Note(() => "a late result arrives from an earlier attempt to read the log");
         Give(Dice.OneIn(2) ? new LogRead(epoch, _nowMs) : new RecordsRead(epoch, _log[..Dice.Below(_log.Length + 1)]));
     }
 }

@@ -7,7 +7,7 @@ internal sealed partial class CoordinatorWorld
 {
     /// <summary>Once all clients have stopped, the group coordinator must finish its pending work within this many
     /// steps.</summary>
-    private const int MostInputsWithoutClients = 2_000;
+    private const int MaxInputsWithoutClients = 2_000;
 
     private static readonly Requirement EffectsAreSpecified = new("GROUP",
         "a coordinator sends exactly the specified responses, and writes exactly the specified records");
@@ -136,8 +136,8 @@ internal sealed partial class CoordinatorWorld
     /// <summary>Lets the coordinator run without requests and faults until it has nothing left to do.</summary>
     private void RunWithoutClients()
     {
-        Say(() => "all clients stop");
-        for (var inputs = 0; inputs < MostInputsWithoutClients && Broken is null; inputs++)
+        Note(() => "all clients stop");
+        for (var inputs = 0; inputs < MaxInputsWithoutClients && Broken is null; inputs++)
         {
             if (_model.Phase != CoordinatorPhase.Active) ContinueLoading();
             else if (!_appends.IsEmpty) CommitAppend();
@@ -146,7 +146,7 @@ internal sealed partial class CoordinatorWorld
         }
         Report(EverythingEnds.Check(_unanswered.IsEmpty, () => $"the requests {Print.List(_unanswered)} still wait"));
         Report(EverythingEnds.Check(_state.Groups.IsEmpty, () => $"groups {Print.List(_state.Groups.Keys)} remain"));
-        if (Broken is null) Say(() => "no group is left, and the clients start again");
+        if (Broken is null) Note(() => "no group is left, and the clients start again");
     }
 
     private void WaitForNextTimeout()

@@ -5,10 +5,10 @@ namespace Reference.Specifications.Groups.Coordinators;
 
 /// <summary>Simulates the clients, the log and the timers of one group coordinator. Each step of the coordinator is
 /// compared with <see cref="CoordinatorModel"/>.</summary>
-internal sealed partial class CoordinatorWorld(Rules rules) : DrawnWorld<CoordinatorWorld>, IWorld<CoordinatorWorld>
+internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<CoordinatorWorld>, IWorld<CoordinatorWorld>
 {
     private const string BusyGroup = "g";
-    private const int LargestGroup = 4, LongestStall = 30;
+    private const int MaxGroupSize = 4, MaxStallEvents = 30;
 
     private GroupSettings _settings = null!;
     private Coordinator _coordinator = null!;
@@ -41,12 +41,12 @@ internal sealed partial class CoordinatorWorld(Rules rules) : DrawnWorld<Coordin
         _settings = new(MinSessionTimeoutMs: Dice.AnyOf(10, 60), MaxSessionTimeoutMs: Dice.AnyOf(60, 200),
             InitialDelayMs: Dice.AnyOf(0, 0, 1, 8, 20), OffsetsRetentionMs: Dice.AnyOf(10, 100, 500),
             StoreRetryMs: Dice.AnyOf(3, 7));
-        (_groupSize, _staticPercent) = (1 + Dice.Below(LargestGroup), Dice.AnyOf(0, 50, 100));
+        (_groupSize, _staticPercent) = (1 + Dice.Below(MaxGroupSize), Dice.AnyOf(0, 50, 100));
         _coordinator = rules.New<Coordinator>(_settings);
         StartBroker();
     }
 
-    protected override void Offer(List<Move> moves)
+    protected override void AddMoves(List<Move> moves)
     {
         for (var kind = Event.Proceed; kind <= Event.Silence; kind++)
             for (var copies = Weight(kind); copies > 0; copies--) moves.Add(new((int)kind, 0));
@@ -74,7 +74,7 @@ internal sealed partial class CoordinatorWorld(Rules rules) : DrawnWorld<Coordin
         _stalledEvents = Math.Max(0, _stalledEvents - 1);
         var group = Dice.OneIn(5) ? Dice.AnyIn(_model.Groups) : _model[BusyGroup];
         var requests = RequestsFor(group);
-        var hasRoom = group.Members.Count + group.Invited.Count < _groupSize;
+        var hasRoom = group.Members.Count + group.Pending.Count < _groupSize;
         switch ((Event)move.Kind)
         {
             case Event.Join when hasRoom: Give(requests.FirstJoin(Dice.Below(100) < _staticPercent)); break;
@@ -95,7 +95,7 @@ internal sealed partial class CoordinatorWorld(Rules rules) : DrawnWorld<Coordin
         }
     }
 
-    private Requests RequestsFor(GroupModel group) => new(Dice, _settings, group, ++_token, _nowMs);
+    private RandomRequests RequestsFor(GroupModel group) => new(Dice, _settings, group, ++_token, _nowMs);
 
     private void RestartMember()
     {

@@ -16,7 +16,7 @@ internal sealed partial class GroupModel
         JoinRequested r when r.SessionTimeoutMs > settings.MaxSessionTimeoutMs => GroupError.InvalidSessionTimeout,
         JoinRequested { Member: not "" } or LeaveRequested when !Exists => GroupError.UnknownMemberId,
         JoinRequested r when !HasFittingType(r) || !HasCommonProtocol(r) => GroupError.InconsistentProtocol,
-        JoinRequested r when r.Member != "" && !IsInvited(r.Member, r.Instance) => IdentityError(r.Member, r.Instance),
+        JoinRequested r when r.Member != "" && !IsPending(r.Member, r.Instance) => IdentityError(r.Member, r.Instance),
 
         HeartbeatReceived r => SenderError(r.Member, r.Instance, r.Generation),
         SyncRequested r when SenderError(r.Member, r.Instance, r.Generation) is { } error => error,
@@ -32,20 +32,20 @@ internal sealed partial class GroupModel
         _ => null,
     };
 
-    private bool IsInvited(string id, string? instance) => instance is null && Invited.ContainsKey(id);
+    private bool IsPending(string id, string? instance) => instance is null && Pending.ContainsKey(id);
 
     private bool HasFittingType(JoinRequested join) =>
         _members.Count == 0 ? join.ProtocolType != "" : join.ProtocolType == ProtocolType;
 
     private bool HasCommonProtocol(JoinRequested join)
     {
-        var others = _members.Where(m => m.Id != join.Member && m.Id != WithInstance(join.Instance)?.Id);
+        var others = _members.Where(m => m.Id != join.Member && m.Id != FindStatic(join.Instance)?.Id);
         return join.Protocols.Any(protocol => others.All(m => m.Supports(protocol.Name)));
     }
 
     private GroupError? IdentityError(string id, string? instance)
     {
-        var member = instance is null ? WithId(id) : WithInstance(instance);
+        var member = instance is null ? FindMember(id) : FindStatic(instance);
         if (member is null) return GroupError.UnknownMemberId;
         return member.Id == id ? null : GroupError.FencedInstanceId;
     }

@@ -46,8 +46,8 @@ internal sealed partial class GroupModel
         return new(name, future.Snapshot());
     }
 
-    /// <summary>Writes the new id of a restarted static member to the coordinator's log. The record replaces the
-    /// group's previous record. So it also includes any other new member ids that are still being written.</summary>
+    /// <summary>Writes the new id of a restarted static member to the coordinator's log. Each record lists all members,
+    /// so this record also includes the new ids from unfinished writes.</summary>
     private void StoreNewId(MemberModel member, JoinRequested join)
     {
         List<JoinRequested> restarts = [.. Writing<JoinRequested>(), join];
@@ -66,7 +66,7 @@ internal sealed partial class GroupModel
         Reach(IsBeingDeleted ? CoordinatorGoals.DeletedInRetry : CoordinatorGoals.Retried);
     }
 
-    private Write Finish(long append)
+    private Write RemoveWrite(long append)
     {
         var finished = _writes.Single(write => write.Append.Number == append);
         _writes = _writes.Remove(finished);
@@ -75,7 +75,7 @@ internal sealed partial class GroupModel
 
     /// <summary>Applies a change to the group after the change has been committed to the coordinator's log
     /// (GROUP-APPEND-1).</summary>
-    private void Committed(Write write)
+    private void OnCommitted(Write write)
     {
         ApplyOffsets(write.Append.Records);
         switch (write.Cause)
@@ -92,7 +92,7 @@ internal sealed partial class GroupModel
                 Enter(GroupPhase.Stable);
                 Reach(CoordinatorGoals.Assigned, _members.Count > 1);
                 break;
-            case JoinRequested join when Phase == GroupPhase.Stable && WithId(write.FormerId) is not null:
+            case JoinRequested join when Phase == GroupPhase.Stable && FindMember(write.FormerId) is not null:
                 GiveNewId(join);
                 Reach(CoordinatorGoals.Restarted);
                 break;
@@ -105,7 +105,7 @@ internal sealed partial class GroupModel
 
     /// <summary>Handles a failed write to the coordinator's log. The change in this write isn't applied to the group
     /// (GROUP-APPEND-2).</summary>
-    private void Failed(Write write, GroupError error)
+    private void OnWriteFailed(Write write, GroupError error)
     {
         switch (write.Cause)
         {

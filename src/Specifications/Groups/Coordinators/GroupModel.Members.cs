@@ -8,17 +8,17 @@ internal sealed partial class GroupModel
     private void Join(JoinRequested join)
     {
         Exists = true;
-        if (WithId(join.Member) is { } member) Rejoin(member, join);
-        else if (WithInstance(join.Instance) is { } restarted) Restart(restarted, join);
-        else if (join is { Member: "", Instance: null, MustKnowId: true }) Invite(join);
+        if (FindMember(join.Member) is { } member) Rejoin(member, join);
+        else if (FindStatic(join.Instance) is { } restarted) Restart(restarted, join);
+        else if (join is { Member: "", Instance: null, MustKnowId: true }) AddPendingMember(join);
         else Add(new(join.Member == "" ? join.NewMember : join.Member, join.Instance), join);
     }
 
     /// <summary>Gives a new member an id. The member must send JoinGroup again with this id before its session timeout
     /// ends (GROUP-JOIN-3).</summary>
-    private void Invite(JoinRequested join)
+    private void AddPendingMember(JoinRequested join)
     {
-        Invited = Invited.Add(join.NewMember, NowMs + join.SessionTimeoutMs);
+        Pending = Pending.Add(join.NewMember, NowMs + join.SessionTimeoutMs);
         _expect.Respond(join with { Member = join.NewMember }, GroupError.MemberIdRequired);
     }
 
@@ -26,13 +26,13 @@ internal sealed partial class GroupModel
     {
         member.Join(join, NowMs);
         _members.Add(member);
-        (Invited, ProtocolType) = (Invited.Remove(member.Id), join.ProtocolType);
+        (Pending, ProtocolType) = (Pending.Remove(member.Id), join.ProtocolType);
         if (_initialDelay is not null) _initialDelay = _initialDelay with { HasNewMembers = true };
         Rebalance();
     }
 
-    /// <summary>An existing member has sent JoinGroup again (GROUP-JOIN-5). The group rebalances only if the member has
-    /// changed its protocols, or is the leader of a stable group.</summary>
+    /// <summary>Handles a JoinGroup request from an existing member (GROUP-JOIN-5). A rebalance starts only if the
+    /// member has changed its protocols, or is the leader of a stable group.</summary>
     private void Rejoin(MemberModel member, JoinRequested join)
     {
         var hasChanged = Print.Of(member.Protocols) != Print.Of(join.Protocols);
@@ -58,7 +58,7 @@ internal sealed partial class GroupModel
 
     private void GiveNewId(JoinRequested join)
     {
-        var member = WithInstance(join.Instance)!;
+        var member = FindStatic(join.Instance)!;
         Reject(member, GroupError.FencedInstanceId);
         if (_leader == member.Id) _leader = join.NewMember;
         member.Id = join.NewMember;
@@ -70,7 +70,7 @@ internal sealed partial class GroupModel
     /// assignment that it receives in each generation.</summary>
     private void Sync(SyncRequested sync)
     {
-        var member = WithId(sync.Member)!;
+        var member = FindMember(sync.Member)!;
         Reject(member, GroupError.RebalanceInProgress);
         (member.Waiting, member.SeenMs) = (sync, NowMs);
         if (member.Id == _leader && NeedsAssignment(sync) && !Writing<SyncRequested>().Any(NeedsAssignment))
@@ -85,7 +85,7 @@ internal sealed partial class GroupModel
 
     private void Heartbeat(HeartbeatReceived heartbeat)
     {
-        WithId(heartbeat.Member)!.SeenMs = NowMs;
+        FindMember(heartbeat.Member)!.SeenMs = NowMs;
         _expect.Respond(heartbeat, IsPreparing ? GroupError.RebalanceInProgress : GroupError.None);
     }
 
@@ -95,11 +95,11 @@ internal sealed partial class GroupModel
         List<GroupError> results = [];
         foreach (var (named, instance) in leave.Members)
         {
-            var id = named == "" && WithInstance(instance) is { } member ? member.Id : named;
-            var error = IsInvited(id, instance) ? null : IdentityError(id, instance);
+            var id = named == "" && FindStatic(instance) is { } member ? member.Id : named;
+            var error = IsPending(id, instance) ? null : IdentityError(id, instance);
             results.Add(error ?? GroupError.None);
             if (error is null) Remove(id);
-            Settle();
+            AdvanceRebalance();
         }
         _expect.Respond(leave, new LeaveAnswer(GroupError.None, [.. results]));
     }
@@ -109,15 +109,15 @@ internal sealed partial class GroupModel
     private void CheckSession(string id)
     {
         if (!Timers().Any(timer => timer.Member == id && timer.AtMs <= NowMs)) return;
-        if (WithId(id) is { Waiting: not null } member) member.SeenMs = NowMs;
+        if (FindMember(id) is { Waiting: not null } member) member.SeenMs = NowMs;
         else Remove(id);
-        Reach(CoordinatorGoals.SessionEnded, WithId(id) is null);
+        Reach(CoordinatorGoals.SessionEnded, FindMember(id) is null);
     }
 
     private void Remove(string id)
     {
-        Invited = Invited.Remove(id);
-        if (WithId(id) is not { } member) return;
+        Pending = Pending.Remove(id);
+        if (FindMember(id) is not { } member) return;
         Reject(member, GroupError.UnknownMemberId);
         _members.Remove(member);
         Rebalance();

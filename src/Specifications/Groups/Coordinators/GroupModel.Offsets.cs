@@ -11,7 +11,7 @@ internal sealed partial class GroupModel
     public IEnumerable<KeyValuePair<TopicPartition, CommittedOffset>> Offsets => _offsets.IsEmpty ? []
         : _offsets.OrderBy(o => o.Key.Topic, StringComparer.Ordinal).ThenBy(o => o.Key.Partition);
 
-    private bool IsUnused => Phase == GroupPhase.Empty && Invited.IsEmpty;
+    private bool IsUnused => Phase == GroupPhase.Empty && Pending.IsEmpty;
 
     private bool IsBeingDeleted => _writes.Any(write => write.Cause is DeleteRequested);
 
@@ -27,7 +27,7 @@ internal sealed partial class GroupModel
             _expect.Respond(commit, GroupError.None);
             return;
         }
-        if (WithId(commit.Member) is { } member) member.SeenMs = NowMs;
+        if (FindMember(commit.Member) is { } member) member.SeenMs = NowMs;
         Store(commit, commit.Offsets.Select(offset => new OffsetRecord(name, offset.Key, offset.Value)));
     }
 

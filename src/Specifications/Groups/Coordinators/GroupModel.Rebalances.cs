@@ -70,7 +70,7 @@ internal sealed partial class GroupModel
     private void StartGeneration()
     {
         Generation++;
-        if (WithId(_leader) is not { HasJoined: true }) _leader = MembersById.FirstOrDefault(m => m.HasJoined)?.Id;
+        if (FindMember(_leader) is not { HasJoined: true }) _leader = MembersById.FirstOrDefault(m => m.HasJoined)?.Id;
         _protocol = MostPopularProtocol();
         Enter(_members.Count == 0 ? GroupPhase.Empty : GroupPhase.CompletingRebalance);
         if (Phase == GroupPhase.Empty) StoreEmptyGroup();

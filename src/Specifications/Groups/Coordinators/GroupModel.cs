@@ -3,8 +3,8 @@ using Reference.Replication.Groups;
 namespace Reference.Specifications.Groups.Coordinators;
 
 /// <summary>The specification of one consumer group at its coordinator.</summary>
-/// <remarks>An input first changes simple facts, such as who is a member. Afterwards, <see cref="Settle"/> derives from
-/// these facts whether a generation starts, and which waiting requests get a response.</remarks>
+/// <remarks>An input first changes simple facts, such as who is a member. Afterwards, <see cref="AdvanceRebalance"/>
+/// derives from these facts whether a generation starts, and which waiting requests get a response.</remarks>
 internal sealed partial class GroupModel(string name, GroupSettings settings)
 {
     private Expectation _expect = new(0, 0);
@@ -28,7 +28,7 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
     public IReadOnlyList<MemberModel> Members => _members;
 
     /// <summary>The new members that have got an id but haven't joined yet, each with its deadline.</summary>
-    public ImmutableSortedDictionary<string, long> Invited { get; private set; } =
+    public ImmutableSortedDictionary<string, long> Pending { get; private set; } =
         ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
 
     private long NowMs => _expect.NowMs;
@@ -52,7 +52,7 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
     {
         if (_dueMs is { } dueMs) yield return new(name, null, dueMs);
         foreach (var member in _members) yield return new(name, member.Id, member.SessionEndMs);
-        foreach (var (id, deadlineMs) in Invited) yield return new(name, id, deadlineMs);
+        foreach (var (id, deadlineMs) in Pending) yield return new(name, id, deadlineMs);
     }
 
     public void Take(GroupInput input)
@@ -71,42 +71,42 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
             case SessionDue timer: CheckSession(timer.Member); break;
             case RebalanceDue: CheckDeadline(); break;
             case ExpiryDue expiry: Expire(expiry); break;
-            case Appended result: Committed(Finish(result.Append)); break;
-            case AppendFailed result: Failed(Finish(result.Append), result.Error); break;
+            case Appended result: OnCommitted(RemoveWrite(result.Append)); break;
+            case AppendFailed result: OnWriteFailed(RemoveWrite(result.Append), result.Error); break;
         }
-        Settle();
+        AdvanceRebalance();
     }
 
     /// <summary>Starts the next generation if all members have joined (GROUP-REBALANCE-2). Then responds to the
     /// JoinGroup and SyncGroup requests that no longer need to wait (GROUP-REBALANCE-4, GROUP-SYNC-2).</summary>
-    private void Settle()
+    private void AdvanceRebalance()
     {
-        if (IsPreparing && _initialDelay is null && Invited.IsEmpty && _members.All(m => m.HasJoined))
+        if (IsPreparing && _initialDelay is null && Pending.IsEmpty && _members.All(m => m.HasJoined))
             StartGeneration();
         foreach (var member in _members)
         {
             switch (member.Waiting)
             {
-                case JoinRequested when !IsPreparing: Grant(member, GenerationFor(member)); break;
+                case JoinRequested when !IsPreparing: Respond(member, JoinAnswerFor(member)); break;
                 case SyncRequested when IsPreparing:
                     Reject(member, GroupError.RebalanceInProgress);
                     member.SeenMs = NowMs;
                     break;
                 case SyncRequested when Phase == GroupPhase.Stable:
-                    Grant(member, new SyncAnswer(GroupError.None, member.Assignment));
+                    Respond(member, new SyncAnswer(GroupError.None, member.Assignment));
                     break;
             }
         }
     }
 
-    private JoinAnswer GenerationFor(MemberModel member)
+    private JoinAnswer JoinAnswerFor(MemberModel member)
     {
         var everybody = _members.Select(m => new JoinedMember(m.Id, m.Instance, m.Subscription(_protocol)));
         return new(GroupError.None, Generation, _protocol, _leader, member.Id,
             member.Id == _leader ? [.. everybody] : []);
     }
 
-    private void Grant(MemberModel member, GroupAnswer response)
+    private void Respond(MemberModel member, GroupAnswer response)
     {
         _expect.Respond(member.Waiting!, response);
         (member.Waiting, member.SeenMs) = (null, NowMs);
@@ -118,9 +118,9 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
         member.Waiting = null;
     }
 
-    private MemberModel? WithId(string? id) => _members.Find(m => m.Id == id);
+    private MemberModel? FindMember(string? id) => _members.Find(m => m.Id == id);
 
-    private MemberModel? WithInstance(string? instance) =>
+    private MemberModel? FindStatic(string? instance) =>
         _members.Find(m => m.Instance is not null && m.Instance == instance);
 
     private void Reach(string goal, bool isReached = true)

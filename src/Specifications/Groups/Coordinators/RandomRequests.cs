@@ -3,22 +3,22 @@ using Reference.Replication.Groups;
 namespace Reference.Specifications.Groups.Coordinators;
 
 /// <summary>Generates one request for a group. Most requests are valid, but each field is sometimes wrong.</summary>
-internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel group, long token, long nowMs)
+internal sealed class RandomRequests(Dice dice, GroupSettings settings, GroupModel group, long token, long nowMs)
 {
     /// <summary>Each field of a request gets a wrong or unusual value with a probability of about 1 in
     /// <c>Rarely</c>.</summary>
     private const int Rarely = 16;
 
-    private const int LongestRebalanceMs = 40;
+    private const int MaxRebalanceMs = 40;
 
     private static readonly ImmutableArray<TopicPartition> Partitions = [new("t", 0), new("t", 1), new("u", 0)];
     private static readonly ImmutableArray<string> ProtocolNames = ["range", "roundrobin", "sticky"];
 
     /// <summary>Picks a group member, and returns the JoinGroup or SyncGroup request that it should send next. Returns
-    /// a heartbeat instead if every member is waiting for a response.</summary>
+    /// a heartbeat instead if the group is empty, or if every member is waiting for a response.</summary>
     public GroupRequest NextInProtocol()
     {
-        if (!group.Invited.IsEmpty && dice.OneIn(2)) return Join(dice.AnyIn(group.Invited).Key, null, AnyProtocols());
+        if (!group.Pending.IsEmpty && dice.OneIn(2)) return Join(dice.AnyIn(group.Pending).Key, null, AnyProtocols());
         var idle = group.Members.Where(member => member.Waiting is null).ToList();
         if (idle.Count == 0) return Heartbeat();
         var sender = dice.AnyIn(idle);
@@ -77,7 +77,7 @@ internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel gro
         var type = dice.OneIn(Rarely) ? dice.AnyOf("", "connect", "consumer") : group.ProtocolType ?? "consumer";
         var newId = $"{dice.AnyOf('a', 'b', 'C')}{token}";
         return new(token, group.Name, id, newId, instance, $"client{token}", $"host{token}", sessionMs,
-            dice.Below(LongestRebalanceMs), type, protocols, MustKnowId: dice.OneIn(2), nowMs);
+            dice.Below(MaxRebalanceMs), type, protocols, MustKnowId: dice.OneIn(2), nowMs);
     }
 
     private SyncRequested Sync((string Id, string? Instance) sender)
@@ -96,7 +96,7 @@ internal sealed class Requests(Dice dice, GroupSettings settings, GroupModel gro
     private (string Id, string? Instance) AnySender()
     {
         List<(string, string?)> known =
-            [.. group.Members.Select(m => (m.Id, m.Instance)), .. group.Invited.Keys.Select(id => (id, (string?)null))];
+            [.. group.Members.Select(m => (m.Id, m.Instance)), .. group.Pending.Keys.Select(id => (id, (string?)null))];
         var (id, instance) = known.Count > 0 ? dice.AnyIn(known) : ("stranger", null);
         return (dice.OneIn(Rarely) ? dice.AnyOf("", "stranger") : id,
             dice.OneIn(Rarely / 2) ? dice.AnyOf(AnyInstance(), null) : instance);

@@ -19,9 +19,9 @@ internal static partial class Print
         Ticked => "the consumer checks its deadlines",
         CoordinatorFound => "the consumer finds its coordinator",
         CoordinatorLost => "the connection to the coordinator breaks",
-        JoinTold i => $"JoinGroup {i.Request} returns {Of(i.Answer)}",
-        SyncTold i => $"SyncGroup {i.Request} returns {Of(i.Answer)}",
-        BeatTold i => $"a heartbeat of generation {i.Generation} returns {Of(i.Error)}",
+        JoinAnswered i => $"JoinGroup {i.Request} returns {Of(i.Answer)}",
+        SyncAnswered i => $"SyncGroup {i.Request} returns {Of(i.Answer)}",
+        HeartbeatAnswered i => $"a heartbeat of generation {i.Generation} returns {Of(i.Error)}",
         _ => $"{input}",
     };
 
@@ -32,13 +32,13 @@ internal static partial class Print
         FindCoordinator => "looks for its coordinator",
         SendJoin e => $"sends JoinGroup {e.Request} as '{e.Member}' with {Of(e.Protocols)}",
         SendSync e => $"sends SyncGroup {e.Request} as '{e.Member}' in generation {e.Generation}",
-        SendBeat e => $"sends a heartbeat as '{e.Member}' in generation {e.Generation}",
+        SendHeartbeat e => $"sends a heartbeat as '{e.Member}' in generation {e.Generation}",
         SendLeave e => $"sends LeaveGroup as '{e.Member}'",
         Assign e => $"starts to read {List(e.Partitions)}",
         Revoke e => $"asks the application to give up {List(e.Partitions)}",
         Lose e => $"loses {List(e.Partitions)}",
         Fail e => $"stops with {Of(e.Error)}",
-        Say => "tells the user why it has dropped out of its group",
+        NotifyUser => "tells the user why it has dropped out of its group",
         _ => $"{effect}",
     };
 }

@@ -21,15 +21,21 @@ internal static class ConfluentMember
             context.Cancel = true;
             leave.Cancel();
         });
-        var settings = new ConsumerConfig { BootstrapServers = bootstrap, GroupId = group, SessionTimeoutMs = 6000,
-            AutoOffsetReset = AutoOffsetReset.Earliest, EnableAutoCommit = false };
+        var settings = new ConsumerConfig
+        {
+            BootstrapServers = bootstrap,
+            GroupId = group,
+            SessionTimeoutMs = 6000,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            EnableAutoCommit = false,
+        };
         using var consumer = new ConsumerBuilder<Ignore, string>(settings).Build();
         consumer.Subscribe(topic);
         while (!leave.IsCancellationRequested)
         {
             if (consumer.Consume(TimeSpan.FromMilliseconds(100)) is not { } read) continue;
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{read.Partition.Value} "
-                + $"{read.Offset.Value} {read.Message.Value}"));
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+                $"{read.Partition.Value} {read.Offset.Value} {read.Message.Value}"));
             try
             {
                 consumer.Commit(read);

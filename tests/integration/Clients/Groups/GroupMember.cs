@@ -10,22 +10,24 @@ internal sealed class GroupMember : IAsyncDisposable
 {
     private readonly Process _process;
     private readonly Task _reading;
-    private readonly ConcurrentQueue<string> _errors = [];
-    private readonly ConcurrentQueue<Read> _read = [];
+    private readonly ConcurrentQueue<string> _diagnostics = [];
+    private readonly ConcurrentQueue<PrintedRecord> _read = [];
 
     private GroupMember(string program, IEnumerable<string> arguments)
     {
-        _process =
-            Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true,
-                RedirectStandardError = true })!;
+        _process = Process.Start(new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
         _reading = Task.WhenAll(ReadAsync(), ReadErrorsAsync());
     }
 
-    public IReadOnlyCollection<Read> Records => _read;
+    public IReadOnlyCollection<PrintedRecord> Records => _read;
 
     /// <summary>The last diagnostic lines that the consumer process has printed. They help to explain a failed
     /// test.</summary>
-    public string Errors => string.Join('\n', _errors.TakeLast(30));
+    public string Diagnostics => string.Join('\n', _diagnostics.TakeLast(30));
 
     public static GroupMember Start(string program, params IEnumerable<string> arguments) => new(program, arguments);
 
@@ -58,14 +60,14 @@ internal sealed class GroupMember : IAsyncDisposable
                 && int.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
                 && long.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
                 _read.Enqueue(new(partition, offset, words[2]));
-            else _errors.Enqueue(line);
+            else _diagnostics.Enqueue(line);
         }
     }
 
     private async Task ReadErrorsAsync()
     {
-        while (await _process.StandardError.ReadLineAsync() is { } line) _errors.Enqueue(line);
+        while (await _process.StandardError.ReadLineAsync() is { } line) _diagnostics.Enqueue(line);
     }
 
-    internal sealed record Read(int Partition, long Offset, string Value);
+    internal sealed record PrintedRecord(int Partition, long Offset, string Value);
 }

@@ -11,8 +11,8 @@ namespace Reference.Integration.Clients.Groups;
 /// from the beginning if the group has committed no offsets.</summary>
 internal delegate GroupMember StartMember(string bootstrap, string group, string topic);
 
-/// <summary>Tests a consumer group of three processes. The test kills one member and then the group's coordinator, but
-/// the group must still read every record.</summary>
+/// <summary>Tests a consumer group of three processes. The test kills one member and then the group's coordinator.
+/// After each kill, the group must still read new records from every partition.</summary>
 internal sealed class GroupScenario : IAsyncDisposable
 {
     private const int Partitions = 6;
@@ -24,7 +24,7 @@ internal sealed class GroupScenario : IAsyncDisposable
     private readonly ClusterClient _client;
     private readonly Producer _producer;
     private readonly List<GroupMember> _members = [];
-    private readonly CancellationTokenSource _patience = new(Limit);
+    private readonly CancellationTokenSource _timeout = new(Limit);
     private int _round;
 
     private GroupScenario(LocalClusterFixture fixture, string client, StartMember start)
@@ -37,9 +37,9 @@ internal sealed class GroupScenario : IAsyncDisposable
 
     public static async Task RunAsync(LocalClusterFixture fixture, string client, StartMember start)
     {
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         await using (var scenario = new GroupScenario(fixture, client, start)) await scenario.RunAsync();
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
     }
 
     /// <inheritdoc/>
@@ -48,36 +48,38 @@ internal sealed class GroupScenario : IAsyncDisposable
         foreach (var member in _members) await member.DisposeAsync();
         _producer.Dispose();
         _client.Dispose();
-        _patience.Dispose();
+        _timeout.Dispose();
     }
 
     private async Task RunAsync()
     {
-        await Retry(async () =>
-            (await new AdminClient(_client)
-                .CreateTopicsAsync(new CreatableTopic { Name = _topic, PartitionCount = Partitions,
-                    ReplicationFactor = 3 }))[0].Error is ErrorCode.None or ErrorCode.TopicAlreadyExists);
+        await RetryUntil(async () =>
+        {
+            var created = await new AdminClient(_client).CreateTopicsAsync(
+                new CreatableTopic { Name = _topic, PartitionCount = Partitions, ReplicationFactor = 3 });
+            return created[0].Error is ErrorCode.None or ErrorCode.TopicAlreadyExists;
+        });
         var (one, two, three) = (Start(), Start(), Start());
-        await Retry(async () => await ReadersOf(await ProduceRound()) is { Count: Partitions } readers
+        await RetryUntil(async () => await ReadersOf(await ProduceRound()) is { Count: Partitions } readers
             && readers.Values.Distinct().Count() == 3 && readers.Values.GroupBy(r => r).All(g => g.Count() == 2));
 
         one.Kill();
         var afterDeath = await ProduceRound();
-        await Retry(async () => (await ReadersOf(afterDeath)).Count == Partitions);
+        await RetryUntil(async () => (await ReadersOf(afterDeath)).Count == Partitions);
         Assert.DoesNotContain(one, (await ReadersOf(afterDeath)).Values);
 
-        await Retry(async () => (await Committed()).Values.Sum() == (long)_round * Partitions);
-        var committed = await Committed();
-        var coordinator = await Coordinator();
+        await RetryUntil(async () => (await CommittedOffsets()).Values.Sum() == (long)_round * Partitions);
+        var committed = await CommittedOffsets();
+        var coordinator = await FindCoordinator();
         coordinator.Kill();
         await coordinator.Ended;
         var afterFailover = await ProduceRound();
-        await Retry(async () => (await ReadersOf(afterFailover)).Count == Partitions);
+        await RetryUntil(async () => (await ReadersOf(afterFailover)).Count == Partitions);
 
         await Task.WhenAll(two.LeaveAsync(), three.LeaveAsync());
         var four = Start();
         var last = await ProduceRound();
-        await Retry(async () => (await ReadersOf(last)).Count == Partitions);
+        await RetryUntil(async () => (await ReadersOf(last)).Count == Partitions);
         Assert.All(four.Records, r => Assert.True(r.Offset >= committed[r.Partition],
             $"{r} is read again, although the group had committed offset {committed[r.Partition]}"));
     }
@@ -109,33 +111,36 @@ internal sealed class GroupScenario : IAsyncDisposable
         Dictionary<int, GroupMember> readers = [];
         for (var attempt = 0; attempt < 20 && readers.Count < Partitions; attempt++)
         {
-            await Task.Delay(50, _patience.Token);
+            await Task.Delay(50, _timeout.Token);
             foreach (var member in _members)
                 foreach (var read in member.Records)
-                    if (read.Value == string.Create(CultureInfo.InvariantCulture, $"round {round} partition "
-                        + $"{read.Partition}")) readers[read.Partition] = member;
+                {
+                    var sent = string.Create(CultureInfo.InvariantCulture, $"round {round} partition {read.Partition}");
+                    if (read.Value == sent) readers[read.Partition] = member;
+                }
         }
         return readers;
     }
 
-    private async Task<ClusterProcess> Coordinator()
+    private async Task<ClusterProcess> FindCoordinator()
     {
         while (true)
         {
-            var found = await (await AnyBroker())
-                .Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = _group });
+            var broker = await AnyBroker();
+            var found = await broker.Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = _group });
             if (found.Error == ErrorCode.None) return _fixture.Cluster.Brokers.First(b => b.Id == found.NodeId);
-            await Task.Delay(50, _patience.Token);
+            await Task.Delay(50, _timeout.Token);
         }
     }
 
-    private async Task<Dictionary<int, long>> Committed()
+    private async Task<Dictionary<int, long>> CommittedOffsets()
     {
-        var connection = await _client.ConnectionTo((await Coordinator()).Id);
-        var fetched =
-            await connection.Send(Apis.OffsetFetch,
-                new OffsetFetchRequest { GroupId = _group,
-                    Topics = [new() { Name = _topic, Partitions = [.. Enumerable.Range(0, Partitions)] }] });
+        var connection = await _client.ConnectionTo((await FindCoordinator()).Id);
+        var fetched = await connection.Send(Apis.OffsetFetch, new OffsetFetchRequest
+        {
+            GroupId = _group,
+            Topics = [new() { Name = _topic, Partitions = [.. Enumerable.Range(0, Partitions)] }],
+        });
         return fetched.Topics.SelectMany(t => t.Partitions).ToDictionary(p => p.Index, p => p.Offset);
     }
 
@@ -147,7 +152,7 @@ internal sealed class GroupScenario : IAsyncDisposable
 
     /// <summary>Waits until a condition is true. Ignores connection errors, because a client can try to reach a killed
     /// broker.</summary>
-    private async Task Retry(Func<Task<bool>> holds)
+    private async Task RetryUntil(Func<Task<bool>> holds)
     {
         while (true)
         {
@@ -159,9 +164,9 @@ internal sealed class GroupScenario : IAsyncDisposable
             {
                 // the broker has been killed
             }
-            Assert.False(_patience.IsCancellationRequested,
+            Assert.False(_timeout.IsCancellationRequested,
                 $"the test isn't done within {Limit}, in round {_round}: "
-                    + string.Join("\n---\n", _members.Select(m => $"{m.Records.Count} read\n{m.Errors}")));
+                    + string.Join("\n---\n", _members.Select(m => $"{m.Records.Count} read\n{m.Diagnostics}")));
             await Task.Delay(100, CancellationToken.None);
         }
     }

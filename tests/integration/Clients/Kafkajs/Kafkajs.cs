@@ -11,7 +11,7 @@ public sealed class Kafkajs(LocalClusterFixture fixture)
     [InstalledTheory(Installed.Kafkajs)]
     public async Task A_kafkajs_group_reads_the_compressed_records_of_each_key_in_order(string codec)
     {
-        await fixture.ServingAsync();
+        await fixture.EnsureServingAsync();
         var ran = await Installed.Run(Installed.Node, "", Installed.KafkajsScript("codec.js"),
             fixture.Cluster.Bootstrap, fixture.NewName("kafkajs"), codec);
         Assert.True(ran.ExitCode == 0, ran.StandardOutput + ran.StandardError);

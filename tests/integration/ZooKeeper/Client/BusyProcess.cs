@@ -7,7 +7,7 @@ using Reference.Hosting;
 
 namespace Reference.Integration.ZooKeeper.Client;
 
-/// <summary>Tests that a client keeps its session even if all threads of its process are busy.</summary>
+/// <summary>Tests that a client keeps its session even if all threads of the thread pool are blocked.</summary>
 [Collection(OwnProcesses.Name)]
 public sealed class BusyProcess
 {
@@ -24,7 +24,7 @@ public sealed class BusyProcess
         // The blocked threads may still use this object after the test has ended, so the test must not dispose it.
         var release = new TaskCompletionSource();
         for (var i = 0; i < 1000; i++) ThreadPool.UnsafeQueueUserWorkItem(_ => release.Task.Wait(), null);
-        var isPinged = server.IsPinged(times: 10);
+        var isPinged = server.WaitForPings(times: 10);
         release.SetResult();
         Assert.True(isPinged, "the client sends no pings while all threads of the pool are blocked");
         Assert.Null(await client.ExistsAsync("/anything"));
@@ -54,7 +54,7 @@ public sealed class BusyProcess
 
         /// <summary>Waits until the client has sent the given number of pings. Returns false if a ping doesn't arrive
         /// in time.</summary>
-        public bool IsPinged(int times)
+        public bool WaitForPings(int times)
         {
             for (; times > 0; times--)
                 if (!_pings.Wait(TimeSpan.FromSeconds(20))) return false;
@@ -107,10 +107,11 @@ public sealed class BusyProcess
             socket.Send(frame);
         }
 
-        private static byte[]? Read(Socket socket) =>
-            Exactly(socket, 4) is { } length ? Exactly(socket, BinaryPrimitives.ReadInt32BigEndian(length)) : null;
+        private static byte[]? Read(Socket socket) => ReadExactly(socket, 4) is { } length
+            ? ReadExactly(socket, BinaryPrimitives.ReadInt32BigEndian(length))
+            : null;
 
-        private static byte[]? Exactly(Socket socket, int count)
+        private static byte[]? ReadExactly(Socket socket, int count)
         {
             var bytes = new byte[count];
             for (var at = 0; at < count;)

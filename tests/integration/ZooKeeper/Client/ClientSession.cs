@@ -12,13 +12,13 @@ internal sealed class ClientSession : IAsyncDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(40);
 
-    private readonly ConcurrentQueue<object> _told = new();
-    private readonly SemaphoreSlim _telling = new(0);
+    private readonly ConcurrentQueue<object> _events = new();
+    private readonly SemaphoreSlim _eventCount = new(0);
 
     private ClientSession(ZooKeeperClientSettings settings)
     {
         Client = new ZooKeeperClient(settings, Network, SystemClock.Instance, NullLogger.Instance);
-        Client.StateChanged += state => Tell(state);
+        Client.StateChanged += state => AddEvent(state);
     }
 
     public CuttableNetwork Network { get; } = new();
@@ -37,7 +37,7 @@ internal sealed class ClientSession : IAsyncDisposable
     }
 
     /// <summary>Starts a client, but doesn't wait until the client is connected.</summary>
-    public static ClientSession Begin(ZooKeeperClientSettings settings)
+    public static ClientSession StartConnecting(ZooKeeperClientSettings settings)
     {
         var session = new ClientSession(settings);
         session.Client.Start();
@@ -45,13 +45,13 @@ internal sealed class ClientSession : IAsyncDisposable
     }
 
     /// <summary>Records a watch event. Tests pass this method to the client when they set a watch.</summary>
-    public void Watch(WatchedEvent seen) => Tell(seen);
+    public void Watch(WatchedEvent seen) => AddEvent(seen);
 
     /// <summary>Waits for the client's next watch event or change of state, and returns it.</summary>
     public async Task<object> NextAsync()
     {
-        if (!await _telling.WaitAsync(Limit)) throw new TimeoutException("the client got no event and no new state");
-        Assert.True(_told.TryDequeue(out var next));
+        if (!await _eventCount.WaitAsync(Limit)) throw new TimeoutException("the client got no event and no new state");
+        Assert.True(_events.TryDequeue(out var next));
         return next;
     }
 
@@ -63,15 +63,15 @@ internal sealed class ClientSession : IAsyncDisposable
     public async Task ExpectAsync(ClientState state) => Assert.Equal(state, await NextAsync());
 
     /// <summary>True if the test has already read every recorded event.</summary>
-    public bool IsQuiet => _told.IsEmpty;
+    public bool HasNoEvents => _events.IsEmpty;
 
     public static Blob Bytes(string text) => Blob.Of(System.Text.Encoding.UTF8.GetBytes(text));
 
     public ValueTask DisposeAsync() => Client.DisposeAsync();
 
-    private void Tell(object what)
+    private void AddEvent(object item)
     {
-        _told.Enqueue(what);
-        _telling.Release();
+        _events.Enqueue(item);
+        _eventCount.Release();
     }
 }

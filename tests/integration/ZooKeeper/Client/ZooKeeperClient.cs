@@ -139,7 +139,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await client.CreateAsync("/a", Bytes("x"));
         var failed = await Assert.ThrowsAsync<ZooKeeperMultiException>(() => client.MultiAsync(
             new CreateOperation("/b", Bytes("y")), new CheckOperation("/a", 4), new DeleteOperation("/a")));
-        Assert.Equal((ZooKeeperError.BadVersion, 1, "/a"), (failed.Error, failed.Failed, failed.Path));
+        Assert.Equal((ZooKeeperError.BadVersion, 1, "/a"), (failed.Error, failed.FailedIndex, failed.Path));
         Assert.Equal("Ok, BadVersion, RuntimeInconsistency", string.Join(", ", failed.Errors));
         Assert.Null(await client.ExistsAsync("/b"));
         Assert.NotNull(await client.ExistsAsync("/a"));
@@ -183,7 +183,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await client.DeleteAsync("/a");
         await session.ExpectAsync(WatchedEventType.Deleted, "/a");
         await client.SyncAsync();
-        Assert.True(session.IsQuiet);
+        Assert.True(session.HasNoEvents);
     }
 
     [Theory(Timeout = Targets.LimitMs), Apache, Own]
@@ -198,7 +198,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
             await reader.Client.GetDataAsync("/a", reader.Watch);
             var written = writer.Client.SetDataAsync("/a", Bytes($"{i}"));
             while ((await reader.Client.GetDataAsync("/a")).Stat.Version < i) await reader.Client.SyncAsync();
-            Assert.False(reader.IsQuiet);
+            Assert.False(reader.HasNoEvents);
             await reader.ExpectAsync(WatchedEventType.DataChanged, "/a");
             await written;
         }
@@ -220,7 +220,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await client.RemoveWatchesAsync("/a");
         await client.SetDataAsync("/a", Bytes("y"));
         await client.SyncAsync();
-        Assert.True(session.IsQuiet);
+        Assert.True(session.HasNoEvents);
     }
 
     [Theory(Timeout = Targets.LimitMs), Apache, Own]
@@ -240,7 +240,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await session.ExpectAsync(WatchedEventType.DataChanged, "/a/b/c");
         await session.ExpectAsync(WatchedEventType.Deleted, "/a/b/c");
         await client.SyncAsync();
-        Assert.True(session.IsQuiet);
+        Assert.True(session.HasNoEvents);
     }
 
     [Theory(Timeout = Targets.LimitMs), Apache, Own]
@@ -282,11 +282,16 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await other.Client.CreateAsync("/new", Bytes("y"));
         await other.Client.CreateAsync("/parent/child", Bytes("y"));
         var waits = client.GetDataAsync("/data");
-        session.Network.Mend();
+        session.Network.Heal();
         await session.ExpectAsync(ClientState.Connected);
 
-        object[] missed = [await session.NextAsync(), await session.NextAsync(), await session.NextAsync(),
-            await session.NextAsync()];
+        object[] missed =
+        [
+            await session.NextAsync(),
+            await session.NextAsync(),
+            await session.NextAsync(),
+            await session.NextAsync(),
+        ];
         Assert.Equal(
             ["ChildrenChanged /parent", "Created /new", "DataChanged /data", "Deleted /gone"],
             missed.Select(m => m.ToString()).Order(StringComparer.Ordinal));
@@ -309,7 +314,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await writes[0];
         session.Network.Cut();
         await session.ExpectAsync(ClientState.Disconnected);
-        session.Network.Mend();
+        session.Network.Heal();
         await session.ExpectAsync(ClientState.Connected);
         var done = 0;
         foreach (var write in writes)
@@ -321,7 +326,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
             }
             catch (ZooKeeperException e)
             {
-                Assert.True(e.FateUnknown);
+                Assert.True(e.IsOutcomeUnknown);
             }
         }
 
@@ -340,7 +345,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         session.Network.Cut();
         await session.ExpectAsync(ClientState.Disconnected);
         await other.ExpectAsync(WatchedEventType.Deleted, "/e");
-        session.Network.Mend();
+        session.Network.Heal();
         await session.ExpectAsync(ClientState.Expired);
         await FailsAsync(ZooKeeperError.SessionExpired, "/e", session.Client.GetDataAsync("/e"));
     }
@@ -353,7 +358,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await idle.Client.CreateAsync("/e", Bytes("x"), CreateMode.Ephemeral);
         await Task.Delay(2500);     // This is three times the session timeout.
         Assert.Equal(ClientState.Connected, idle.Client.State);
-        Assert.True(idle.IsQuiet);
+        Assert.True(idle.HasNoEvents);
         Assert.NotNull(await other.Client.ExistsAsync("/e"));
     }
 
@@ -366,9 +371,11 @@ public sealed class ZooKeeperClientTests(Targets targets)
         var (id, password) = (first.Client.SessionId, first.Client.Password.Span.ToArray());
         first.Client.Abandon();
 
-        await using var thief =
-            Begin(new ZooKeeperClientSettings { Connect = (await targets.GetAsync(target)).Connect,
-                Session = (id, new byte[16]) });
+        await using var thief = StartConnecting(new ZooKeeperClientSettings
+        {
+            Connect = (await targets.GetAsync(target)).Connect,
+            Session = (id, new byte[16]),
+        });
         await thief.ExpectAsync(ClientState.Expired);
 
         await using var second = await ConnectAsync(root, target, s => s with { Session = (id, password) });
@@ -382,7 +389,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await using var root = await NewRootAsync(target);
         var first = await ConnectAsync(root, target);
         var (id, password) = (first.Client.SessionId, first.Client.Password.Span.ToArray());
-        first.Network.Seal();
+        first.Network.RefuseNewConnections();
         var second = await ConnectAsync(root, target, s => s with { Session = (id, password) });
         await first.ExpectAsync(ClientState.Disconnected);
         first.Client.Abandon();
@@ -411,7 +418,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
 
         other.Network.Cut();
         await other.ExpectAsync(ClientState.Disconnected);
-        other.Network.Mend();
+        other.Network.Heal();
         await other.ExpectAsync(ClientState.Connected);
         // The client has sent its credentials again.
         Assert.Equal(1, (await other.Client.SetDataAsync("/mine", Bytes("y"))).Version);
@@ -436,7 +443,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         session.Network.Cut();
         await session.ExpectAsync(ClientState.Disconnected);
         var good = session.Client.AddAuthAsync("digest", "ann:secret"u8.ToArray());
-        session.Network.Mend();
+        session.Network.Heal();
         await session.ExpectAsync(ClientState.Connected);
         await good;
         var mine = new AclList([new(Permissions.All, "auth", "")]);
@@ -445,7 +452,7 @@ public sealed class ZooKeeperClientTests(Targets targets)
         session.Network.Cut();
         await session.ExpectAsync(ClientState.Disconnected);
         var bad = session.Client.AddAuthAsync("no-such-scheme", "x"u8.ToArray());
-        session.Network.Mend();
+        session.Network.Heal();
         await FailsAsync(ZooKeeperError.AuthFailed, null, bad);
     }
 
@@ -491,9 +498,11 @@ public sealed class ZooKeeperClientTests(Targets targets)
     [Fact]
     public async Task Requests_fail_if_no_server_is_reachable_within_the_session_timeout()
     {
-        await using var session =
-            Begin(new ZooKeeperClientSettings { Connect = $"127.0.0.1:{Ports.Free()},127.0.0.1:{Ports.Free()}",
-                SessionTimeoutMs = 300 });
+        await using var session = StartConnecting(new ZooKeeperClientSettings
+        {
+            Connect = $"127.0.0.1:{Ports.Free()},127.0.0.1:{Ports.Free()}",
+            SessionTimeoutMs = 300,
+        });
         await FailsAsync(ZooKeeperError.ConnectionLoss, "/a", session.Client.GetDataAsync("/a"));
         await Assert.ThrowsAsync<ZooKeeperException>(() => session.Client.WaitConnectedAsync(50));
     }
@@ -503,20 +512,20 @@ public sealed class ZooKeeperClientTests(Targets targets)
     {
         var servers = await targets.GetAsync(target);
         var root = targets.NewRoot();
-        await using (var outside = await ClientSession.ConnectAsync(servers.Connect)) await outside.Client.CreateAsync(
-            root, Bytes(""));
+        await using (var outside = await ClientSession.ConnectAsync(servers.Connect))
+            await outside.Client.CreateAsync(root, Bytes(""));
         var session = await ClientSession.ConnectAsync(servers.Connect + root, s => (change?.Invoke(s) ?? s) with { });
         await session.Client.SyncAsync();
         _roots[session] = root;
         return session;
     }
 
-    /// <summary>Connects a new client with the same root path (chroot) as the client <c>beside</c>.</summary>
-    private async Task<ClientSession> ConnectAsync(ClientSession beside, string target,
+    /// <summary>Connects a new client with the same root path (chroot) as an existing client.</summary>
+    private async Task<ClientSession> ConnectAsync(ClientSession sameRootAs, string target,
         Func<ZooKeeperClientSettings, ZooKeeperClientSettings>? change = null)
     {
         var session =
-            await ClientSession.ConnectAsync((await targets.GetAsync(target)).Connect + _roots[beside], change);
+            await ClientSession.ConnectAsync((await targets.GetAsync(target)).Connect + _roots[sameRootAs], change);
         await session.Client.SyncAsync();
         return session;
     }

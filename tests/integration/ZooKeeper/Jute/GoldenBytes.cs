@@ -9,19 +9,25 @@ namespace Reference.Integration.ZooKeeper.Jute;
 public sealed class GoldenBytes
 {
     [Fact]
-    public void A_connect_request_of_a_current_client_has_these_bytes() => Spells(
-        new ConnectRequest { LastZxidSeen = 0x0000000100000002, TimeOutMs = 10_000, SessionId = 0x0100000000000007,
-            Password = Blob.Wrap(new byte[16]), ReadOnly = false },
+    public void A_connect_request_of_a_current_client_has_these_bytes() => AssertBytes(
+        new ConnectRequest
+        {
+            LastZxidSeen = 0x0000000100000002,
+            TimeOutMs = 10_000,
+            SessionId = 0x0100000000000007,
+            Password = Blob.Wrap(new byte[16]),
+            ReadOnly = false,
+        },
         "00000000" + "0000000100000002" + "00002710" + "0100000000000007" + "00000010"
             + "00000000000000000000000000000000" + "00");
 
     [Fact]
-    public void A_connect_request_of_an_older_client_has_no_read_only_field() => Spells(
+    public void A_connect_request_of_an_older_client_has_no_read_only_field() => AssertBytes(
         new ConnectRequest { TimeOutMs = 10_000, Password = Blob.Wrap([]) },
         "00000000" + "0000000000000000" + "00002710" + "0000000000000000" + "00000000");
 
     [Fact]
-    public void A_create_request_has_these_bytes() => Spells(
+    public void A_create_request_has_these_bytes() => AssertBytes(
         new CreateRecord
         {
             Path = "/a",
@@ -33,55 +39,80 @@ public sealed class GoldenBytes
             + "00000003");
 
     [Fact]
-    public void A_reply_header_has_these_bytes() =>
-        Spells(new ReplyHeader { Xid = 5, Zxid = 0x300000009, Error = -101 }, "00000005" + "0000000300000009"
-            + "ffffff9b");
+    public void A_reply_header_has_these_bytes() => AssertBytes(
+        new ReplyHeader { Xid = 5, Zxid = 0x300000009, Error = -101 },
+        "00000005" + "0000000300000009" + "ffffff9b");
 
     [Fact]
-    public void A_watch_event_has_these_bytes() =>
-        Spells(new WatcherEvent { Type = 3, State = WatcherEvent.Connected, Path = "/a" }, "00000003" + "00000003"
-            + "000000022f61");
+    public void A_watch_event_has_these_bytes() => AssertBytes(
+        new WatcherEvent { Type = 3, State = WatcherEvent.Connected, Path = "/a" },
+        "00000003" + "00000003" + "000000022f61");
 
     [Fact]
-    public void A_Stat_has_these_bytes() => Spells(
-        new StatRecord { Czxid = 1, Mzxid = 2, CreatedMs = 3, ModifiedMs = 4, Version = 5, ChildVersion = 6,
-            AclVersion = 7, EphemeralOwner = 8, DataLength = 9, ChildCount = 10, Pzxid = 11 },
+    public void A_Stat_has_these_bytes() => AssertBytes(
+        new StatRecord
+        {
+            Czxid = 1,
+            Mzxid = 2,
+            CreatedMs = 3,
+            ModifiedMs = 4,
+            Version = 5,
+            ChildVersion = 6,
+            AclVersion = 7,
+            EphemeralOwner = 8,
+            DataLength = 9,
+            ChildCount = 10,
+            Pzxid = 11,
+        },
         "0000000000000001" + "0000000000000002" + "0000000000000003" + "0000000000000004" + "00000005" + "00000006"
-            + "00000007" + "0000000000000008" + "00000009"
-            + "0000000a" + "000000000000000b");
+            + "00000007" + "0000000000000008" + "00000009" + "0000000a" + "000000000000000b");
 
     [Fact]
-    public void A_multi_of_a_check_and_a_delete_has_these_bytes() => Spells(
+    public void A_multi_of_a_check_and_a_delete_has_these_bytes() => AssertBytes(
         new MultiRecord
         {
             Operations =
             [
-                new MultiOperationRecord { Header = new MultiHeader { Type = 13, Error = -1 },
-                    Versioned = new PathAndNumber { Path = "/a", Number = 2 } },
-                new MultiOperationRecord { Header = new MultiHeader { Type = 2, Error = -1 },
-                    Versioned = new PathAndNumber { Path = "/b", Number = -1 } },
+                new MultiOperationRecord
+                {
+                    Header = new MultiHeader { Type = 13, Error = -1 },
+                    Versioned = new PathAndNumber { Path = "/a", Number = 2 },
+                },
+                new MultiOperationRecord
+                {
+                    Header = new MultiHeader { Type = 2, Error = -1 },
+                    Versioned = new PathAndNumber { Path = "/b", Number = -1 },
+                },
             ],
         },
-        "0000000d" + "00" + "ffffffff" + "000000022f61" + "00000002" + "00000002" + "00" + "ffffffff" + "000000022f62"
-            + "ffffffff" + "ffffffff" + "01" + "ffffffff");
+        "0000000d" + "00" + "ffffffff" + "000000022f61" + "00000002"
+            + "00000002" + "00" + "ffffffff" + "000000022f62" + "ffffffff"
+            + "ffffffff" + "01" + "ffffffff");
 
     [Fact]
-    public void The_results_of_a_failed_multi_have_these_bytes() => Spells(
+    public void The_results_of_a_failed_multi_have_these_bytes() => AssertBytes(
         new MultiReply
         {
             Results =
             [
-                new MultiResultRecord { Header = new MultiHeader { Type = -1 },
-                    Error = new NumberRecord { Number = 0 } },
-                new MultiResultRecord { Header = new MultiHeader { Type = -1, Error = -101 },
-                    Error = new NumberRecord { Number = -101 } },
+                new MultiResultRecord
+                {
+                    Header = new MultiHeader { Type = -1 },
+                    Error = new NumberRecord { Number = 0 },
+                },
+                new MultiResultRecord
+                {
+                    Header = new MultiHeader { Type = -1, Error = -101 },
+                    Error = new NumberRecord { Number = -101 },
+                },
             ],
         },
-        "ffffffff" + "00" + "00000000" + "00000000" + "ffffffff" + "00" + "ffffff9b" + "ffffff9b" + "ffffffff" + "01"
-            + "ffffffff");
+        "ffffffff" + "00" + "00000000" + "00000000"
+            + "ffffffff" + "00" + "ffffff9b" + "ffffff9b"
+            + "ffffffff" + "01" + "ffffffff");
 
     [Fact]
-    public void Null_and_empty_vectors_have_different_bytes() => Spells(
+    public void Null_and_empty_vectors_have_different_bytes() => AssertBytes(
         new SetWatchesRecord { LastZxidSeen = 1, Data = ["/a"], Exist = [], Child = null },
         "0000000000000001" + "00000001" + "000000022f61" + "00000000" + "ffffffff");
 
@@ -99,7 +130,7 @@ public sealed class GoldenBytes
             Assert.Throws<MalformedFrameException>(() => { new JuteReader(frame).Read<PathRecord>(); }).Message);
     }
 
-    private static void Spells<T>(T record, string hex) where T : struct, IRecord
+    private static void AssertBytes<T>(T record, string hex) where T : struct, IRecord
     {
         var buffer = new ArrayBufferWriter<byte>();
         new JuteWriter(buffer).Write(record);
@@ -107,6 +138,6 @@ public sealed class GoldenBytes
 
         var reader = new JuteReader(Convert.FromHexString(hex));
         Assert.Equal(JuteText.Of(record), JuteText.Of(reader.Read<T>()));
-        Assert.Equal(0, reader.Left);
+        Assert.Equal(0, reader.Remaining);
     }
 }

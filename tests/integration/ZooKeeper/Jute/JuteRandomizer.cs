@@ -5,11 +5,13 @@ using Reference.Wire.Jute;
 namespace Reference.Integration.ZooKeeper.Jute;
 
 /// <summary>Fills a message of ZooKeeper's protocol with random values.</summary>
-internal readonly struct JuteDraw(Random random) : IJute
+internal readonly struct JuteRandomizer(Random random) : IJute
 {
     private static readonly Opcode[] Kinds =
-        [Opcode.Create, Opcode.Create2, Opcode.CreateContainer, Opcode.Delete, Opcode.Check, Opcode.SetData,
-            Opcode.GetData, Opcode.GetChildren];
+    [
+        Opcode.Create, Opcode.Create2, Opcode.CreateContainer, Opcode.Delete,
+        Opcode.Check, Opcode.SetData, Opcode.GetData, Opcode.GetChildren,
+    ];
 
     public void Int(ref int value) =>
         value = random.Next(4) switch { 0 => 0, 1 => -1, 2 => random.Next(), _ => int.MinValue + random.Next() };
@@ -32,8 +34,13 @@ internal readonly struct JuteDraw(Random random) : IJute
 
     public void Buffer(ref Blob value)
     {
-        var bytes = random.Next(5) switch { 0 => null, 1 => [], 2 => new byte[random.Next(5000)],
-            _ => new byte[random.Next(50)] };
+        var bytes = random.Next(5) switch
+        {
+            0 => null,
+            1 => [],
+            2 => new byte[random.Next(5000)],
+            _ => new byte[random.Next(50)],
+        };
         random.NextBytes(bytes ?? []);
         value = Blob.Wrap(bytes);
     }
@@ -60,10 +67,10 @@ internal readonly struct JuteDraw(Random random) : IJute
         }
 
         var self = this;
-        value.Describe(ref self);
+        value.VisitFields(ref self);
     }
 
-    public void Items<T>(ref T[]? items) where T : struct, IMultiItem
+    public void MultiItems<T>(ref T[]? items) where T : struct, IMultiItem
     {
         items = new T[random.Next(5)];
         foreach (ref var item in items.AsSpan()) Record(ref item);
@@ -76,7 +83,7 @@ internal readonly struct JuteText(StringBuilder text) : IJute
     public static string Of<T>(T value) where T : struct, IRecord
     {
         var printer = new JuteText(new StringBuilder());
-        value.Describe(ref printer);
+        value.VisitFields(ref printer);
         return printer.ToString();
     }
 
@@ -113,9 +120,9 @@ internal readonly struct JuteText(StringBuilder text) : IJute
     {
         var self = this;
         text.Append("{ ");
-        value.Describe(ref self);
+        value.VisitFields(ref self);
         text.Append("} ");
     }
 
-    public void Items<T>(ref T[]? items) where T : struct, IMultiItem => Vector(ref items);
+    public void MultiItems<T>(ref T[]? items) where T : struct, IMultiItem => Vector(ref items);
 }

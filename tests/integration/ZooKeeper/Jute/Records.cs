@@ -19,20 +19,21 @@ public sealed class Records
     }
 
     [Theory, MemberData(nameof(Names))]
-    public void A_record_is_the_same_after_writing_and_reading(string name) => ForEach(name, nameof(RoundTrip));
+    public void A_record_is_the_same_after_writing_and_reading(string name) =>
+        CheckRandomRecords(name, nameof(RoundTrip));
 
     [Theory, MemberData(nameof(Names))]
-    public void A_truncated_frame_is_rejected_with_a_reason(string name) => ForEach(name, nameof(Truncated));
+    public void A_truncated_frame_is_rejected_with_a_reason(string name) => CheckRandomRecords(name, nameof(Truncated));
 
     [Theory, MemberData(nameof(Names))]
-    public void Reading_random_bytes_allocates_little_more_memory_than_their_length(string name) =>
-        ForEach(name, nameof(Garbage));
+    public void Reading_random_bytes_allocates_memory_in_proportion_to_their_length(string name) =>
+        CheckRandomRecords(name, nameof(Garbage));
 
     private static IEnumerable<Type> Types =>
         typeof(IRecord).Assembly.GetTypes().Where(t => t.IsValueType && t.IsAssignableTo(typeof(IRecord)))
             .OrderBy(t => t.Name, StringComparer.Ordinal);
 
-    private static void ForEach(string name, string check)
+    private static void CheckRandomRecords(string name, string check)
     {
         var type = Types.Single(t => t.Name == name);
         var method = typeof(Records)
@@ -41,11 +42,11 @@ public sealed class Records
         Gen.Int.Sample(seed => call(seed), iter: 300, threads: 1);
     }
 
-    private static T Draw<T>(int seed) where T : struct, IRecord
+    private static T RandomRecord<T>(int seed) where T : struct, IRecord
     {
-        var draw = new JuteDraw(new Random(seed));
+        var randomizer = new JuteRandomizer(new Random(seed));
         var value = default(T);
-        draw.Record(ref value);
+        randomizer.Record(ref value);
         return value;
     }
 
@@ -58,18 +59,18 @@ public sealed class Records
 
     private static void RoundTrip<T>(int seed) where T : struct, IRecord
     {
-        var value = Draw<T>(seed);
+        var value = RandomRecord<T>(seed);
         var bytes = Bytes(value);
-        if (value is not IMultiItem) Assert.True(bytes.Length >= JuteSize.Least<T>());
+        if (value is not IMultiItem) Assert.True(bytes.Length >= JuteSize.MinBytes<T>());
         var reader = new JuteReader(bytes);
         var read = reader.Read<T>();
-        Assert.Equal(0, reader.Left);
+        Assert.Equal(0, reader.Remaining);
         Assert.Equal(JuteText.Of(value), JuteText.Of(read));
     }
 
     private static void Truncated<T>(int seed) where T : struct, IRecord
     {
-        var bytes = Bytes(Draw<T>(seed));
+        var bytes = Bytes(RandomRecord<T>(seed));
         if (bytes.Length == 0) return;
         var cut = bytes.AsSpan(0, new Random(seed).Next(bytes.Length)).ToArray();
         // The last field may be missing, so this frame is valid.
@@ -80,19 +81,19 @@ public sealed class Records
     private static void Garbage<T>(int seed) where T : struct, IRecord
     {
         var random = new Random(seed);
-        var bytes = Bytes(Draw<T>(seed));
+        var bytes = Bytes(RandomRecord<T>(seed));
         if (random.Next(2) == 0) random.NextBytes(bytes);
         for (var i = random.Next(4); i > 0 && bytes.Length > 0; i--)
             bytes[random.Next(bytes.Length)] = (byte)(random.Next(2) == 0 ? 0x7f : random.Next(256));
-        Try<T>(bytes);      // The first call compiles the code, which also allocates memory.
+        TryRead<T>(bytes);      // The first call compiles the code, which also allocates memory.
         var before = GC.GetAllocatedBytesForCurrentThread();
-        Try<T>(bytes);
+        TryRead<T>(bytes);
         var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
         Assert.True(allocated <= 64L * bytes.Length + 8192,
             $"{allocated} bytes allocated for a frame of {bytes.Length}");
     }
 
-    private static void Try<T>(byte[] bytes) where T : struct, IRecord
+    private static void TryRead<T>(byte[] bytes) where T : struct, IRecord
     {
         try
         {

@@ -52,22 +52,24 @@ public sealed class OtherClientsTests(Targets targets)
             .WithValidation(CommandResultValidation.None)
             .ExecuteBufferedAsync(limit.Token);
         Assert.Equal(await File.ReadAllTextAsync(Path.Combine(Folder, "zkcli_answers.txt")),
-            Told(answers.StandardOutput + answers.StandardError, root));
+            ZnodeLines(answers.StandardOutput + answers.StandardError, root));
     }
 
     /// <summary>Returns the lines of zkCli's output that concern znodes. The lines are sorted, because zkCli prints
     /// from several threads.</summary>
-    private static string Told(string output, string root)
+    private static string ZnodeLines(string output, string root)
     {
-        var told = new StringBuilder();
+        var text = new StringBuilder();
         var lines = output.Replace(root, "ROOT", StringComparison.Ordinal).Split('\n').Select(l => l.TrimEnd());
-        foreach (var line in lines.Where(IsTold).Order(StringComparer.Ordinal)) told.Append(line).Append('\n');
-        return told.ToString();
+        foreach (var line in lines.Where(IsAboutZnodes).Order(StringComparer.Ordinal)) text.Append(line).Append('\n');
+        return text.ToString();
     }
 
-    private static bool IsTold(string line) =>
-        line.Contains("ROOT", StringComparison.Ordinal) || line.Contains("nope", StringComparison.Ordinal)
-            || line.StartsWith('\'') || line.StartsWith(": ", StringComparison.Ordinal)
+    private static bool IsAboutZnodes(string line) =>
+        line.Contains("ROOT", StringComparison.Ordinal)
+        || line.Contains("nope", StringComparison.Ordinal)
+        || line.StartsWith('\'')
+        || line.StartsWith(": ", StringComparison.Ordinal)
         || line is "one" or "two" or "3" or "Sync is OK"
-            || line.Contains("version No is not valid", StringComparison.Ordinal);
+        || line.Contains("version No is not valid", StringComparison.Ordinal);
 }

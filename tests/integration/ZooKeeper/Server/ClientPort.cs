@@ -4,12 +4,12 @@ using Reference.Wire.Jute;
 
 namespace Reference.Integration.ZooKeeper.Server;
 
-/// <summary>Tests how a ZooKeeper server handles valid and invalid messages from clients. Most of these tests also run
-/// with Apache ZooKeeper.</summary>
+/// <summary>Tests how an ensemble server handles valid and invalid messages from clients. Tests with the attribute
+/// <c>[Apache]</c> also run with Apache ZooKeeper.</summary>
 [Collection(Targets.Collection)]
 public sealed class ClientPortTests(Targets targets)
 {
-    private const int MostBytes = 0xfffff;
+    private const int MaxFrameBytes = 0xfffff;
 
     [Theory(Timeout = Targets.LimitMs), Apache, Own]
     public async Task A_new_session_gets_a_timeout_within_the_configured_limits(string target)
@@ -17,8 +17,8 @@ public sealed class ClientPortTests(Targets targets)
         foreach (var (asked, granted) in ((int, int)[])[(1, 400), (1000, 1000), (1_000_000, 4000)])
         {
             using var raw = await ConnectAsync(target);
-            await raw.SendAsync(new ConnectRequest { TimeOutMs = asked, Password = Blob.Wrap(new byte[16]),
-                ReadOnly = false });
+            await raw.SendAsync(
+                new ConnectRequest { TimeOutMs = asked, Password = Blob.Wrap(new byte[16]), ReadOnly = false });
             var answer = new JuteReader((await raw.ReceiveAsync())!).Read<ConnectResponse>();
             Assert.Equal((granted, 16, false), (answer.TimeOutMs, answer.Password.Length, answer.ReadOnly));
             Assert.NotEqual(0, answer.SessionId);
@@ -39,8 +39,13 @@ public sealed class ClientPortTests(Targets targets)
     public async Task The_server_refuses_an_unknown_session_and_closes_the_connection(string target)
     {
         using var raw = await ConnectAsync(target);
-        await raw.SendAsync(new ConnectRequest { TimeOutMs = 1000, SessionId = 0x0122334455667788,
-            Password = Blob.Wrap(new byte[16]), ReadOnly = false });
+        await raw.SendAsync(new ConnectRequest
+        {
+            TimeOutMs = 1000,
+            SessionId = 0x0122334455667788,
+            Password = Blob.Wrap(new byte[16]),
+            ReadOnly = false,
+        });
         var answer = new JuteReader((await raw.ReceiveAsync())!).Read<ConnectResponse>();
         Assert.Equal((0L, 0), (answer.SessionId, answer.TimeOutMs));
         Assert.Null(await raw.ReceiveAsync());
@@ -50,8 +55,13 @@ public sealed class ClientPortTests(Targets targets)
     public async Task A_server_closes_the_connection_of_a_client_that_has_seen_newer_data(string target)
     {
         using var raw = await ConnectAsync(target);
-        await raw.SendAsync(new ConnectRequest { LastZxidSeen = long.MaxValue, TimeOutMs = 1000,
-            Password = Blob.Wrap(new byte[16]), ReadOnly = false });
+        await raw.SendAsync(new ConnectRequest
+        {
+            LastZxidSeen = long.MaxValue,
+            TimeOutMs = 1000,
+            Password = Blob.Wrap(new byte[16]),
+            ReadOnly = false,
+        });
         Assert.Null(await raw.ReceiveAsync());
     }
 
@@ -62,7 +72,7 @@ public sealed class ClientPortTests(Targets targets)
         var sent = new List<byte>();
         for (var xid = 1; xid <= 300; xid++)
             sent.AddRange(RawClient.Request(xid, (int)Opcode.Exists, new ReadRecord { Path = "/zookeeper" }));
-        sent.AddRange(RawClient.Request(SpecialXid.Ping, (int)Opcode.Ping, default(NothingRecord)));
+        sent.AddRange(RawClient.Request(SpecialXid.Ping, (int)Opcode.Ping, default(EmptyRecord)));
         await raw.SendBytesAsync([.. sent]);
         var seen = new List<int>();
         while (seen.Count < 301)
@@ -94,7 +104,7 @@ public sealed class ClientPortTests(Targets targets)
     public async Task The_server_responds_to_closeSession_before_it_closes_the_connection(string target)
     {
         using var raw = await OpenAsync(target);
-        await raw.SendAsync(1, (int)Opcode.CloseSession, default(NothingRecord));
+        await raw.SendAsync(1, (int)Opcode.CloseSession, default(EmptyRecord));
         Assert.Equal((1, 0), await raw.ReceiveHeaderAsync() is var closed ? (closed.Xid, closed.Error) : default);
         Assert.Null(await raw.ReceiveAsync());
     }
@@ -145,7 +155,7 @@ public sealed class ClientPortTests(Targets targets)
             for (var flips = random.Next(20); flips >= 0; flips--)
                 frame[random.Next(8, frame.Length)] = (byte)random.Next(256);
             await raw.SendBytesAsync(frame);
-            await raw.SendAsync(2, (int)Opcode.CloseSession, default(NothingRecord));
+            await raw.SendAsync(2, (int)Opcode.CloseSession, default(EmptyRecord));
             while (await raw.ReceiveAsync() is not null)
             {
                 // The server may respond or close the connection.
@@ -160,8 +170,8 @@ public sealed class ClientPortTests(Targets targets)
     public async Task A_frame_of_the_maximum_length_is_accepted()
     {
         using var raw = await OpenAsync(nameof(OwnEnsemble));
-        // without the header, the path, two lengths and the version
-        var data = new byte[MostBytes - 8 - 4 - 8 - 4 - 4];
+        // The data fills the frame, except for the header, the path, two length fields and the version.
+        var data = new byte[MaxFrameBytes - 8 - 4 - 8 - 4 - 4];
         await raw.SendAsync(1, (int)Opcode.SetData,
             new SetDataRecord { Path = "/nowhere", Data = Blob.Wrap(data), Version = -1 });
         Assert.Equal((1, -101), await raw.ReceiveHeaderAsync() is var header ? (header.Xid, header.Error) : default);

@@ -54,7 +54,7 @@ internal sealed class RawClient : IDisposable
         writer.Int(0);
         writer.Write(new RequestHeader { Xid = xid, Type = opcode });
         writer.Write(body);
-        return Sized(buffer.WrittenSpan.ToArray());
+        return WithLengthPrefix(buffer.WrittenSpan.ToArray());
     }
 
     /// <summary>Returns the server's next message, or null if the server has closed the connection.</summary>
@@ -87,10 +87,10 @@ internal sealed class RawClient : IDisposable
         var writer = new JuteWriter(buffer);
         writer.Int(0);
         writer.Write(record);
-        return Sized(buffer.WrittenSpan.ToArray());
+        return WithLengthPrefix(buffer.WrittenSpan.ToArray());
     }
 
-    private static byte[] Sized(byte[] frame)
+    private static byte[] WithLengthPrefix(byte[] frame)
     {
         BinaryPrimitives.WriteInt32BigEndian(frame, frame.Length - sizeof(int));
         return frame;

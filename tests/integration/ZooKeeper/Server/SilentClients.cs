@@ -10,7 +10,8 @@ using Reference.Wire.Jute;
 
 namespace Reference.Integration.ZooKeeper.Server;
 
-/// <summary>Tests how a server handles clients that connect but neither send nor read anything.</summary>
+/// <summary>Tests how a server handles clients that never finish their connect request, or never read their
+/// responses.</summary>
 public sealed class SilentClients : IClientPortBackend, IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
@@ -20,7 +21,7 @@ public sealed class SilentClients : IClientPortBackend, IDisposable
 
     IEnumerable<Metric> IClientPortBackend.Metrics() => [];
 
-    private ClientPort Open(int firstWordsMs)
+    private ClientPort Open(int connectTimeoutMs)
     {
         var ensemble = new EnsembleSettings
         {
@@ -29,7 +30,8 @@ public sealed class SilentClients : IClientPortBackend, IDisposable
             Servers = ImmutableSortedDictionary<int, (string, int)>.Empty,
             ClientAddress = new(IPAddress.Loopback, 0),
         };
-        var settings = new ClientPortSettings { Ensemble = ensemble, FirstWordsMs = firstWordsMs, LastWordsMs = 1 };
+        var settings =
+            new ClientPortSettings { Ensemble = ensemble, ConnectTimeoutMs = connectTimeoutMs, CloseTimeoutMs = 1 };
         _port = new(settings, TcpNetwork.Instance, SystemClock.Instance, this, () => 1, NullLogger.Instance);
         _ = _port.RunAsync();
         return _port;
@@ -59,7 +61,7 @@ public sealed class SilentClients : IClientPortBackend, IDisposable
     [InlineData("0000002c00000000")]    // half of a connect request
     public async Task A_connection_without_a_connect_request_is_closed(string hex)
     {
-        using var raw = await RawClient.ConnectAsync(Open(firstWordsMs: 200).Local.ToString());
+        using var raw = await RawClient.ConnectAsync(Open(connectTimeoutMs: 200).Local.ToString());
         try
         {
             await raw.SendBytesAsync(Convert.FromHexString(hex));
@@ -74,7 +76,7 @@ public sealed class SilentClients : IClientPortBackend, IDisposable
     [Fact, Trait("Rule", "LIMIT-CONNECT-1")]
     public async Task The_server_can_close_the_connection_of_a_client_that_does_not_read()
     {
-        var port = Open(firstWordsMs: 60_000);
+        var port = Open(connectTimeoutMs: 60_000);
         using var raw = await RawClient.ConnectAsync(port.Local.ToString());
         await raw.SendAsync(new ConnectRequest { TimeOutMs = 4000, Password = Blob.Wrap(new byte[16]) });
         var connection = Assert.IsType<ConnectRequested>(await _inputs.Reader.ReadAsync()).Connection;

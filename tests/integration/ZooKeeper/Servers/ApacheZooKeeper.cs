@@ -26,11 +26,17 @@ internal sealed class ApacheZooKeeper : IServers
     private Process? _process;
 
     /// <summary>Null if Apache ZooKeeper is installed. Otherwise, a message that says what is missing.</summary>
-    public static string? Missing =>
-        !Array.TrueForAll(Jars, File.Exists)
-            ? $"Apache ZooKeeper isn't installed: {string.Join(", ", Jars.Where(j => !File.Exists(j)))} is missing"
-        : !File.Exists("/usr/bin/java") ? "Java isn't installed"
-        : null;
+    public static string? SkipReason
+    {
+        get
+        {
+            if (Array.TrueForAll(Jars, File.Exists))
+                return File.Exists("/usr/bin/java") ? null : "Java isn't installed";
+
+            var missing = string.Join(", ", Jars.Where(j => !File.Exists(j)));
+            return $"Apache ZooKeeper isn't installed: {missing} is missing";
+        }
+    }
 
     public string Connect => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_port}");
 
@@ -67,14 +73,17 @@ internal sealed class ApacheZooKeeper : IServers
     {
         var start =
             new ProcessStartInfo("/usr/bin/java") { RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (var argument in new[] { "-Xmx256m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.extendedTypesEnabled=true",
-            "-cp", string.Join(':', Jars), "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-            Path.Combine(_folder, "zoo.cfg") })
-            start.ArgumentList.Add(argument);
+        string[] arguments =
+        [
+            "-Xmx256m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.extendedTypesEnabled=true",
+            "-cp", string.Join(':', Jars),
+            "org.apache.zookeeper.server.quorum.QuorumPeerMain", Path.Combine(_folder, "zoo.cfg"),
+        ];
+        foreach (var argument in arguments) start.ArgumentList.Add(argument);
         _process = Process.Start(start)!;
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
-        await FourLetters.ServingAsync(_port);
+        await FourLetters.WaitUntilServingAsync(_port);
     }
 
     private async Task KillAsync()
@@ -113,14 +122,14 @@ internal static class Ports
 /// <summary>Sends ZooKeeper's four-letter commands, such as <c>ruok</c>, to a server.</summary>
 internal static class FourLetters
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60), OneAnswer = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60), ResponseTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Sends a four-letter command, such as <c>ruok</c>, and returns the server's response.</summary>
     /// <exception cref="OperationCanceledException">The server didn't respond in time.
     /// While Apache ZooKeeper starts, it may accept a connection and never respond.</exception>
     public static async Task<string> AskAsync(int port, string word)
     {
-        using var limit = new CancellationTokenSource(OneAnswer);
+        using var limit = new CancellationTokenSource(ResponseTimeout);
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port, limit.Token);
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), limit.Token);
@@ -129,7 +138,7 @@ internal static class FourLetters
     }
 
     /// <summary>Waits until a server reports that it serves clients.</summary>
-    public static async Task ServingAsync(int port)
+    public static async Task WaitUntilServingAsync(int port)
     {
         var started = Stopwatch.StartNew();
         while (true)
@@ -138,8 +147,8 @@ internal static class FourLetters
             {
                 if ((await AskAsync(port, "srvr")).Contains("Mode: ", StringComparison.Ordinal)) return;
             }
-            catch (Exception e) when (e is SocketException or IOException or OperationCanceledException
-                && started.Elapsed < Limit)
+            catch (Exception e)
+                when (e is SocketException or IOException or OperationCanceledException && started.Elapsed < Limit)
             {
                 // The server is still starting.
             }

@@ -10,7 +10,7 @@ internal sealed class CuttableNetwork : INetwork
     private readonly ConcurrentBag<IConnection> _connections = [];
     private volatile bool _cut;
 
-    /// <summary>Breaks all connections, and refuses new ones until the test calls <see cref="Mend"/>.</summary>
+    /// <summary>Breaks all connections, and refuses new ones until the test calls <see cref="Heal"/>.</summary>
     public void Cut()
     {
         _cut = true;
@@ -18,10 +18,10 @@ internal sealed class CuttableNetwork : INetwork
     }
 
     /// <summary>Refuses new connections, but keeps the existing ones.</summary>
-    public void Seal() => _cut = true;
+    public void RefuseNewConnections() => _cut = true;
 
     /// <summary>Allows new connections again.</summary>
-    public void Mend() => _cut = false;
+    public void Heal() => _cut = false;
 
     public IListener Listen(IPEndPoint endpoint) => TcpNetwork.Instance.Listen(endpoint);
 

@@ -60,12 +60,12 @@ internal sealed class OwnEnsemble : IServers
         {
             Directory.CreateDirectory(settings.DataDir);
             var disk = new FileDisk(settings.DataDir);
-            var server = EnsembleServer.Open(settings, TcpNetwork.Instance, disk, SystemClock.Instance,
-                NullLoggerFactory.Instance);
+            var server = EnsembleServer.Open(
+                settings, TcpNetwork.Instance, disk, SystemClock.Instance, NullLoggerFactory.Instance);
             _running.Add((server, disk, server.RunAsync()));
         }
 
-        foreach (var settings in _settings) await FourLetters.ServingAsync(settings.ClientAddress.Port);
+        foreach (var settings in _settings) await FourLetters.WaitUntilServingAsync(settings.ClientAddress.Port);
     }
 
     private async Task CloseAsync()

@@ -6,7 +6,7 @@ namespace Reference.Integration.ZooKeeper.Servers;
 /// <summary>Runs a test with Apache ZooKeeper. The test is skipped if Apache ZooKeeper isn't installed.</summary>
 internal sealed class ApacheAttribute : DataAttribute
 {
-    public ApacheAttribute() => Skip = ApacheZooKeeper.Missing;
+    public ApacheAttribute() => Skip = ApacheZooKeeper.SkipReason;
 
     public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[nameof(ApacheZooKeeper)]];
 }
@@ -24,7 +24,7 @@ public sealed class Targets : IAsyncLifetime, ICollectionFixture<Targets>
 {
     public const string Collection = "ZooKeeper";
 
-    /// <summary>A test fails after this time, in milliseconds. Without the limit, one test could block all other
+    /// <summary>The time limit of one test, in milliseconds. Without a limit, a test that hangs would block the other
     /// tests.</summary>
     internal const int LimitMs = 120_000;
 
@@ -37,7 +37,8 @@ public sealed class Targets : IAsyncLifetime, ICollectionFixture<Targets>
     internal async Task<IServers> GetAsync(string target)
     {
         if (_started.TryGetValue(target, out var servers)) return servers;
-        return _started[target] = target == nameof(OwnEnsemble) ? await OwnEnsemble.StartAsync()
+        return _started[target] = target == nameof(OwnEnsemble)
+            ? await OwnEnsemble.StartAsync()
             : await ApacheZooKeeper.StartAsync();
     }
 

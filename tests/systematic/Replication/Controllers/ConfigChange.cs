@@ -4,11 +4,11 @@ namespace Reference.Systematic.Replication.Controllers;
 
 public class ConfigChangesTests
 {
-    private static readonly TopicOverrides Now =
+    private static readonly TopicOverrides Current =
         new(TopicOverrides.None.Values.Add("retention.ms", "5").Add("cleanup.policy", "compact"));
 
     private static ConfigOutcome Apply(params ConfigChange[] changes) =>
-        ConfigChanges.Apply(Now, changes, name => name == "cleanup.policy" ? "delete" : "");
+        ConfigChanges.Apply(Current, changes, name => name == "cleanup.policy" ? "delete" : "");
 
     private static ConfigChange Change(string name, ConfigOperation operation, string? value = null) =>
         new(name, operation, value);
@@ -25,21 +25,20 @@ public class ConfigChangesTests
     [Fact, Trait("Rule", "CTRL-CONFIG-2")]
     public void IncrementalAlterConfigs_keeps_all_other_settings()
     {
-        var values =
-            Apply(Change("retention.ms", ConfigOperation.Delete),
-                Change("flush.messages", ConfigOperation.Set, "1")).Settings.Values;
+        var values = Apply(
+            Change("retention.ms", ConfigOperation.Delete),
+            Change("flush.messages", ConfigOperation.Set, "1")).Settings.Values;
         Assert.Equal([("cleanup.policy", "compact"), ("flush.messages", "1")], values.Select(v => (v.Key, v.Value)));
     }
 
     [Fact, Trait("Rule", "CTRL-CONFIG-2")]
-    public void Lists_grow_and_shrink()
+    public void Append_extends_only_list_settings_and_subtract_cannot_empty_the_cleanup_policy()
     {
-        Assert.Equal("compact,delete",
-            Apply(
-                Change("cleanup.policy", ConfigOperation.Append, "delete,compact")).Settings.Values["cleanup.policy"]);
-        Assert.Equal("delete,compact",
-            ConfigChanges.Apply(TopicOverrides.None, [Change("cleanup.policy", ConfigOperation.Append, "compact")],
-                _ => "delete").Settings.Values["cleanup.policy"]);
+        var extended = Apply(Change("cleanup.policy", ConfigOperation.Append, "delete,compact"));
+        Assert.Equal("compact,delete", extended.Settings.Values["cleanup.policy"]);
+        var appended = ConfigChanges.Apply(
+            TopicOverrides.None, [Change("cleanup.policy", ConfigOperation.Append, "compact")], _ => "delete");
+        Assert.Equal("delete,compact", appended.Settings.Values["cleanup.policy"]);
         Assert.Equal(ErrorCode.InvalidRequest,
             Apply(Change("cleanup.policy", ConfigOperation.Subtract, "compact")).Error);
         Assert.Equal(ErrorCode.InvalidRequest, Apply(Change("retention.ms", ConfigOperation.Append, "7")).Error);
@@ -50,13 +49,15 @@ public class ConfigChangesTests
     [InlineData("retention.ms", (sbyte)0, "soon", ErrorCode.InvalidRequest)]
     [InlineData("retention.ms", (sbyte)0, null, ErrorCode.InvalidRequest)]
     [InlineData("retention.ms", (sbyte)4, "5", ErrorCode.InvalidRequest)]
-    public void If_one_change_is_not_allowed_nothing_changes(string name, sbyte operation, string? value,
-        ErrorCode error) =>
-        Assert.Equal(error, Apply(Change("flush.messages", ConfigOperation.Set, "1"),
+    public void If_one_change_is_not_allowed_nothing_changes(
+        string name, sbyte operation, string? value, ErrorCode error) =>
+        Assert.Equal(error, Apply(
+            Change("flush.messages", ConfigOperation.Set, "1"),
             new(name, (ConfigOperation)operation, value)).Error);
 
     [Fact, Trait("Rule", "CTRL-CONFIG-2")]
     public void A_request_that_names_a_setting_twice_is_refused() =>
-        Assert.Equal(ErrorCode.InvalidRequest, Apply(Change("retention.ms", ConfigOperation.Set, "1"),
+        Assert.Equal(ErrorCode.InvalidRequest, Apply(
+            Change("retention.ms", ConfigOperation.Set, "1"),
             Change("retention.ms", ConfigOperation.Delete)).Error);
 }

@@ -31,28 +31,28 @@ public class ControllerTests
     private static SmallCluster WithDeletionThatWaitsForBrokerThree()
     {
         var cluster = WithTopic(2, 3);
-        Lose(cluster, Three);
+        KillAndExpire(cluster, Three);
         cluster.Call(c => new DeleteTopics(c, ["t"], 30_000));
         cluster.Run();
         return cluster;
     }
 
-    private static void Lose(SmallCluster cluster, BrokerId id)
+    private static void KillAndExpire(SmallCluster cluster, BrokerId id)
     {
         cluster.Kill(id);
         cluster.EndSession(id);
         cluster.Run();
     }
 
-    private static void Return(SmallCluster cluster, BrokerId id, bool tailKept = true, LostLogs? lost = null)
+    private static void Restart(SmallCluster cluster, BrokerId id, bool tailKept = true, LostLogs? lost = null)
     {
         cluster.Start(id, tailKept, lost);
         cluster.Run();
-        cluster.Ring();
+        cluster.FireAlarms();
         cluster.Run();
     }
 
-    private static string Told(SmallCluster.Node node) => node.Metadata[new("t", 0)].ToString();
+    private static string MetadataOf(SmallCluster.Node node) => node.Metadata[new("t", 0)].ToString();
 
     // — election —
 
@@ -61,11 +61,11 @@ public class ControllerTests
     {
         var controller = new Controller(new(One));
         var electing = controller.Take(ControllerState.Initial, new Connected(7)).State;
-        var term = new MetadataEntry(MetadataKey.ControllerEpoch, new(new ControllerTerm(4), 9, 1, 0));
-        var step = controller.Take(electing, new Found([term, new(MetadataKey.Controller, null), term]));
+        var epoch = new MetadataEntry(MetadataKey.ControllerEpoch, new(new ControllerEpochZnode(4), 9, 1, 0));
+        var step = controller.Take(electing, new Found([epoch, new(MetadataKey.Controller, null), epoch]));
         Assert.Equal(
             ["create /controller broker 1 ephemeral", "set /controller_epoch v9 controller epoch 5"],
-                Assert.Single(step.Effects.OfType<Write>()).Operations.Select(o => o.ToString()));
+            Assert.Single(step.Effects.OfType<Write>()).Operations.Select(o => o.ToString()));
     }
 
     [Fact, Trait("Rule", "CTRL-SEAT-6")]
@@ -73,8 +73,8 @@ public class ControllerTests
     {
         var controller = new Controller(new(One));
         var electing = controller.Take(ControllerState.Initial, new Connected(7)).State;
-        var term = new MetadataEntry(MetadataKey.ControllerEpoch, new(ControllerTerm.Last, 9, 1, 0));
-        var step = controller.Take(electing, new Found([term, new(MetadataKey.Controller, null), term]));
+        var epoch = new MetadataEntry(MetadataKey.ControllerEpoch, new(ControllerEpochZnode.Max, 9, 1, 0));
+        var step = controller.Take(electing, new Found([epoch, new(MetadataKey.Controller, null), epoch]));
         Assert.IsType<CannotElect>(Assert.Single(step.Effects));
         Assert.False(step.State.IsController);
     }
@@ -138,7 +138,7 @@ public class ControllerTests
         var other = cluster.Nodes.Values.First(n => n != old);
         cluster.Nodes.Values.First(n => n != old && n != other).Replies.Clear();
         while (other.State.Phase != ControllerPhase.Active && other.Replies.Count + other.Requests.Count > 0)
-            OneStep(cluster, other);
+            StepOnly(cluster, other);
         Assert.Equal(2, other.State.Epoch);
 
         cluster.Take(old, true, new ControlledShutdown(new(99), One, cluster.Nodes[One].Registration.Epoch));
@@ -165,30 +165,37 @@ public class ControllerTests
         cluster.Write(0, new RemoveEntry(MetadataKey.Controller));
         old.Replies.Clear();
         var other = cluster.Nodes.Values.First(n => n != old);
-        while (other.State.Epoch != 2) OneStep(cluster, other);
+        while (other.State.Epoch != 2) StepOnly(cluster, other);
         cluster.Take(old, true, new ControlledShutdown(new(99), One, cluster.Nodes[One].Registration.Epoch));
         var fault = Assert.ThrowsAny<Exception>(() => cluster.Run());
         Assert.Contains("CTRL-INV-8", fault.Message, StringComparison.Ordinal);
     }
 
-    private static void OneStep(SmallCluster cluster, SmallCluster.Node only)
+    private static void StepOnly(SmallCluster cluster, SmallCluster.Node only)
     {
-        var others = cluster.Nodes.Values.Where(n => n != only && n.Up).ToArray();
-        foreach (var other in others) other.Up = false;
+        var others = cluster.Nodes.Values.Where(n => n != only && n.IsUp).ToArray();
+        foreach (var other in others) other.IsUp = false;
         cluster.Step();
-        foreach (var other in others) other.Up = true;
+        foreach (var other in others) other.IsUp = true;
     }
 
     [Fact, Trait("Rule", "CTRL-SEAT-3")]
     public void A_former_controller_ignores_responses_to_its_earlier_requests()
     {
         var controller = new Controller(new(One));
-        var s = ControllerState.Initial with { Phase = ControllerPhase.Active, Session = 7, Epoch = 3, EpochVersion = 2,
-            Awaited = 2, Writes = [new TakeDown(MetadataKey.IsrChanges), new TakeDown(MetadataKey.IsrChanges)] };
+        var s = ControllerState.Initial with
+        {
+            Phase = ControllerPhase.Active,
+            Session = 7,
+            Epoch = 3,
+            EpochVersion = 2,
+            PendingReads = 2,
+            Writes = [new RemoveNotifications(MetadataKey.IsrChanges), new RemoveNotifications(MetadataKey.IsrChanges)],
+        };
         var deposed = controller.Take(s, new Wrote(5, MetadataError.BadVersion, 0)).State;
-        Assert.Equal((ControllerPhase.Electing, 2, 1), (deposed.Phase, deposed.Stale, deposed.Writes.Count));
+        Assert.Equal((ControllerPhase.Electing, 2, 1), (deposed.Phase, deposed.StaleReads, deposed.Writes.Count));
         var listed = controller.Take(deposed, new Listed(MetadataKey.Brokers, ["1"]));
-        Assert.Equal((1, "the read began before the last election"), (listed.State.Stale, listed.Ignored));
+        Assert.Equal((1, "the read began before the last election"), (listed.State.StaleReads, listed.Ignored));
         Assert.Equal("the write began before the last election", controller.Take(listed.State, new Wrote(6)).Ignored);
     }
 
@@ -221,8 +228,8 @@ public class ControllerTests
         cluster.EndSession(old);
         while (cluster.Nodes.Values.All(n => n.State.Phase != ControllerPhase.Active))
         {
-            Assert.DoesNotContain(cluster.Nodes.Values, n => n.State.Phase == ControllerPhase.Loading
-                && n.State.Writes.Any(w => w is ChangeLeaders));
+            Assert.DoesNotContain(cluster.Nodes.Values,
+                n => n.State.Phase == ControllerPhase.Loading && n.State.Writes.Any(w => w is ChangeLeaders));
             cluster.Step();
         }
     }
@@ -230,9 +237,9 @@ public class ControllerTests
     [Fact, Trait("Rule", "CTRL-STORE-1")]
     public void The_controller_sets_a_watch_before_it_reads()
     {
-        var step = new Controller(new(One))
-            .Take(ControllerState.Initial with { Phase = ControllerPhase.Active, Session = 1 },
-                new Changed(MetadataKey.Brokers));
+        var step = new Controller(new(One)).Take(
+            ControllerState.Initial with { Phase = ControllerPhase.Active, Session = 1 },
+            new Changed(MetadataKey.Brokers));
         Assert.Equal(["watch /brokers/ids", "list /brokers/ids"], step.Effects.Select(e => e.ToString()));
     }
 
@@ -240,19 +247,19 @@ public class ControllerTests
     public void A_new_controller_finishes_the_work_of_a_dead_one()
     {
         var steps = 0;
-        for (var died = false; !died; steps++)
+        for (var isIdle = false; !isIdle; steps++)
         {
             var cluster = WithTopic(1, 2, 3);
             var controller = cluster.Active.Id;
             cluster.Call(c => new CreateTopics(c, [SmallCluster.Topic("u", 2, 3)], 1000, false));
             cluster.Call(c => new DeleteTopics(c, ["t"], 1000));
-            for (var i = 0; i < steps; i++) died |= !cluster.Step();
+            for (var i = 0; i < steps; i++) isIdle |= !cluster.Step();
             cluster.Kill(controller);
             cluster.EndSession(controller);
             cluster.Run();
             cluster.Start(controller);
             cluster.Run();
-            cluster.Ring();
+            cluster.FireAlarms();
             cluster.Run();
             cluster.AssertHealed();
         }
@@ -284,11 +291,11 @@ public class ControllerTests
         cluster.Kill(Three);
         cluster.EndSession(Three);
         cluster.Start(Three, tailKept: false);
-        while (cluster.Nodes[Three].Registration.Epoch == BrokerEpoch.Unknown) OneStep(cluster, cluster.Nodes[Three]);
+        while (cluster.Nodes[Three].Registration.Epoch == BrokerEpoch.Unknown) StepOnly(cluster, cluster.Nodes[Three]);
         cluster.Run();
         // With the bug, a replica that lost its tail continues to lead in its old leader epoch.
-        Assert.Equal(byCzxid, cluster.StateOf("t")!.LeaderEpoch > LeaderEpoch.First
-            && cluster.StateOf("t")!.Leader == One);
+        Assert.Equal(byCzxid,
+            cluster.StateOf("t")!.LeaderEpoch > LeaderEpoch.First && cluster.StateOf("t")!.Leader == One);
         if (byCzxid) cluster.AssertHealed();
         else Assert.ThrowsAny<Exception>(cluster.AssertHealed);
     }
@@ -297,10 +304,10 @@ public class ControllerTests
     public void A_dead_leader_is_replaced_by_the_first_live_in_sync_replica()
     {
         var cluster = WithTopic(3, 2, 1);
-        Lose(cluster, Three);
+        KillAndExpire(cluster, Three);
         Assert.Equal("leader 2 epoch 1 isr [1,2] controller 1 v1", cluster.StateOf("t")!.ToString());
         Assert.Equal(cluster.StateOf("t"), cluster.Nodes[Two].Replicas[new("t", 0)]);
-        Assert.Equal(cluster.StateOf("t")!.ToString(), Told(cluster.Nodes[One]));
+        Assert.Equal(cluster.StateOf("t")!.ToString(), MetadataOf(cluster.Nodes[One]));
     }
 
     [Fact, Trait("Rule", "CTRL-DOUBT-1"), Trait("Rule", "CTRL-LEAD-1")]
@@ -316,7 +323,7 @@ public class ControllerTests
         cluster.EndSession(Three);
         cluster.Run();
         Assert.Empty(cluster.Active.State.Doubted);
-        Return(cluster, Three);
+        Restart(cluster, Three);
         cluster.AssertHealed();
     }
 
@@ -337,9 +344,9 @@ public class ControllerTests
     public void A_partition_without_a_leader_gets_one_when_an_eligible_broker_returns()
     {
         var cluster = WithTopic(3);
-        Lose(cluster, Three);
+        KillAndExpire(cluster, Three);
         Assert.Equal("leader -1 epoch 1 isr [3] controller 1 v1", cluster.StateOf("t")!.ToString());
-        Return(cluster, Three);
+        Restart(cluster, Three);
         Assert.Equal("leader 3 epoch 2 isr [3] controller 1 v2", cluster.StateOf("t")!.ToString());
         cluster.AssertHealed();
     }
@@ -348,8 +355,8 @@ public class ControllerTests
     public void Without_a_leader_the_isr_stays_as_it_was()
     {
         var cluster = WithTopic(3, 2);
-        Lose(cluster, Three);
-        Lose(cluster, Two);
+        KillAndExpire(cluster, Three);
+        KillAndExpire(cluster, Two);
         Assert.Equal("leader -1 epoch 2 isr [2] elr [3] controller 1 v2", cluster.StateOf("t")!.ToString());
     }
 
@@ -372,10 +379,10 @@ public class ControllerTests
     public void A_rebooted_replica_outside_the_isr_also_causes_a_new_leader_epoch()
     {
         var cluster = WithTopic(1, 2, 3);
-        Lose(cluster, Three);
+        KillAndExpire(cluster, Three);
         var before = cluster.StateOf("t")!;
         Assert.False(before.Isr.Contains(Three));
-        Return(cluster, Three, tailKept: false);
+        Restart(cluster, Three, tailKept: false);
         Assert.Equal(before.LeaderEpoch.Next, cluster.StateOf("t")!.LeaderEpoch);
         Assert.Equal(before.Isr, cluster.StateOf("t")!.Isr);
     }
@@ -384,15 +391,15 @@ public class ControllerTests
     public void The_elr_leads_if_the_last_member_of_the_isr_lost_its_tail()
     {
         var cluster = WithTopic(3, 2);
-        Lose(cluster, Two);
+        KillAndExpire(cluster, Two);
         Assert.Equal("leader 3 epoch 1 isr [3] elr [2] controller 1 v1", cluster.StateOf("t")!.ToString());
-        Lose(cluster, Three);
-        Return(cluster, Three, tailKept: false);
+        KillAndExpire(cluster, Three);
+        Restart(cluster, Three, tailKept: false);
         Assert.Equal("leader -1 epoch 3 isr [] elr [2] last known [3] controller 1 v3",
             cluster.StateOf("t")!.ToString());
-        Return(cluster, Two);
-        Assert.Equal("leader 2 epoch 4 isr [2] controller 1 v4", cluster.StateOf("t")!
-            with { Elr = BrokerSet.Empty } is var s ? s.ToString() : "");
+        Restart(cluster, Two);
+        Assert.Equal("leader 2 epoch 4 isr [2] controller 1 v4",
+            cluster.StateOf("t")! with { Elr = BrokerSet.Empty } is var s ? s.ToString() : "");
         cluster.AssertHealed();
     }
 
@@ -400,8 +407,8 @@ public class ControllerTests
     public void If_every_eligible_replica_lost_its_tail_one_of_them_leads()
     {
         var cluster = WithTopic(3);
-        Lose(cluster, Three);
-        Return(cluster, Three, tailKept: false);
+        KillAndExpire(cluster, Three);
+        Restart(cluster, Three, tailKept: false);
         Assert.Equal((Three, 2), (cluster.StateOf("t")!.Leader, cluster.StateOf("t")!.LeaderEpoch.Value));
         cluster.AssertHealed();
     }
@@ -419,7 +426,7 @@ public class ControllerTests
             if (sent is LeaderAndIsr) Assert.True(((BrokerRegistration)entry!.Value).TailKept);
         }
         Assert.True(cluster.Nodes[Three].Registration.TailKept);
-        Assert.True(cluster.Nodes[Three].Marked);
+        Assert.True(cluster.Nodes[Three].HasTailMark);
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-2")]
@@ -432,7 +439,7 @@ public class ControllerTests
         cluster.Run();
         Assert.True(cluster.WriteIsr(new("t", 0), [One, Two, Three], BrokerSet.Empty));
         cluster.Run();
-        Lose(cluster, cluster.Active.Id);
+        KillAndExpire(cluster, cluster.Active.Id);
         Assert.Contains(Three, cluster.StateOf("t")!.Isr);
     }
 
@@ -476,7 +483,7 @@ public class ControllerTests
     public void A_new_partition_is_led_by_the_first_live_replica()
     {
         var cluster = Started();
-        Lose(cluster, Three);
+        KillAndExpire(cluster, Three);
         Assert.Equal(ErrorCode.None, cluster.Create(SmallCluster.Topic("t", NoSettings, 3, 2, 1)).Error);
         Assert.Equal("leader 2 epoch 0 isr [1,2] controller 1 v0", cluster.StateOf("t")!.ToString());
     }
@@ -487,8 +494,8 @@ public class ControllerTests
     public void A_broker_that_must_leave_all_isrs_joins_a_new_isr_only_if_it_must_lead(int[] replicas, string expected)
     {
         var cluster = Started();
-        Lose(cluster, Two);
-        Lose(cluster, Three);
+        KillAndExpire(cluster, Two);
+        KillAndExpire(cluster, Three);
         var assignment = new TopicAssignment([[.. replicas.Select(id => new BrokerId(id))]]);
         var rebooted = new BrokerRegistration([], TailKept: false);
         cluster.Disconnect(One);
@@ -503,8 +510,8 @@ public class ControllerTests
     public void A_preferred_replica_takes_over_only_on_request_and_if_in_sync()
     {
         var cluster = WithTopic(3, 2, 1);
-        Lose(cluster, Three);
-        Return(cluster, Three);
+        KillAndExpire(cluster, Three);
+        Restart(cluster, Three);
         Assert.Equal(Two, cluster.StateOf("t")!.Leader);
         cluster.Take(cluster.Active, true, new ElectPreferred([]));
         cluster.Run();
@@ -522,8 +529,8 @@ public class ControllerTests
     public void A_new_controller_carries_out_the_request_for_preferred_leaders()
     {
         var cluster = WithTopic(3, 2, 1);
-        Lose(cluster, Three);
-        Return(cluster, Three);
+        KillAndExpire(cluster, Three);
+        Restart(cluster, Three);
         cluster.WriteIsr(new("t", 0), [One, Two, Three], BrokerSet.Empty);
         cluster.Run();
         var controller = cluster.Active.Id;
@@ -539,11 +546,11 @@ public class ControllerTests
     public void A_rebalance_returns_leadership_to_the_preferred_replica()
     {
         var cluster = WithTopic(3, 2, 1);
-        Lose(cluster, Three);
-        Return(cluster, Three);
+        KillAndExpire(cluster, Three);
+        Restart(cluster, Three);
         cluster.WriteIsr(new("t", 0), [One, Two, Three], BrokerSet.Empty);
         cluster.Run();
-        cluster.Ring();
+        cluster.FireAlarms();
         cluster.Run();
         Assert.Equal(Three, cluster.StateOf("t")!.Leader);
     }
@@ -555,10 +562,10 @@ public class ControllerTests
         cluster.Create(SmallCluster.Topic("whole", MinIsrTwo, 1, 2, 3));
         cluster.Kill(One);
         cluster.EndSession(One);        // the broker returns before the controller decides anything
-        Return(cluster, One, lost: Lost);
+        Restart(cluster, One, lost: Lost);
         Assert.Equal([Two, Three], cluster.StateOf("t")!.Isr);
         Assert.NotEqual(One, cluster.StateOf("t")!.Leader);
-        Assert.True(((BrokerRegistration)cluster.Store.Read(MetadataKey.Broker(One)).Node!.Value).IsSettled);
+        Assert.True(((BrokerRegistration)cluster.Store.Read(MetadataKey.Broker(One)).Node!.Value).ReportsNoLoss);
         cluster.AssertHealed();
     }
 
@@ -569,12 +576,13 @@ public class ControllerTests
     {
         var cluster = Started();
         cluster.Create(SmallCluster.Topic("t", NoSettings.Add("unclean.leader.election.enable", unclean), 3));
-        Lose(cluster, Three);
-        Return(cluster, Three, lost: Lost);
-        Assert.Equal(unclean == "true" ? "leader 3 epoch 2 isr [3] controller 1 v2"
-            : "leader -1 epoch 2 isr [] controller 1 v2", cluster.StateOf("t")!.ToString());
+        KillAndExpire(cluster, Three);
+        Restart(cluster, Three, lost: Lost);
+        Assert.Equal(
+            unclean == "true" ? "leader 3 epoch 2 isr [3] controller 1 v2" : "leader -1 epoch 2 isr [] controller 1 v2",
+            cluster.StateOf("t")!.ToString());
         Assert.Equal(unclean == "true" ? 0 : 1, cluster.Abandoned.Count);
-        Return(cluster, Three);         // a restart doesn't bring the log back
+        Restart(cluster, Three);         // a restart doesn't bring the log back
         Assert.Equal(unclean == "true", cluster.StateOf("t")!.Leader == Three);
     }
 
@@ -584,11 +592,11 @@ public class ControllerTests
         var cluster = WithTopic(1, 2, 3);
         foreach (var id in new[] { One, Two, Three }) cluster.Kill(id);
         foreach (var id in new[] { One, Two, Three }) cluster.EndSession(id);
-        Return(cluster, Two, tailKept: false);
-        Return(cluster, Three, tailKept: false);
+        Restart(cluster, Two, tailKept: false);
+        Restart(cluster, Three, tailKept: false);
         Assert.Equal((BrokerId.None, [One], [Two, Three]),
             (cluster.StateOf("t")!.Leader, cluster.StateOf("t")!.Isr, cluster.StateOf("t")!.LastKnown));
-        Return(cluster, One, lost: Lost);
+        Restart(cluster, One, lost: Lost);
         Assert.Equal((Two, [Two], []),
             (cluster.StateOf("t")!.Leader, cluster.StateOf("t")!.Isr, cluster.StateOf("t")!.LastKnown));
     }
@@ -604,9 +612,12 @@ public class ControllerTests
         cluster.Create(SmallCluster.Topic("t", NoSettings.Add("unclean.leader.election.enable", unclean), 3, 2));
         cluster.WriteIsr(new("t", 0), [Three], BrokerSet.Empty);
         cluster.Run();
-        Lose(cluster, Three);
-        Assert.Equal(unclean == "true" ? "leader 2 epoch 1 isr [2] controller 1 v2"
-            : "leader -1 epoch 1 isr [3] controller 1 v2", cluster.StateOf("t")!.ToString());
+        KillAndExpire(cluster, Three);
+        Assert.Equal(
+            unclean == "true"
+                ? "leader 2 epoch 1 isr [2] controller 1 v2"
+                : "leader -1 epoch 1 isr [3] controller 1 v2",
+            cluster.StateOf("t")!.ToString());
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-6"), Trait("Rule", "CTRL-LEAD-7")]
@@ -614,8 +625,8 @@ public class ControllerTests
     {
         var cluster = WithTopic(3, 2, 1);
         Assert.True(cluster.WriteIsr(new("t", 0), [One, Three], BrokerSet.Empty));
-        cluster.Active.Replies.Clear();         // the controller hasn't seen the leader's note yet
-        Lose(cluster, Three);
+        cluster.Active.Replies.Clear();         // the controller misses the notification of the ISR change
+        KillAndExpire(cluster, Three);
         Assert.Equal("leader 1 epoch 1 isr [1] elr [3] controller 1 v2", cluster.StateOf("t")!.ToString());
         Assert.False(cluster.WriteIsr(new("t", 0), [One, Three], BrokerSet.Empty, version: 1));
     }
@@ -624,7 +635,7 @@ public class ControllerTests
     public void A_replica_that_leaves_a_small_isr_stays_eligible()
     {
         var cluster = WithTopic(3, 2, 1);
-        Lose(cluster, Three);
+        KillAndExpire(cluster, Three);
         Assert.True(cluster.StateOf("t")!.Elr.IsEmpty);
         var follower = cluster.Active.Id == Two ? One : Two;
         cluster.Kill(follower);
@@ -639,7 +650,8 @@ public class ControllerTests
         var cluster = WithTopic(3, 2, 1);
         cluster.WriteIsr(new("t", 0), [Two, Three], BrokerSet.Empty);
         cluster.Run();
-        Assert.All(cluster.Nodes.Values, n => Assert.Equal("leader 3 epoch 0 isr [2,3] controller 1 v1", Told(n)));
+        Assert.All(cluster.Nodes.Values,
+            n => Assert.Equal("leader 3 epoch 0 isr [2,3] controller 1 v1", MetadataOf(n)));
         Assert.Empty(cluster.Store.List(MetadataKey.IsrChanges));
     }
 
@@ -653,8 +665,9 @@ public class ControllerTests
         Assert.Equal(new PartitionId("alone", 0),
             Assert.Single(Assert.IsType<AnswerShutdown>(cluster.Answers[id]).Remaining));
         Assert.Equal("leader 2 epoch 1 isr [1,2] controller 1 v1", cluster.StateOf("t")!.ToString());
-        Assert.Contains(cluster.Log, l => l.Contains("→3 STOPREPLICA", StringComparison.Ordinal)
-            && l.Contains("t-0 epoch 1", StringComparison.Ordinal));
+        Assert.Contains(cluster.Log,
+            l => l.Contains("→3 STOPREPLICA", StringComparison.Ordinal)
+                && l.Contains("t-0 epoch 1", StringComparison.Ordinal));
 
         var stale = cluster.Call(c => new ControlledShutdown(c, Three, new(1)));
         Assert.Equal(ErrorCode.StaleBrokerEpoch, Assert.IsType<AnswerShutdown>(cluster.Answers[stale]).Error);
@@ -673,8 +686,8 @@ public class ControllerTests
     public void A_rebooted_broker_serves_again_although_a_deletion_waits_for_another_broker()
     {
         var cluster = WithDeletionThatWaitsForBrokerThree();
-        Lose(cluster, Two);
-        Return(cluster, Two, tailKept: false);
+        KillAndExpire(cluster, Two);
+        Restart(cluster, Two, tailKept: false);
         Assert.True(cluster.Nodes[Two].Registration.TailKept);
     }
 
@@ -702,7 +715,7 @@ public class ControllerTests
     public void A_broker_that_missed_its_first_metadata_gets_it_before_any_command()
     {
         var cluster = WithTopic(3, 2, 1);
-        Lose(cluster, Three);
+        KillAndExpire(cluster, Three);
         cluster.Start(Three);
         while (!cluster.Active.Sent.ContainsKey(Three)) Assert.True(cluster.Step());
         Assert.IsType<UpdateMetadata>(cluster.Active.Sent[Three].Request);
@@ -748,8 +761,8 @@ public class ControllerTests
         cluster.Expire(cluster.Active.Id);
         while (cluster.Step())
             foreach (var node in cluster.Nodes.Values)
-                foreach (var told in node.Sent.Values.Select(s => s.Request).OfType<UpdateMetadata>())
-                    Assert.Contains(node.Id, told.Brokers.Select(b => b.Id));
+                foreach (var update in node.Sent.Values.Select(s => s.Request).OfType<UpdateMetadata>())
+                    Assert.Contains(node.Id, update.Brokers.Select(b => b.Id));
         cluster.AssertHealed();
     }
 
@@ -763,10 +776,10 @@ public class ControllerTests
         cluster.Break(controller, One, lost: true);
         cluster.WriteIsr(new("t", 0), [Three], [Two]);
         cluster.Run(retry: false);
-        Assert.Equal("leader 3 epoch 0 isr [1,2,3] controller 1 v0", Told(cluster.Nodes[One]));
-        cluster.Ring();
+        Assert.Equal("leader 3 epoch 0 isr [1,2,3] controller 1 v0", MetadataOf(cluster.Nodes[One]));
+        cluster.FireAlarms();
         cluster.Run();
-        Assert.Equal("leader 3 epoch 0 isr [3] elr [2] controller 1 v2".Split(" v")[0], Told(cluster.Nodes[One])
-            .Split(" v")[0]);
+        Assert.Equal("leader 3 epoch 0 isr [3] elr [2] controller 1 v2".Split(" v")[0],
+            MetadataOf(cluster.Nodes[One]).Split(" v")[0]);
     }
 }

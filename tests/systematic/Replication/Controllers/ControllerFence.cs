@@ -9,67 +9,66 @@ public class ControllerFenceTests
     private static readonly ControllerSeen Seen = new(3, 10);
     private static readonly BrokerEpoch Mine = new(50);
 
-    private const int Granted = 4;
+    private const int StoredEpoch = 4;
 
-    private static ErrorCode Judge(int controllerEpoch, int correlation, long brokerEpoch) =>
-        Fence.Judge(Seen, new StopReplica(new(1), controllerEpoch, new(brokerEpoch), []), correlation, Mine,
-            Granted).Error;
+    private static ErrorCode ErrorOf(int controllerEpoch, int correlation, long brokerEpoch) => Fence.Check(
+        Seen, new StopReplica(new(1), controllerEpoch, new(brokerEpoch), []), correlation, Mine, StoredEpoch).Error;
 
     [Fact, Trait("Rule", "CTRL-FENCE-4")]
     public void A_broker_does_not_obey_an_earlier_controller()
     {
-        Assert.Equal(ErrorCode.StaleControllerEpoch, Judge(2, 11, 50));
-        Assert.Equal(ErrorCode.None, Judge(3, 11, 50));
-        Assert.Equal(new(4, 1), Fence.Judge(Seen, new StopReplica(new(1), 4, Mine, []), 1, Mine, Granted).Seen);
+        Assert.Equal(ErrorCode.StaleControllerEpoch, ErrorOf(2, 11, 50));
+        Assert.Equal(ErrorCode.None, ErrorOf(3, 11, 50));
+        Assert.Equal(new(4, 1), Fence.Check(Seen, new StopReplica(new(1), 4, Mine, []), 1, Mine, StoredEpoch).Seen);
     }
 
     [Fact, Trait("Rule", "CTRL-FENCE-5")]
     public void A_broker_refuses_requests_that_name_another_broker_epoch()
     {
-        Assert.Equal(ErrorCode.StaleBrokerEpoch, Judge(3, 11, 49));
+        Assert.Equal(ErrorCode.StaleBrokerEpoch, ErrorOf(3, 11, 49));
         Assert.Equal(ErrorCode.StaleBrokerEpoch,
-            Fence.Judge(Seen, new StopReplica(new(1), 3, Mine, []), 11, BrokerEpoch.Unknown, Granted).Error);
+            Fence.Check(Seen, new StopReplica(new(1), 3, Mine, []), 11, BrokerEpoch.Unknown, StoredEpoch).Error);
         // Either a client invented the epoch, or the broker doesn't know its new epoch yet and will get the request
         // again.
-        Assert.Equal(ErrorCode.StaleBrokerEpoch, Judge(3, 11, 51));
+        Assert.Equal(ErrorCode.StaleBrokerEpoch, ErrorOf(3, 11, 51));
     }
 
     [Fact, Trait("Rule", "CTRL-FENCE-6")]
     public void A_broker_refuses_and_forgets_an_invented_controller_epoch()
     {
-        var (error, seen) = Fence.Judge(Seen, new StopReplica(new(1), int.MaxValue, Mine, []), 11, Mine, Granted);
+        var (error, seen) = Fence.Check(Seen, new StopReplica(new(1), int.MaxValue, Mine, []), 11, Mine, StoredEpoch);
         Assert.Equal(ErrorCode.NotController, error);
         Assert.Equal(Seen, seen);
-        Assert.Equal(ErrorCode.None, Judge(4, 1, 50));      // the next real controller is obeyed
+        Assert.Equal(ErrorCode.None, ErrorOf(4, 1, 50));      // the next real controller is obeyed
     }
 
     [Fact, Trait("Rule", "CTRL-FENCE-2")]
     public void A_broker_refuses_a_request_that_arrives_after_a_later_one()
     {
-        Assert.Equal(ErrorCode.StaleControllerEpoch, Judge(3, 10, 50));
-        Assert.Equal(ErrorCode.None, Judge(4, 1, 50));
+        Assert.Equal(ErrorCode.StaleControllerEpoch, ErrorOf(3, 10, 50));
+        Assert.Equal(ErrorCode.None, ErrorOf(4, 1, 50));
     }
 
     [Fact, Trait("Rule", "CTRL-SEND-3")]
     public void The_first_metadata_from_a_controller_or_after_a_registration_replaces_the_old()
     {
-        UpdateMetadata Told(int term, long life) => new(new(1), term, new(life), [], []);
-        var seen = Fence.Judge(Seen, Told(3, 50), 11, Mine, Granted).Seen;
-        Assert.True(Fence.ReplacesAll(Seen, Told(3, 50)));
-        Assert.False(Fence.ReplacesAll(seen, Told(3, 50)));
-        Assert.True(Fence.ReplacesAll(seen, Told(4, 50)));
-        Assert.True(Fence.ReplacesAll(seen, Told(3, 60)));
+        UpdateMetadata Update(int epoch, long brokerEpoch) => new(new(1), epoch, new(brokerEpoch), [], []);
+        var seen = Fence.Check(Seen, Update(3, 50), 11, Mine, StoredEpoch).Seen;
+        Assert.True(Fence.ReplacesAll(Seen, Update(3, 50)));
+        Assert.False(Fence.ReplacesAll(seen, Update(3, 50)));
+        Assert.True(Fence.ReplacesAll(seen, Update(4, 50)));
+        Assert.True(Fence.ReplacesAll(seen, Update(3, 60)));
     }
 
     [Fact, Trait("Rule", "CTRL-FENCE-3")]
     public void A_late_order_to_stop_does_not_affect_the_present_replica()
     {
-        Assert.Equal(ErrorCode.FencedLeaderEpoch, Fence.JudgeStop(new(new("t", 0), new(4), Delete: true), new(5)));
-        Assert.Equal(ErrorCode.None, Fence.JudgeStop(new(new("t", 0), new(5), Delete: true), new(5)));
-        Assert.Equal(ErrorCode.None, Fence.JudgeStop(new(new("t", 0), new(5), Delete: true), LeaderEpoch.None));
+        Assert.Equal(ErrorCode.FencedLeaderEpoch, Fence.CheckStop(new(new("t", 0), new(4), Delete: true), new(5)));
+        Assert.Equal(ErrorCode.None, Fence.CheckStop(new(new("t", 0), new(5), Delete: true), new(5)));
+        Assert.Equal(ErrorCode.None, Fence.CheckStop(new(new("t", 0), new(5), Delete: true), LeaderEpoch.None));
         var known = new PartitionState(new(1), new(5), [new(1)], BrokerSet.Empty, 3, 7);
         Assert.Equal(ErrorCode.FencedLeaderEpoch,
-            Fence.JudgeOrder(new(new("t", 0), known with { LeaderEpoch = new(4) }, [new(1)], false), known));
-        Assert.Equal(ErrorCode.None, Fence.JudgeOrder(new(new("t", 0), known, [new(1)], false), known));
+            Fence.CheckOrder(new(new("t", 0), known with { LeaderEpoch = new(4) }, [new(1)], false), known));
+        Assert.Equal(ErrorCode.None, Fence.CheckOrder(new(new("t", 0), known, [new(1)], false), known));
     }
 }

@@ -37,7 +37,7 @@ public class ControllerProgressTests
         _cluster.WriteIsr(new("t", 0), [Two], []);
         var commands = Second.Replicas.ToDictionary(replica => replica.Key, replica => replica.Value.LeaderEpoch);
         AssertBecomesTrue(ControllerProgress.BrokersLearnTheStoredState,
-            () => (new BrokerKnowledge(Two, Second.Live, Second.Metadata, commands), _cluster.Store));
+            () => (new BrokerKnowledge(Two, Second.LiveBrokers, Second.Metadata, commands), _cluster.Store));
     }
 
     [Fact, Trait("Rule", "CTRL-LIVE-4")]

@@ -12,7 +12,7 @@ public class ControllerTopicsTests
         return cluster;
     }
 
-    private static ErrorCode Answer(SmallCluster cluster, CallId id) =>
+    private static ErrorCode ErrorOf(SmallCluster cluster, CallId id) =>
         Assert.Single(Assert.IsType<AnswerTopics>(cluster.Answers[id]).Topics).Error;
 
     [Fact, Trait("Rule", "CTRL-TOPIC-2"), Trait("Rule", "CTRL-TOPIC-5")]
@@ -34,12 +34,12 @@ public class ControllerTopicsTests
         var cluster = Started();
         var validated =
             cluster.Call(c => new CreateTopics(c, [SmallCluster.Topic("t", 3, 2)], 1000, ValidateOnly: true));
-        Assert.Equal(ErrorCode.None, Answer(cluster, validated));
+        Assert.Equal(ErrorCode.None, ErrorOf(cluster, validated));
         Assert.Empty(cluster.Store.List(MetadataKey.Topics));
         var one = cluster.Call(c => new CreateTopics(c, [SmallCluster.Topic("t", 1, 1)], 1000, false));
         var two = cluster.Call(c => new CreateTopics(c, [SmallCluster.Topic("t", 1, 1)], 1000, false));
         cluster.Run();
-        Assert.Equal((ErrorCode.None, ErrorCode.TopicAlreadyExists), (Answer(cluster, one), Answer(cluster, two)));
+        Assert.Equal((ErrorCode.None, ErrorCode.TopicAlreadyExists), (ErrorOf(cluster, one), ErrorOf(cluster, two)));
         Assert.Equal(ErrorCode.TopicAlreadyExists, cluster.Create(SmallCluster.Topic("t", 1, 1)).Error);
     }
 
@@ -47,10 +47,9 @@ public class ControllerTopicsTests
     public void One_request_creates_no_more_partitions_than_one_topic_may_have()
     {
         var cluster = Started(s => s with { MaxPartitions = 5 });
-        var id =
-            cluster.Call(c =>
-                new CreateTopics(c, [SmallCluster.Topic("a", 3, 1), SmallCluster.Topic("b", 3, 1),
-                    SmallCluster.Topic("c", 2, 1)], 1000, false));
+        var id = cluster.Call(c => new CreateTopics(c,
+            [SmallCluster.Topic("a", 3, 1), SmallCluster.Topic("b", 3, 1), SmallCluster.Topic("c", 2, 1)],
+            1000, false));
         cluster.Run();
         Assert.Equal([ErrorCode.None, ErrorCode.InvalidPartitions, ErrorCode.None],
             Assert.IsType<AnswerTopics>(cluster.Answers[id]).Topics.Select(t => t.Error));
@@ -69,7 +68,7 @@ public class ControllerTopicsTests
         Assert.Equal(ErrorCode.None, cluster.Create(SmallCluster.Topic("c", 1, 3)).Error);
         var grown = cluster.Call(c => new CreatePartitions(c, [new("a", 4, [])], 1000, false));
         cluster.Run();
-        Assert.Equal(ErrorCode.InvalidPartitions, Answer(cluster, grown));
+        Assert.Equal(ErrorCode.InvalidPartitions, ErrorOf(cluster, grown));
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-8")]
@@ -83,14 +82,15 @@ public class ControllerTopicsTests
         Assert.Equal(ErrorCode.None, cluster.Create(SmallCluster.Topic("c", [], 2)).Error);
         var grown = cluster.Call(c => new CreatePartitions(c, [new("a", 4, [[new(2)]])], 1000, false));
         cluster.Run();
-        Assert.Equal(ErrorCode.None, Answer(cluster, grown));
+        Assert.Equal(ErrorCode.None, ErrorOf(cluster, grown));
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-2")]
     public void A_new_topic_does_not_inherit_the_settings_of_an_earlier_one()
     {
         var cluster = Started();
-        cluster.Write(0, new CreateEntry(MetadataKey.TopicSettings("t"),
+        cluster.Write(0, new CreateEntry(
+            MetadataKey.TopicSettings("t"),
             new TopicOverrides(TopicOverrides.None.Values.Add("min.insync.replicas", "3"))));
         Assert.Equal(ErrorCode.None, cluster.Create(SmallCluster.Topic("t", 1, 1)).Error);
         Assert.Empty(cluster.Active.State.Topics["t"].Settings.Values);
@@ -102,7 +102,7 @@ public class ControllerTopicsTests
         var cluster = Started();
         var other = cluster.Nodes.Values.First(n => n.State.Phase == ControllerPhase.Standby);
         cluster.Take(other, true, new CreateTopics(new(77), [SmallCluster.Topic("t", 1, 1)], 1000, false));
-        Assert.Equal(ErrorCode.NotController, Answer(cluster, new(77)));
+        Assert.Equal(ErrorCode.NotController, ErrorOf(cluster, new(77)));
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-3")]
@@ -111,9 +111,8 @@ public class ControllerTopicsTests
         var cluster = Started();
         cluster.Create(SmallCluster.Topic("t", 1, 3));
         var node = cluster.Store.Read(MetadataKey.Topic("t")).Node!;
-        cluster.Write(0,
-            new SetEntry(MetadataKey.Topic("t"),
-                new TopicAssignment(((TopicAssignment)node.Value).Partitions.Add([new(2), new(3)])), node.Version));
+        cluster.Write(0, new SetEntry(MetadataKey.Topic("t"),
+            new TopicAssignment(((TopicAssignment)node.Value).Partitions.Add([new(2), new(3)])), node.Version));
         cluster.Run();
         Assert.Equal(new BrokerId(2), cluster.StateOf("t", 1)!.Leader);
         cluster.AssertHealed();
@@ -128,7 +127,7 @@ public class ControllerTopicsTests
         var id = cluster.Call(c => new CreatePartitions(c, [new("t", 5, [])], 1000, false));
         var shrunk = cluster.Call(c => new CreatePartitions(c, [new("t", 2, [])], 1000, false));
         cluster.Run();
-        Assert.Equal((ErrorCode.None, ErrorCode.InvalidPartitions), (Answer(cluster, id), Answer(cluster, shrunk)));
+        Assert.Equal((ErrorCode.None, ErrorCode.InvalidPartitions), (ErrorOf(cluster, id), ErrorOf(cluster, shrunk)));
         Assert.Equal(5, cluster.Active.State.Partitions.Count);
         Assert.Equal(before, cluster.StateOf("t", 1));
         cluster.AssertHealed();
@@ -146,8 +145,8 @@ public class ControllerTopicsTests
         var id = cluster.Call(c => new DeleteTopics(c, ["t"], 1000));
         cluster.Run();
         Assert.False(cluster.Answers.ContainsKey(id));
-        cluster.Ring(calls: true);
-        Assert.Equal(ErrorCode.RequestTimedOut, Answer(cluster, id));
+        cluster.FireAlarms(calls: true);
+        Assert.Equal(ErrorCode.RequestTimedOut, ErrorOf(cluster, id));
     }
 
     [Fact, Trait("Rule", "CTRL-DELETE-1"), Trait("Rule", "CTRL-DELETE-3")]
@@ -157,7 +156,7 @@ public class ControllerTopicsTests
         cluster.Create(SmallCluster.Topic("t", 2, 3));
         var id = cluster.Call(c => new DeleteTopics(c, ["t"], 1000));
         cluster.Run();
-        Assert.Equal(ErrorCode.None, Answer(cluster, id));
+        Assert.Equal(ErrorCode.None, ErrorOf(cluster, id));
         Assert.DoesNotContain(cluster.Store.Entries.Keys, k => k.Name == "t");
         Assert.All(cluster.Nodes.Values, n => Assert.True(n.Replicas.Count == 0 && n.Metadata.Count == 0));
         cluster.AssertHealed();
@@ -179,7 +178,7 @@ public class ControllerTopicsTests
         Assert.Equal("t", Assert.Single(cluster.Store.List(MetadataKey.Topics)));
         cluster.Start(absent);
         cluster.Run();
-        Assert.Equal(ErrorCode.None, Answer(cluster, id));
+        Assert.Equal(ErrorCode.None, ErrorOf(cluster, id));
         Assert.Empty(cluster.Store.List(MetadataKey.Topics));
         cluster.AssertHealed();
     }
@@ -196,9 +195,8 @@ public class ControllerTopicsTests
         cluster.Call(c => new DeleteTopics(c, ["t"], 1000));
         cluster.Run();
         var node = cluster.Store.Read(MetadataKey.Topic("t")).Node!;
-        cluster.Write(0,
-            new SetEntry(MetadataKey.Topic("t"),
-                new TopicAssignment(((TopicAssignment)node.Value).Partitions.Add([new(1), new(2)])), node.Version));
+        cluster.Write(0, new SetEntry(MetadataKey.Topic("t"),
+            new TopicAssignment(((TopicAssignment)node.Value).Partitions.Add([new(1), new(2)])), node.Version));
         cluster.Run();
         cluster.Start(absent);
         cluster.Run();
@@ -210,9 +208,8 @@ public class ControllerTopicsTests
     public void Topic_names_that_collide_within_one_request_are_refused()
     {
         var cluster = Started();
-        var id =
-            cluster.Call(c =>
-                new CreateTopics(c, [SmallCluster.Topic("a.b", 1, 1), SmallCluster.Topic("a_b", 1, 1)], 1000, false));
+        var id = cluster.Call(c =>
+            new CreateTopics(c, [SmallCluster.Topic("a.b", 1, 1), SmallCluster.Topic("a_b", 1, 1)], 1000, false));
         cluster.Run();
         Assert.Equal([ErrorCode.None, ErrorCode.InvalidTopic],
             Assert.IsType<AnswerTopics>(cluster.Answers[id]).Topics.Select(t => t.Error));

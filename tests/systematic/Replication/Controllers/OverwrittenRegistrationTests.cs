@@ -31,7 +31,7 @@ public class OverwrittenRegistrationTests
         var controller = cluster.Active;
 
         WhilePaused(controller, () => Restart(tailKept: true, new([new("other", 0)])));
-        while (!controller.State.Writes.Any(write => write is SettleTail)) Assert.True(cluster.Step());
+        while (!controller.State.Writes.Any(write => write is ClearLossReport)) Assert.True(cluster.Step());
         WhilePaused(controller, () => Restart(tailKept: false, LostLogs.None));
         cluster.Run();
         return cluster;
@@ -46,14 +46,16 @@ public class OverwrittenRegistrationTests
 
     private static void WhilePaused(SmallCluster.Node node, Action action)
     {
-        node.Paused = true;
+        node.IsPaused = true;
         action();
-        node.Paused = false;
+        node.IsPaused = false;
     }
 
     private sealed class OmitsBrokerEpoch(ControllerSettings settings) : Controller(settings)
     {
-        protected override SetEntry ClearReport(RegisteredBroker broker) =>
-            base.ClearReport(broker) with { Value = Cleared(broker) with { ClearedFor = BrokerEpoch.Unknown } };
+        protected override SetEntry ClearReport(RegisteredBroker broker) => base.ClearReport(broker) with
+        {
+            Value = WithoutLossReport(broker) with { ClearedFor = BrokerEpoch.Unknown },
+        };
     }
 }

@@ -9,7 +9,7 @@ public class RegistrarTests
         new(new(1), [new("PLAINTEXT", "PLAINTEXT", "localhost", 9092)], "mine", "drawn", 6000);
     private static readonly Registrar Registrar = new(Settings);
     private static readonly MetadataKey Own = MetadataKey.Broker(new(1));
-    private static readonly MetadataEntry Cluster = new(MetadataKey.Cluster, new(new ClusterName("c"), 0, 1, 0));
+    private static readonly MetadataEntry Cluster = new(MetadataKey.Cluster, new(new ClusterIdZnode("c"), 0, 1, 0));
 
     private static RegistrarState Looking(string? cluster = "c", bool tailKept = true) =>
         Registrar.Take(RegistrarState.Start(cluster, tailKept), new Connected(7)).State;
@@ -27,8 +27,10 @@ public class RegistrarTests
         Assert.StartsWith("join cluster c",
             Effects(Registrar.Take(Looking(null), new Found([Cluster, new(Own, null)]))), StringComparison.Ordinal);
         var refused = Registrar.Take(Looking("other"), new Found([Cluster, new(Own, null)]));
-        Assert.Equal((RegistrarPhase.Refused, "can't register: The data folder belongs to cluster other, but the "
-            + "ensemble serves cluster c."), (refused.State.Phase, Effects(refused)));
+        Assert.Equal(
+            (RegistrarPhase.Refused,
+                "can't register: The data folder belongs to cluster other, but the ensemble serves cluster c."),
+            (refused.State.Phase, Effects(refused)));
     }
 
     [Theory, InlineData("mine", 7), InlineData("other", 6), Trait("Rule", "CTRL-REG-5")]
@@ -57,8 +59,9 @@ public class RegistrarTests
         Assert.Equal("write remove /brokers/ids/1 v0", Effects(clearing));
         var again = Registrar.Take(clearing.State, new Wrote(21));
         var registering = Registrar.Take(again.State, new Found([Cluster, new(Own, null)]));
-        Assert.Equal("mark the tail as kept | write create /brokers/ids/1 broker at PLAINTEXT://localhost:9092 "
-            + "ephemeral", Effects(registering));
+        Assert.Equal(
+            "mark the tail as kept | write create /brokers/ids/1 broker at PLAINTEXT://localhost:9092 ephemeral",
+            Effects(registering));
         var registered = Registrar.Take(registering.State, new Wrote(22));
         Assert.StartsWith("registered, broker epoch 22", Effects(registered), StringComparison.Ordinal);
     }
@@ -68,14 +71,16 @@ public class RegistrarTests
     {
         var waiting = Registrar.Take(Looking(), new Found([Cluster, Entry("another's", session: 6)]));
         Assert.Equal("alarm in 6000 ms: registration is due", Effects(waiting));
-        var refused = Registrar.Take(waiting.State, new AlarmRang(new RegistrationDue()));
-        Assert.Equal((RegistrarPhase.Refused, "can't register: Another live broker uses broker.id=1. "
-            + "Give each broker its own id."), (refused.State.Phase, Effects(refused)));
+        var refused = Registrar.Take(waiting.State, new AlarmFired(new RegistrationDue()));
+        Assert.Equal(
+            (RegistrarPhase.Refused,
+                "can't register: Another live broker uses broker.id=1. Give each broker its own id."),
+            (refused.State.Phase, Effects(refused)));
 
         var gone = Registrar.Take(waiting.State, new Changed(Own));
         var registering = Registrar.Take(gone.State, new Found([Cluster, new(Own, null)]));
         Assert.Equal(RegistrarPhase.Registering, registering.State.Phase);
-        Assert.NotNull(Registrar.Take(registering.State, new AlarmRang(new RegistrationDue())).Ignored);
+        Assert.NotNull(Registrar.Take(registering.State, new AlarmFired(new RegistrationDue())).Ignored);
     }
 
     [Fact, Trait("Rule", "CTRL-REG-4")]
@@ -115,7 +120,7 @@ public class RegistrarTests
         var changed = Registrar.Take(standing.State, new Changed(Own));
         var settled = Registrar.Take(changed.State, new Found([Cluster, Entry("mine", 7, 22, tailKept: true)]));
         Assert.Equal("mark the tail as kept", Effects(settled));
-        // A new session before the controller's reaction reports the lost tail again.
+        // If the session expires before the controller reacts, the broker still reports that it may have lost records.
         Assert.False(Registrar.Take(standing.State, new Expired()).State.TailKept);
     }
 }

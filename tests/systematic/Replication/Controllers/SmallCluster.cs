@@ -10,7 +10,7 @@ namespace Reference.Systematic.Replication.Controllers;
 /// connection breaks. Without a seed, the order of the steps is always the same. With a seed, it is random.</remarks>
 public sealed class SmallCluster
 {
-    private readonly Random? _dice;
+    private readonly Random? _random;
     private readonly Func<BrokerId, Controller> _controllerOf;
     private readonly ControllerFence _fence = new();
     private readonly HashSet<string> _reached = [];
@@ -20,7 +20,7 @@ public sealed class SmallCluster
     public SmallCluster(int brokers = 3, int? seed = null, Func<ControllerSettings, Controller>? controller = null,
         Func<ControllerSettings, ControllerSettings>? settings = null)
     {
-        _dice = seed is { } s ? new Random(s) : null;
+        _random = seed is { } s ? new Random(s) : null;
         _controllerOf = id =>
             (controller ?? (c => new Controller(c)))((settings ?? (c => c))(new ControllerSettings(id)));
         for (var id = 1; id <= brokers; id++) Nodes.Add(new(id), new Node(new(id)));
@@ -46,54 +46,54 @@ public sealed class SmallCluster
     public sealed class Node(BrokerId id)
     {
         public BrokerId Id => id;
-        public bool Up { get; set; }
-        public bool Paused { get; set; }
+        public bool IsUp { get; set; }
+        public bool IsPaused { get; set; }
         public long Session { get; set; }
         public int Process { get; set; }
-        public List<long> Orphans { get; } = [];
+        public List<long> OldSessions { get; } = [];
         public Controller? Controller { get; set; }
         public ControllerState State { get; set; } = ControllerState.Initial;
         public Registrar? Registrar { get; set; }
         public RegistrarState Registration { get; set; } = RegistrarState.Start(null, true);
         public string? Cluster { get; set; }
-        public bool Marked { get; set; }
+        public bool HasTailMark { get; set; }
         public string? Refused { get; set; }
         public Queue<(bool ForController, Effect Request)> Requests { get; } = new();
-        public List<MetadataEntry> HalfRead { get; } = [];
+        public List<MetadataEntry> PartialRead { get; } = [];
         public Queue<(bool? ForController, Input Input)> Replies { get; } = new();
         public List<(bool ForController, MetadataKey Key)> Watches { get; } = [];
         public Dictionary<BrokerId, (ControllerRequest Request, int Correlation)> Sent { get; } = [];
-        public List<(ControllerRequest Request, int Correlation)> Late { get; } = [];
+        public List<(ControllerRequest Request, int Correlation)> LateRequests { get; } = [];
         public SortedDictionary<string, (bool ForController, Alarm Alarm)> Alarms { get; } =
             new(StringComparer.Ordinal);
-        public ControllerSeen Seen { get; set; } = ControllerSeen.Nobody;
+        public ControllerSeen Seen { get; set; } = ControllerSeen.None;
         public SortedDictionary<PartitionId, PartitionState> Replicas { get; } = [];
         public Dictionary<PartitionId, (LeaderEpoch Epoch, int Process)> Led { get; } = [];
         public SortedDictionary<PartitionId, PartitionState> Metadata { get; } = [];
-        public BrokerSet Live { get; set; } = BrokerSet.Empty;
+        public BrokerSet LiveBrokers { get; set; } = BrokerSet.Empty;
     }
 
     public Node Active => Nodes.Values.Single(n => n.State.Phase == ControllerPhase.Active);
 
     public PartitionState? StateOf(string topic, int partition = 0) =>
         Store.Read(MetadataKey.Partition(new(topic, partition))).Node is { Value: PartitionEntry entry } node
-            ? entry.State with { Version = node.Version } : null;
+            ? entry.State with { Version = node.Version }
+            : null;
 
     public void Start(BrokerId id, bool tailKept = true, LostLogs? lost = null)
     {
         var node = Nodes[id];
-        node.Up = true;
+        node.IsUp = true;
         node.Process++;
         node.Refused = null;
         node.Controller = _controllerOf(id);
         node.State = ControllerState.Initial;
-        node.Registrar =
-            new(new(id, [new("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 9090 + id.Value)], $"folder-{id}",
-                $"cluster-of-{id}", 10_000));
+        node.Registrar = new(new(id, [new("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 9090 + id.Value)],
+            $"folder-{id}", $"cluster-of-{id}", 10_000));
         node.Registration = RegistrarState.Start(node.Cluster, tailKept, lost);
-        node.Seen = ControllerSeen.Nobody;
-        // A new process doesn't know the session of the last one.
-        if (Store.Sessions.Contains(node.Session)) node.Orphans.Add(node.Session);
+        node.Seen = ControllerSeen.None;
+        // A restarted broker doesn't know its previous session.
+        if (Store.Sessions.Contains(node.Session)) node.OldSessions.Add(node.Session);
         node.Session = 0;
         Connect(id);
     }
@@ -111,7 +111,7 @@ public sealed class SmallCluster
         var node = Nodes[id];
         if (!Store.Sessions.Contains(node.Session))
         {
-            Change(Store.Open(), []);
+            UpdateStore(Store.OpenSession(), []);
             node.Session = Store.Zxid;
         }
         Take(node, null, new Connected(node.Session));
@@ -123,7 +123,7 @@ public sealed class SmallCluster
     {
         var node = Nodes[id];
         for (var i = 0; i < carriedOut && node.Requests.Count > 0; i++) Serve(node);
-        Forget(node);
+        DropConnection(node);
         Take(node, null, new Disconnected());
     }
 
@@ -131,8 +131,8 @@ public sealed class SmallCluster
     {
         var node = Nodes[id];
         EndSession(id);
-        if (!node.Up) return;
-        Forget(node);
+        if (!node.IsUp) return;
+        DropConnection(node);
         Take(node, null, new Expired());
         Connect(id);
     }
@@ -141,41 +141,41 @@ public sealed class SmallCluster
     public void Kill(BrokerId id)
     {
         var node = Nodes[id];
-        node.Up = false;
-        Forget(node);
+        node.IsUp = false;
+        DropConnection(node);
         node.Sent.Clear();
-        node.Late.Clear();
+        node.LateRequests.Clear();
         node.Alarms.Clear();
         node.State = ControllerState.Initial;
         node.Metadata.Clear();
-        node.Live = BrokerSet.Empty;
+        node.LiveBrokers = BrokerSet.Empty;
     }
 
-    /// <summary>Ends all sessions of a broker, even if the broker is still running.</summary>
+    /// <summary>Ends all sessions of a broker. A running broker isn't notified.</summary>
     public void EndSession(BrokerId id)
     {
         var node = Nodes[id];
         EndSession(node.Session);
-        EndOrphans(id);
+        EndOldSessions(id);
     }
 
-    public void EndOrphans(BrokerId id)
+    public void EndOldSessions(BrokerId id)
     {
-        foreach (var orphan in Nodes[id].Orphans) EndSession(orphan);
-        Nodes[id].Orphans.Clear();
+        foreach (var session in Nodes[id].OldSessions) EndSession(session);
+        Nodes[id].OldSessions.Clear();
     }
 
     private void EndSession(long session)
     {
         if (!Store.Sessions.Contains(session)) return;
         var gone = Store.Entries.Where(e => e.Value.Owner == session).Select(e => e.Key).ToImmutableArray();
-        Change(Store.End(session), gone);
+        UpdateStore(Store.EndSession(session), gone);
     }
 
-    private static void Forget(Node node)
+    private static void DropConnection(Node node)
     {
         node.Requests.Clear();
-        node.HalfRead.Clear();
+        node.PartialRead.Clear();
         node.Replies.Clear();
         node.Watches.Clear();
     }
@@ -192,8 +192,7 @@ public sealed class SmallCluster
         new(name, partitions, replicas, NewTopic.NoAssignment, NewTopic.NoSettings, new(0, 0));
 
     public static NewTopic Topic(string name, ImmutableDictionary<string, string?> settings, params int[] replicas) =>
-        new(
-        name, -1, -1, NewTopic.NoAssignment.Add(0, [.. replicas.Select(r => new BrokerId(r))]),
+        new(name, -1, -1, NewTopic.NoAssignment.Add(0, [.. replicas.Select(r => new BrokerId(r))]),
             NewTopic.NoSettings.AddRange(settings), new(0, 0));
 
     public TopicResult Create(NewTopic topic)
@@ -203,25 +202,25 @@ public sealed class SmallCluster
         return Assert.Single(Assert.IsType<AnswerTopics>(Answers[id]).Topics);
     }
 
-    /// <summary>Writes a partition's new ISR to its znode, and notifies the controller. In a real cluster, the
-    /// partition's leader does both.</summary>
+    /// <summary>Acts as a partition's leader: writes a new ISR to the partition's znode, and notifies the controller.
+    /// Returns false if the znode doesn't have the expected version.</summary>
     public bool WriteIsr(PartitionId id, BrokerSet isr, BrokerSet elr, int? version = null)
     {
         var state = StateOf(id.Topic, id.Partition)!;
-        var written =
-            Write(0,
-                [new SetEntry(MetadataKey.Partition(id), new PartitionEntry(state with { Isr = isr, Elr = elr }),
-                    version ?? state.Version)]);
+        var key = MetadataKey.Partition(id);
+        var entry = new PartitionEntry(state with { Isr = isr, Elr = elr });
+        var written = Write(0, [new SetEntry(key, entry, version ?? state.Version)]);
         if (written)
             Write(0, [new CreateEntry(MetadataKey.IsrChange($"isr_change_{Store.Zxid:D10}"), new PartitionList([id]))]);
         return written;
     }
 
-    /// <summary>Changes znodes directly, as an administrator can do by hand.</summary>
+    /// <summary>Changes znodes directly, as an administrator can do by hand. Returns whether the write
+    /// succeeded.</summary>
     public bool Write(long session, params ImmutableArray<MetadataOperation> operations)
     {
         var (store, answer, changed) = Store.Write(session, operations);
-        Change(store, changed);
+        UpdateStore(store, changed);
         return answer.Error == MetadataError.None;
     }
 
@@ -229,9 +228,9 @@ public sealed class SmallCluster
     /// <paramref name="retry"/> is false.</summary>
     public void Run(bool retry = true)
     {
-        var most = 20_000;
-        while (most-- > 0 && (Step() || (retry && Retry()))) { }
-        Assert.True(most > 0, "the cluster doesn't come to rest:\n" + string.Join('\n', Log.TakeLast(60)));
+        var stepsLeft = 20_000;
+        while (stepsLeft-- > 0 && (Step() || (retry && Retry()))) { }
+        Assert.True(stepsLeft > 0, "the cluster doesn't come to rest:\n" + string.Join('\n', Log.TakeLast(60)));
     }
 
     /// <summary>Carries out the next event, such as the arrival of a message. Returns false if no event is
@@ -239,14 +238,14 @@ public sealed class SmallCluster
     public bool Step()
     {
         var possible = new List<Action>();
-        foreach (var node in Nodes.Values.Where(n => n.Up && !n.Paused))
+        foreach (var node in Nodes.Values.Where(n => n.IsUp && !n.IsPaused))
         {
-            if (node.Replies.Count > 0) possible.Add(() => Deliver(node));
+            if (node.Replies.Count > 0) possible.Add(() => DeliverReply(node));
             if (node.Requests.Count > 0) possible.Add(() => Serve(node));
-            foreach (var to in node.Sent.Keys.ToArray()) possible.Add(() => Arrive(node, to));
+            foreach (var to in node.Sent.Keys.ToArray()) possible.Add(() => DeliverRequest(node, to));
         }
         if (possible.Count == 0) return false;
-        possible[_dice?.Next(possible.Count) ?? 0]();
+        possible[_random?.Next(possible.Count) ?? 0]();
         return true;
     }
 
@@ -254,13 +253,13 @@ public sealed class SmallCluster
     /// no such timer is set.</summary>
     public bool Retry()
     {
-        foreach (var node in Nodes.Values.Where(n => n.Up))
+        foreach (var node in Nodes.Values.Where(n => n.IsUp))
         {
-            foreach (var (name, (_, alarm)) in node.Alarms.Where(a => a.Value.Alarm is RetryBroker retry
-                && Nodes[retry.Broker].Up).ToArray())
+            var due = node.Alarms.Where(a => a.Value.Alarm is RetryBroker retry && Nodes[retry.Broker].IsUp).ToArray();
+            foreach (var (name, (_, alarm)) in due)
             {
                 node.Alarms.Remove(name);
-                Take(node, true, new AlarmRang(alarm));
+                Take(node, true, new AlarmFired(alarm));
                 return true;
             }
         }
@@ -269,20 +268,20 @@ public sealed class SmallCluster
 
     /// <summary>Fires the timers of all running brokers. Timers for client requests are skipped unless
     /// <paramref name="calls"/> is true.</summary>
-    public void Ring(bool calls = false)
+    public void FireAlarms(bool calls = false)
     {
-        foreach (var node in Nodes.Values.Where(n => n.Up))
+        foreach (var node in Nodes.Values.Where(n => n.IsUp))
         {
-            foreach (var (name, (forController, alarm)) in node.Alarms.Where(a => calls || a.Value.Alarm is not CallDue)
-                .ToArray())
+            var due = node.Alarms.Where(a => calls || a.Value.Alarm is not CallDue).ToArray();
+            foreach (var (name, (forController, alarm)) in due)
             {
                 node.Alarms.Remove(name);
-                Take(node, forController, new AlarmRang(alarm));
+                Take(node, forController, new AlarmFired(alarm));
             }
         }
     }
 
-    private void Deliver(Node node)
+    private void DeliverReply(Node node)
     {
         var (forController, input) = node.Replies.Dequeue();
         Take(node, forController, input);
@@ -293,7 +292,7 @@ public sealed class SmallCluster
         if (!Store.Sessions.Contains(node.Session))
         {
             // The ensemble closes the connection. The broker learns later that its session has ended.
-            Forget(node);
+            DropConnection(node);
             return;
         }
         var (forController, request) = node.Requests.Peek();
@@ -306,14 +305,14 @@ public sealed class SmallCluster
                 node.Replies.Enqueue((forController, new Listed(list.Folder, Store.List(list.Folder))));
                 break;
             case Read read:
-                node.HalfRead.Add(Store.Read(read.Keys[node.HalfRead.Count]));
-                if (node.HalfRead.Count < read.Keys.Length) return;
-                node.Replies.Enqueue((forController, new Found([.. node.HalfRead])));
-                node.HalfRead.Clear();
+                node.PartialRead.Add(Store.Read(read.Keys[node.PartialRead.Count]));
+                if (node.PartialRead.Count < read.Keys.Length) return;
+                node.Replies.Enqueue((forController, new Found([.. node.PartialRead])));
+                node.PartialRead.Clear();
                 break;
             case Write write:
                 var (store, answer, changed) = Store.Write(node.Session, write.Operations);
-                Change(store, changed);
+                UpdateStore(store, changed);
                 node.Replies.Enqueue((forController, answer));
                 break;
             default: throw new InvalidOperationException(request.ToString());
@@ -321,18 +320,20 @@ public sealed class SmallCluster
         node.Requests.Dequeue();
     }
 
-    private void Change(MetadataStore after, ImmutableArray<MetadataKey> changed)
+    private void UpdateStore(MetadataStore after, ImmutableArray<MetadataKey> changed)
     {
         var before = Store;
         Store = after;
-        foreach (var claim in MetadataStore.Invariants) Assert.True(claim.Holds(after), Fault(claim.ToString()));
-        foreach (var claim in MetadataStore.StepInvariants)
-            Assert.True(claim.Holds((before, after)), Fault(claim.ToString()));
+        foreach (var invariant in MetadataStore.Invariants)
+            Assert.True(invariant.Holds(after), WithLog(invariant.ToString()));
+        foreach (var invariant in MetadataStore.StepInvariants)
+            Assert.True(invariant.Holds((before, after)), WithLog(invariant.ToString()));
         foreach (var key in changed)
         {
             Log.Add($"      store: {key} = {after.Read(key).Node?.ToString() ?? "gone"}");
-            // Only a created or deleted znode changes the folder.
-            var folder = before.Entries.ContainsKey(key) != after.Entries.ContainsKey(key) ? MetadataStore.FolderOf(key)
+            // A watch on the parent fires only if a child is created or deleted.
+            var folder = before.Entries.ContainsKey(key) != after.Entries.ContainsKey(key)
+                ? MetadataStore.FolderOf(key)
                 : null;
             foreach (var node in Nodes.Values)
             {
@@ -346,11 +347,11 @@ public sealed class SmallCluster
     }
 
     /// <summary>Delivers a controller's request to a broker. The request fails if the broker is down.</summary>
-    private void Arrive(Node from, BrokerId id)
+    private void DeliverRequest(Node from, BrokerId id)
     {
         var (request, correlation) = from.Sent[id];
         from.Sent.Remove(id);
-        if (!Nodes[id].Up)
+        if (!Nodes[id].IsUp)
         {
             Take(from, true, new Unanswered(id, request.BrokerEpoch));
             return;
@@ -365,36 +366,37 @@ public sealed class SmallCluster
     public void Break(Node from, BrokerId id, bool lost)
     {
         if (!from.Sent.Remove(id, out var sent)) return;
-        if (Nodes[id].Up && !lost) Nodes[id].Late.Add(sent);
+        if (Nodes[id].IsUp && !lost) Nodes[id].LateRequests.Add(sent);
         Take(from, true, new Unanswered(id, sent.Request.BrokerEpoch));
     }
 
-    /// <summary>Tells the other brokers that the given broker's port refuses connections.</summary>
+    /// <summary>Reports that the given broker's port refuses connections. The report goes to the other running brokers
+    /// that stand by, and to any other controller that knows the broker.</summary>
     public void Refuse(BrokerId id)
     {
-        foreach (var node in Nodes.Values.Where(n => n.Up && n.Id != id).ToArray())
+        foreach (var node in Nodes.Values.Where(n => n.IsUp && n.Id != id).ToArray())
             if (node.State.Phase == ControllerPhase.Standby || node.State.Brokers.ContainsKey(id))
-                Take(node, true, new ConnectionRefused(id, node.State.Brokers.TryGetValue(id, out var broker)
-                    ? broker.Epoch : BrokerEpoch.Unknown));
+                Take(node, true, new ConnectionRefused(id,
+                    node.State.Brokers.TryGetValue(id, out var broker) ? broker.Epoch : BrokerEpoch.Unknown));
     }
 
     /// <summary>Delivers a delayed request to a broker. A controller sent this request on a connection that has since
     /// broken.</summary>
-    public void ReadLate(Node broker)
+    public void DeliverLate(Node broker)
     {
-        if (broker.Late.Count == 0) return;
-        var (request, correlation) = broker.Late[0];
-        broker.Late.RemoveAt(0);
+        if (broker.LateRequests.Count == 0) return;
+        var (request, correlation) = broker.LateRequests[0];
+        broker.LateRequests.RemoveAt(0);
         Log.Add($"{broker.Id} reads late: {request}: {Obey(broker, request, correlation).Error}");
     }
 
-    /// <summary>Lets a broker carry out a controller's request, and returns the broker's response.</summary>
+    /// <summary>Lets a broker carry out or refuse a controller's request, and returns the broker's response.</summary>
     public Answered Obey(Node broker, ControllerRequest request, int correlation)
     {
-        var (error, seen) = _fence.Judge(broker.Seen, request, correlation, broker.Registration.Epoch,
-            Store.Read(MetadataKey.ControllerEpoch).Node?.Value is ControllerTerm term ? term.Epoch : 0);
-        var replacesAll = error == ErrorCode.None && request is UpdateMetadata told
-            && _fence.ReplacesAll(broker.Seen, told);
+        var (error, seen) = _fence.Check(broker.Seen, request, correlation, broker.Registration.Epoch,
+            Store.Read(MetadataKey.ControllerEpoch).Node?.Value is ControllerEpochZnode znode ? znode.Epoch : 0);
+        var replacesAll = error == ErrorCode.None && request is UpdateMetadata update
+            && _fence.ReplacesAll(broker.Seen, update);
         broker.Seen = seen;
         var answers = ImmutableArray.CreateBuilder<PartitionAnswer>();
         if (error != ErrorCode.None) return new(broker.Id, request.BrokerEpoch, error, []);
@@ -403,23 +405,23 @@ public sealed class SmallCluster
             case LeaderAndIsr m:
                 foreach (var order in m.Partitions)
                 {
-                    var refused = _fence.JudgeOrder(order, broker.Replicas.GetValueOrDefault(order.Partition));
+                    var refused = _fence.CheckOrder(order, broker.Replicas.GetValueOrDefault(order.Partition));
                     answers.Add(new(order.Partition, refused));
                     if (refused != ErrorCode.None) continue;
                     broker.Replicas[order.Partition] = order.State;
                     if (order.State.Leader != broker.Id) continue;
                     var twice = broker.Led.TryGetValue(order.Partition, out var led)
                         && led.Epoch == order.State.LeaderEpoch && led.Process != broker.Process;
-                    Assert.False(twice, Fault($"{broker.Id} gets the order to lead {order.Partition} in a leader epoch "
-                        + "in which its earlier process led"));
+                    Assert.False(twice, WithLog($"{broker.Id} gets the order to lead {order.Partition} "
+                        + "in a leader epoch in which its earlier process led"));
                     broker.Led[order.Partition] = (order.State.LeaderEpoch, broker.Process);
                 }
                 break;
             case StopReplica m:
                 foreach (var stop in m.Partitions)
                 {
-                    var refused = _fence.JudgeStop(stop, broker.Replicas.GetValueOrDefault(stop.Partition)?.LeaderEpoch
-                        ?? LeaderEpoch.None);
+                    var refused = _fence.CheckStop(stop,
+                        broker.Replicas.GetValueOrDefault(stop.Partition)?.LeaderEpoch ?? LeaderEpoch.None);
                     answers.Add(new(stop.Partition, refused));
                     if (refused != ErrorCode.None || !stop.Delete) continue;
                     broker.Replicas.Remove(stop.Partition);
@@ -427,12 +429,12 @@ public sealed class SmallCluster
                     var wanted = Store.Entries.ContainsKey(MetadataKey.Partition(stop.Partition))
                         && !Store.Entries.ContainsKey(MetadataKey.Deletion(stop.Partition.Topic));
                     Assert.False(wanted,
-                        Fault($"{broker.Id} deletes {stop.Partition}, but nobody asked for the deletion"));
+                        WithLog($"{broker.Id} deletes {stop.Partition}, but nobody asked for the deletion"));
                 }
                 break;
             case UpdateMetadata m:
                 if (replacesAll) broker.Metadata.Clear();
-                broker.Live = BrokerSet.Of(m.Brokers.Select(b => b.Id));
+                broker.LiveBrokers = BrokerSet.Of(m.Brokers.Select(b => b.Id));
                 foreach (var order in m.Partitions)
                 {
                     if (order.IsDeletion) broker.Metadata.Remove(order.Partition);
@@ -447,7 +449,7 @@ public sealed class SmallCluster
     public void Take(Node node, bool? forController, Input input)
     {
         if (forController != false) TakeController(node, input);
-        if (forController != true && node.Up) TakeRegistrar(node, input);
+        if (forController != true && node.IsUp) TakeRegistrar(node, input);
     }
 
     private void TakeController(Node node, Input input)
@@ -456,9 +458,10 @@ public sealed class SmallCluster
         var step = node.Controller!.Take(before, input);
         Log.Add($"{node.Id} {input}{(step.Ignored is { } why ? $" (ignored: {why})" : "")}");
         node.State = step.State;
-        foreach (var claim in ControllerState.Invariants) Assert.True(claim.Holds(step.State), Fault(claim.ToString()));
-        foreach (var claim in ControllerState.StepInvariants)
-            Assert.True(claim.Holds((before, step.State)), Fault(claim.ToString()));
+        foreach (var invariant in ControllerState.Invariants)
+            Assert.True(invariant.Holds(step.State), WithLog(invariant.ToString()));
+        foreach (var invariant in ControllerState.StepInvariants)
+            Assert.True(invariant.Holds((before, step.State)), WithLog(invariant.ToString()));
         foreach (var goal in ControllerState.Goals.Where(g => g.Reached(step.State))) _reached.Add(goal.Name);
         foreach (var effect in step.Effects) Run(node, forController: true, effect);
     }
@@ -479,11 +482,11 @@ public sealed class SmallCluster
         {
             case Watch or Read or Control.List or Control.Write: node.Requests.Enqueue((forController, effect)); break;
             case Send send:
-                Assert.False(node.Sent.ContainsKey(send.To), Fault("two requests to one broker are in flight"));
+                Assert.False(node.Sent.ContainsKey(send.To), WithLog("two requests to one broker are in flight"));
                 node.Sent[send.To] = (send.Request, ++_correlation);
                 break;
-            case Reach reach: node.Sent.Remove(reach.Broker.Id); break;
-            case Control.Forget forget: node.Sent.Remove(forget.Broker); break;
+            case ConnectBroker connect: node.Sent.Remove(connect.Broker.Id); break;
+            case Control.DisconnectBroker disconnect: node.Sent.Remove(disconnect.Broker); break;
             case Resign:
                 node.Sent.Clear();
                 foreach (var alarm in node.Alarms.Where(a => a.Value.ForController).Select(a => a.Key).ToArray())
@@ -493,55 +496,55 @@ public sealed class SmallCluster
             case AnswerTopics answer: Answers.Add(answer.Call, answer); break;
             case AnswerShutdown answer: Answers.Add(answer.Call, answer); break;
             case JoinCluster join: node.Cluster = join.Id; break;
-            case MarkTailKept: node.Marked = true; break;
+            case MarkTailKept: node.HasTailMark = true; break;
             case Refuse refuse: node.Refused = refuse.Why; break;
-            case Abandon abandon: Abandoned.Add(abandon.Partition); break;
+            case ReportNoCandidate report: Abandoned.Add(report.Partition); break;
             case Activate or CannotElect or Registered or Unregistered: break;
             default: throw new InvalidOperationException(effect.ToString());
         }
     }
 
-    private string Fault(string claim) => $"{claim}\n{string.Join('\n', Log.TakeLast(80))}";
+    private string WithLog(string message) => $"{message}\n{string.Join('\n', Log.TakeLast(80))}";
 
     /// <summary>Checks that the cluster has recovered. Every partition must have a leader, and all brokers must know
     /// this leader.</summary>
     public void AssertHealed()
     {
         var controller = Active;
-        var states = Store.Entries.Where(e => e.Key.Kind == MetadataKind.Partition)
-            .ToDictionary(e => e.Key.PartitionId, e => ((PartitionEntry)e.Value.Value).State
-                with { Version = e.Value.Version });
+        var states = Store.Entries.Where(e => e.Key.Kind == MetadataKind.Partition).ToDictionary(
+            e => e.Key.PartitionId,
+            e => ((PartitionEntry)e.Value.Value).State with { Version = e.Value.Version });
         Assert.Equal(Nodes.Keys, controller.State.Brokers.Keys);
         Assert.Empty(controller.State.Doubted);
         foreach (var topic in Store.Entries.Where(e => e.Key.Kind == MetadataKind.Topic))
         {
             for (var p = 0; p < ((TopicAssignment)topic.Value.Value).Partitions.Length; p++)
-                Assert.True(states.ContainsKey(new(topic.Key.Name, p)), Fault($"{topic.Key}-{p} has no state"));
+                Assert.True(states.ContainsKey(new(topic.Key.Name, p)), WithLog($"{topic.Key}-{p} has no state"));
         }
         foreach (var (id, state) in states)
-            Assert.True(Nodes.ContainsKey(state.Leader), Fault($"{id} has no leader: {state}"));
+            Assert.True(Nodes.ContainsKey(state.Leader), WithLog($"{id} has no leader: {state}"));
         Assert.Empty(Store.List(MetadataKey.Deletions));
         Assert.Empty(Store.List(MetadataKey.IsrChanges));
         foreach (var node in Nodes.Values)
         {
             Assert.Equal(RegistrarPhase.Registered, node.Registration.Phase);
-            Assert.True(node.Registration.TailKept && node.Marked,
-                Fault($"{node.Id} is still registered as a broker that may lack records"));
+            Assert.True(node.Registration.TailKept && node.HasTailMark,
+                WithLog($"{node.Id} is still registered as a broker that may lack records"));
             Assert.Equal(node.Registration.Epoch, controller.State.Brokers[node.Id].Epoch);
-            Assert.Equal(BrokerSet.Of(Nodes.Keys), node.Live);
+            Assert.Equal(BrokerSet.Of(Nodes.Keys), node.LiveBrokers);
             Assert.True(states.Keys.Order().SequenceEqual(node.Metadata.Keys),
-                Fault($"{node.Id} knows the partitions {string.Join(' ', node.Metadata.Keys)}, but there are "
-                + $"{string.Join(' ', states.Keys.Order())}"));
+                WithLog($"{node.Id} knows the partitions {string.Join(' ', node.Metadata.Keys)}, but there are "
+                    + $"{string.Join(' ', states.Keys.Order())}"));
             foreach (var (id, state) in states)
             {
                 Assert.True(node.Metadata[id] == state,
-                    Fault($"{node.Id} has old metadata of {id}: {node.Metadata[id]} instead of {state}"));
+                    WithLog($"{node.Id} has old metadata of {id}: {node.Metadata[id]} instead of {state}"));
                 if (controller.State.Partitions[id].Replicas.Contains(node.Id))
                     Assert.True(node.Replicas[id].LeaderEpoch == state.LeaderEpoch,
-                        Fault($"{node.Id} has an old order for {id}: {node.Replicas[id]} instead of {state}"));
+                        WithLog($"{node.Id} has an old order for {id}: {node.Replicas[id]} instead of {state}"));
             }
             foreach (var id in node.Replicas.Keys)
-                Assert.True(states.ContainsKey(id), Fault($"{node.Id} still has {id}"));
+                Assert.True(states.ContainsKey(id), WithLog($"{node.Id} still has {id}"));
         }
     }
 }

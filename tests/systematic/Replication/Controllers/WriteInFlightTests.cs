@@ -16,11 +16,11 @@ public class WriteInFlightTests
     {
         var idle = IdleController();
         var old = idle.Partitions[Partition].State!;
-        var replacement = new Change(Partition, old with { Leader = Follower }, false, false, [], []);
+        var replacement = new PartitionChange(Partition, old with { Leader = Follower }, false, false, [], []);
         var failing = replacement with { Partition = new("other", 0) };
         var writing = idle with { Writes = [new ChangeLeaders([replacement, failing])] };
 
-        var after = _controller.Take(writing, new Wrote(Zxid: 0, MetadataError.BadVersion, Culprit: 2)).State;
+        var after = _controller.Take(writing, new Wrote(Zxid: 0, MetadataError.BadVersion, FailedIndex: 2)).State;
 
         var next = Assert.IsType<ChangeLeaders>(Assert.Single(after.Writes)).Changes[0].State;
         Assert.Equal((Leader, old.LeaderEpoch.Next), (next.Leader, next.LeaderEpoch));
@@ -29,7 +29,7 @@ public class WriteInFlightTests
     [Fact, Trait("Rule", "CTRL-REBOOT-4")]
     public void The_controller_forgets_a_registration_that_it_has_overwritten()
     {
-        var writing = IdleController() with { Writes = [new SettleTail(Follower, new(0))] };
+        var writing = IdleController() with { Writes = [new ClearLossReport(Follower, new(0))] };
 
         var after = _controller.Take(writing, new Wrote(Zxid: 100)).State;
 

@@ -15,7 +15,7 @@ public class CoordinatorMembersTests
             (GroupPhase.Empty, GroupTrigger.MembershipChanged, GroupPhase.PreparingRebalance),
             (GroupPhase.PreparingRebalance, GroupTrigger.MembershipChanged, GroupPhase.PreparingRebalance),
             (GroupPhase.PreparingRebalance, GroupTrigger.AllJoined, GroupPhase.CompletingRebalance),
-            (GroupPhase.PreparingRebalance, GroupTrigger.NobodyLeft, GroupPhase.Empty),
+            (GroupPhase.PreparingRebalance, GroupTrigger.LastMemberLeft, GroupPhase.Empty),
             (GroupPhase.CompletingRebalance, GroupTrigger.MembershipChanged, GroupPhase.PreparingRebalance),
             (GroupPhase.CompletingRebalance, GroupTrigger.AssignmentCommitted, GroupPhase.Stable),
             (GroupPhase.Stable, GroupTrigger.MembershipChanged, GroupPhase.PreparingRebalance),
@@ -56,8 +56,8 @@ public class CoordinatorMembersTests
     public void A_new_member_first_gets_its_id()
     {
         var g = SmallGroup.Active();
-        var told = g.Joined(g.Join("a", mustKnowId: true));
-        Assert.Equal((GroupError.MemberIdRequired, "a"), (told.Error, told.Member));
+        var answer = g.Joined(g.Join("a", mustKnowId: true));
+        Assert.Equal((GroupError.MemberIdRequired, "a"), (answer.Error, answer.Member));
         Assert.Empty(g.Group.Members);
         Assert.Equal(GroupError.None, g.Error(g.Join("", "a", mustKnowId: true)));
         Assert.Equal(["a"], g.Group.Members.Keys);
@@ -69,8 +69,8 @@ public class CoordinatorMembersTests
     {
         var g = SmallGroup.Stable("a");
         var join = g.Join("b");
-        Assert.True(g.IsOpen(join));
-        Assert.Equal(GroupError.RebalanceInProgress, g.Beat("a"));
+        Assert.True(g.IsWaiting(join));
+        Assert.Equal(GroupError.RebalanceInProgress, g.Heartbeat("a"));
         g.Join("", "a");
         Assert.Equal(2, g.Joined(join).Generation);
     }
@@ -82,7 +82,7 @@ public class CoordinatorMembersTests
         var generation = g.Group.Generation;
         Assert.Equal(generation, g.Joined(g.Join("", "b")).Generation);
         Assert.Equal(GroupPhase.Stable, g.Phase);
-        Assert.True(g.IsOpen(g.Join("", "a")));
+        Assert.True(g.IsWaiting(g.Join("", "a")));
         Assert.Equal(GroupPhase.PreparingRebalance, g.Phase);
         var first = g.Answers.Count;
         var again = g.Join("", "a");
@@ -98,9 +98,9 @@ public class CoordinatorMembersTests
         var g = SmallGroup.Active();
         g.Join("a", mustKnowId: true);
         var join = g.Join("b");
-        Assert.True(g.IsOpen(join));
+        Assert.True(g.IsWaiting(join));
         g.Take(new SessionDue("g", "a", g.Now + 9_999));
-        Assert.True(g.IsOpen(join));
+        Assert.True(g.IsWaiting(join));
         g.Take(new SessionDue("g", "a", g.Now + 10_000));
         Assert.Equal(GroupError.None, g.Error(join));
     }
@@ -113,7 +113,7 @@ public class CoordinatorMembersTests
         g.SyncAll();
         g.Commit();
         var join = g.Join("a2", instance: "i");
-        Assert.True(g.IsOpen(join));
+        Assert.True(g.IsWaiting(join));
         g.Commit();
         Assert.Equal((1, "a2"), (g.Joined(join).Generation, g.Joined(join).Member));
         Assert.Equal(GroupPhase.Stable, g.Phase);
@@ -121,7 +121,7 @@ public class CoordinatorMembersTests
             Assert.IsType<SyncAnswer>(g.Answers[g.Sync("a2", instance: "i")]).Assignment);
         g.Take(new Resigned(2));
         g.Lead(3);
-        Assert.Equal(GroupError.None, g.Beat("a2", instance: "i"));
+        Assert.Equal(GroupError.None, g.Heartbeat("a2", instance: "i"));
     }
 
     [Fact, Trait("Rule", "GROUP-FENCE-1")]
@@ -134,10 +134,10 @@ public class CoordinatorMembersTests
         g.Join("a2", instance: "i");
         g.Commit();
         var before = g.State;
-        Assert.Equal(GroupError.FencedInstanceId, g.Beat("a", instance: "i"));
+        Assert.Equal(GroupError.FencedInstanceId, g.Heartbeat("a", instance: "i"));
         Assert.Equal(GroupError.FencedInstanceId, g.Error(g.Commit("a", 1, 5, instance: "i")));
-        Assert.Equal(GroupError.UnknownMemberId, g.Beat("a"));
-        Assert.Equal(GroupError.UnknownMemberId, g.Beat("a2", instance: "j"));
+        Assert.Equal(GroupError.UnknownMemberId, g.Heartbeat("a"));
+        Assert.Equal(GroupError.UnknownMemberId, g.Heartbeat("a2", instance: "j"));
         Assert.Same(before, g.State);
     }
 
@@ -152,7 +152,7 @@ public class CoordinatorMembersTests
         var second = g.Join("b", rebalanceMs: 5_000);
         g.Now = start + 3_000;
         g.Take(new RebalanceDue("g", g.Now));
-        Assert.True(g.IsOpen(first));
+        Assert.True(g.IsWaiting(first));
         Assert.Equal(start + 5_000, g.RebalanceAlarm);
         g.Take(new RebalanceDue("g", start + 5_000));
         Assert.Equal((1, 1), (g.Joined(first).Generation, g.Joined(second).Generation));
@@ -164,7 +164,7 @@ public class CoordinatorMembersTests
         var g = SmallGroup.Stable("a", "b");
         var c = g.Join("c");
         var b = g.Join("", "b");
-        Assert.True(g.IsOpen(c));
+        Assert.True(g.IsWaiting(c));
         var a = g.Joined(g.Join("", "a"));
         Assert.Equal((3, "a", "range"), (a.Generation, a.Leader, a.Protocol));
         Assert.Equal(["a", "b", "c"], a.Members.Select(m => m.Id));
@@ -179,11 +179,11 @@ public class CoordinatorMembersTests
         var c = g.Join("c");
         g.Join("", "b");
         g.Take(new RebalanceDue("g", g.RebalanceAlarm - 1));
-        Assert.True(g.IsOpen(c));
+        Assert.True(g.IsWaiting(c));
         g.Now = g.RebalanceAlarm;
         g.Take(new RebalanceDue("g", g.Now));
         Assert.Equal((GroupError.None, "b"), (g.Error(c), g.Joined(c).Leader));
-        Assert.Equal(GroupError.UnknownMemberId, g.Beat("a"));
+        Assert.Equal(GroupError.UnknownMemberId, g.Heartbeat("a"));
         var sync = g.Sync("c");
         g.Take(new RebalanceDue("g", g.RebalanceAlarm));
         Assert.Equal(GroupError.RebalanceInProgress, g.Error(sync));
@@ -199,7 +199,7 @@ public class CoordinatorMembersTests
         g.Commit();
         var last = Assert.IsType<GenerationRecord>(g.Log[^1]).Value!;
         Assert.Equal((2, null, true), (last.Generation, last.Leader, last.Members.IsEmpty));
-        Assert.Equal(GroupError.UnknownMemberId, g.Beat("a"));
+        Assert.Equal(GroupError.UnknownMemberId, g.Heartbeat("a"));
     }
 
     [Fact, Trait("Rule", "GROUP-REBALANCE-6")]
@@ -222,8 +222,8 @@ public class CoordinatorMembersTests
         g.Join("", "a");
         var b = g.Sync("b");
         var a = g.Sync("a", assigned: ["a", "b"]);
-        Assert.True(g.IsOpen(a) && g.IsOpen(b));
-        Assert.Single(g.UnderWay);
+        Assert.True(g.IsWaiting(a) && g.IsWaiting(b));
+        Assert.Single(g.InFlight);
         g.Commit();
         Assert.Equal((SmallGroup.Bytes("a"), SmallGroup.Bytes("b")),
             (Assert.IsType<SyncAnswer>(g.Answers[a]).Assignment, Assert.IsType<SyncAnswer>(g.Answers[b]).Assignment));
@@ -240,7 +240,7 @@ public class CoordinatorMembersTests
         g.Join("", "a");
         var b = g.Sync("b");
         g.Commit();
-        Assert.True(g.IsOpen(b));
+        Assert.True(g.IsWaiting(b));
         Assert.Equal(GroupPhase.CompletingRebalance, g.Phase);
     }
 
@@ -249,7 +249,7 @@ public class CoordinatorMembersTests
     {
         var g = SmallGroup.Stable("a");
         g.Now += 9_000;
-        Assert.Equal(GroupError.None, g.Beat("a"));
+        Assert.Equal(GroupError.None, g.Heartbeat("a"));
         Assert.Equal(g.Now + 10_000, g.SessionAlarms["a"]);
     }
 
@@ -258,7 +258,7 @@ public class CoordinatorMembersTests
     {
         var g = SmallGroup.Stable("a", "b");
         g.Now += 9_000;
-        g.Beat("a");
+        g.Heartbeat("a");
         Assert.NotNull(g.Take(new SessionDue("g", "a", g.Now + 1_000)));
         Assert.Equal(GroupPhase.Stable, g.Phase);
         g.Take(new SessionDue("g", "b", g.Now + 1_000));
@@ -300,7 +300,7 @@ public class CoordinatorMembersTests
     {
         var g = SmallGroup.Stable("a", "b");
         g.Leave(("a", null));
-        Assert.Equal(GroupError.RebalanceInProgress, g.Beat("b"));
+        Assert.Equal(GroupError.RebalanceInProgress, g.Heartbeat("b"));
         var b = g.Joined(g.Join("", "b"));
         Assert.Equal(("b", 3), (b.Leader, b.Generation));
     }
@@ -338,16 +338,16 @@ public class CoordinatorMembersTests
         g.SyncAll();
         g.Commit();
         var refused = g.Join("a2", instance: "i");
-        Assert.Equal(GroupError.None, g.Beat("a", instance: "i"));
-        g.Take(new AppendFailed(g.UnderWay.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        Assert.Equal(GroupError.None, g.Heartbeat("a", instance: "i"));
+        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
         Assert.Equal((GroupError.NotAvailable, GroupPhase.Stable), (g.Error(refused), g.Phase));
-        Assert.Equal(GroupError.None, g.Beat("a", instance: "i"));
+        Assert.Equal(GroupError.None, g.Heartbeat("a", instance: "i"));
 
         var join = g.Join("a3", instance: "i");
         g.Now += 5_000;
         g.Commit();
         Assert.Equal(("a3", g.Now + 10_000), (g.Joined(join).Member, g.SessionAlarms["a3"]));
-        Assert.Equal(GroupError.FencedInstanceId, g.Beat("a", instance: "i"));
+        Assert.Equal(GroupError.FencedInstanceId, g.Heartbeat("a", instance: "i"));
 
         var last = g.Join("a4", instance: "i");
         g.Take(new Resigned(2));
@@ -382,7 +382,7 @@ public class CoordinatorMembersTests
         g.Leave(("a", null));
         g.Take(new RebalanceDue("g", g.RebalanceAlarm));
         Assert.Equal(GroupPhase.Empty, g.Phase);
-        Assert.True(g.IsOpen(g.Join("", "b")));
+        Assert.True(g.IsWaiting(g.Join("", "b")));
         Assert.Equal(["b"], g.Group.Members.Keys);
     }
 
@@ -391,13 +391,13 @@ public class CoordinatorMembersTests
     {
         var g = SmallGroup.Stable("a");
         g.Leave(("a", null));
-        g.Take(new AppendFailed(g.UnderWay.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
         Assert.Equal(g.Now + 1_000, g.RebalanceAlarm);
-        Assert.Empty(g.UnderWay);
+        Assert.Empty(g.InFlight);
         g.Take(new RebalanceDue("g", g.RebalanceAlarm));
         g.Commit();
         Assert.True(Assert.IsType<GenerationRecord>(g.Log[^1]).Value!.Members.IsEmpty);
         Assert.NotNull(g.Take(new RebalanceDue("g", g.RebalanceAlarm)));
-        Assert.Empty(g.UnderWay);
+        Assert.Empty(g.InFlight);
     }
 }

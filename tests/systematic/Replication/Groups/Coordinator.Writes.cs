@@ -32,7 +32,7 @@ public class CoordinatorWritesTests
     {
         var g = SmallGroup.Stable("a");
         g.Leave(("a", null));
-        g.Take(new AppendFailed(g.UnderWay.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
         g.Delete();
         g.Take(new RebalanceDue("g", g.RebalanceAlarm));
         g.Commit();

@@ -21,9 +21,13 @@ public class CoordinatorTests
     public void The_last_record_of_each_key_counts()
     {
         var g = new SmallGroup();
-        g.Log.AddRange([new OffsetRecord("g", SmallGroup.T0, new(1, -1, "", 1)),
+        g.Log.AddRange(
+        [
+            new OffsetRecord("g", SmallGroup.T0, new(1, -1, "", 1)),
             new OffsetRecord("h", SmallGroup.T0, new(1, -1, "", 1)),
-            new OffsetRecord("g", SmallGroup.T0, new(2, -1, "", 2)), new OffsetRecord("h", SmallGroup.T0, null)]);
+            new OffsetRecord("g", SmallGroup.T0, new(2, -1, "", 2)),
+            new OffsetRecord("h", SmallGroup.T0, null),
+        ]);
         g.Lead(1);
         Assert.Equal(2, g.Fetch()!.Offset);
         Assert.Equal(["g"], g.State.Groups.Keys);
@@ -43,7 +47,7 @@ public class CoordinatorTests
         Assert.Equal((GroupPhase.Stable, generation, "a"), (g.Phase, g.Group.Generation, g.Group.Leader));
         Assert.Equal(g.Now + 10_000, g.SessionAlarms["a"]);
         Assert.Equal(SmallGroup.Bytes("b"), Assert.IsType<SyncAnswer>(g.Answers[g.Sync("b")]).Assignment);
-        Assert.Equal(GroupError.None, g.Beat("a"));
+        Assert.Equal(GroupError.None, g.Heartbeat("a"));
     }
 
     [Fact, Trait("Rule", "GROUP-LOAD-4"), Trait("Rule", "GROUP-APPEND-1")]
@@ -55,7 +59,7 @@ public class CoordinatorTests
         g.Take(new Resigned(2));
         Assert.Equal((GroupError.NotCoordinator, GroupError.NotCoordinator), (g.Error(join), g.Error(commit)));
         Assert.Empty(g.State.Groups);
-        var late = g.UnderWay.Dequeue();
+        var late = g.InFlight.Dequeue();
         g.Lead(3);
         Assert.NotNull(g.Take(new Appended(late.Number, g.Now)));
         Assert.Null(g.Fetch());
@@ -68,7 +72,7 @@ public class CoordinatorTests
     {
         var g = SmallGroup.Stable("a");
         var commit = g.Commit("a", g.Group.Generation, 5);
-        Assert.True(g.IsOpen(commit));
+        Assert.True(g.IsWaiting(commit));
         Assert.Null(g.Fetch());
         g.Commit();
         Assert.Equal(GroupError.None, g.Error(commit));
@@ -81,14 +85,14 @@ public class CoordinatorTests
         var g = SmallGroup.Active();
         g.Join("a");
         var sync = g.Sync("a", assigned: "a");
-        g.Take(new AppendFailed(g.UnderWay.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
         Assert.Equal(GroupError.RebalanceInProgress, g.Error(sync));
         Assert.Equal(GroupPhase.PreparingRebalance, g.Phase);
         g.Join("", "a");
         g.SyncAll();
         g.Commit();
         var commit = g.Commit("a", g.Group.Generation, 5);
-        g.Take(new AppendFailed(g.UnderWay.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
         Assert.Equal(GroupError.NotAvailable, g.Error(commit));
         Assert.Null(g.Fetch());
     }
@@ -99,13 +103,13 @@ public class CoordinatorTests
         var g = SmallGroup.Stable("a", "b");
         var before = g.State;
         var stale = g.Group.Generation - 1;
-        Assert.Equal(GroupError.IllegalGeneration, g.Beat("a", stale));
+        Assert.Equal(GroupError.IllegalGeneration, g.Heartbeat("a", stale));
         Assert.Equal(GroupError.IllegalGeneration, g.Error(g.Commit("a", stale, 5)));
         Assert.Equal(GroupError.IllegalGeneration, g.Error(g.Sync("a", stale)));
         Assert.Equal(GroupError.UnknownMemberId, g.Error(g.Commit("x", stale + 1, 5)));
         Assert.Equal(GroupError.UnknownMemberId, g.Error(g.Commit("", -1, 5)));
         Assert.Same(before, g.State);
-        Assert.Empty(g.UnderWay);
+        Assert.Empty(g.InFlight);
     }
 
     [Fact, Trait("Rule", "GROUP-COMMIT-1")]
@@ -126,7 +130,7 @@ public class CoordinatorTests
         var g = SmallGroup.Active();
         var commit = g.Commit("", -1, 5);
         Assert.Empty(Assert.IsType<ListAnswer>(g.Answers[g.List()]).Groups);
-        g.Take(new AppendFailed(g.UnderWay.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
         Assert.Equal(GroupError.NotAvailable, g.Error(commit));
         Assert.Empty(g.State.Groups);
         g.Commit("", -1, 6);
@@ -140,14 +144,14 @@ public class CoordinatorTests
         var g = SmallGroup.Stable("a");
         g.Commit("a", g.Group.Generation, 5);
         g.Commit();
-        g.Now += GroupDays(8);
+        g.Now += DaysInMs(8);
         g.Take(new ExpiryDue(g.Now));
-        Assert.Empty(g.UnderWay);
+        Assert.Empty(g.InFlight);
         g.Leave(("a", null));
         g.Commit();
-        g.Take(new ExpiryDue(g.Now + GroupDays(7) - 1));
-        Assert.Empty(g.UnderWay);
-        g.Take(new ExpiryDue(g.Now + GroupDays(7)));
+        g.Take(new ExpiryDue(g.Now + DaysInMs(7) - 1));
+        Assert.Empty(g.InFlight);
+        g.Take(new ExpiryDue(g.Now + DaysInMs(7)));
         Assert.Equal(5, g.Fetch()!.Offset);
         g.Commit();
         Assert.Empty(g.State.Groups);
@@ -185,5 +189,5 @@ public class CoordinatorTests
         Assert.Equal([("g", "consumer")], Assert.IsType<ListAnswer>(g.Answers[g.List()]).Groups.ToArray());
     }
 
-    private static long GroupDays(int days) => days * 24L * 3600 * 1000;
+    private static long DaysInMs(int days) => days * 24L * 3600 * 1000;
 }

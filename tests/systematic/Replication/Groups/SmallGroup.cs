@@ -2,17 +2,18 @@ using Reference.Replication.Groups;
 
 namespace Reference.Systematic.Replication.Groups;
 
-/// <summary>Simulates a coordinator with one consumer group. All invariants are checked after every request.</summary>
+/// <summary>Simulates a coordinator with one consumer group. The coordinator's invariants are checked after every
+/// input.</summary>
 internal sealed class SmallGroup(GroupSettings? settings = null)
 {
     public const string Name = "g";
-    public static readonly GroupSettings AtOnce = new(InitialDelayMs: 0);
-    private readonly Coordinator _rules = new(settings ?? AtOnce);
+    public static readonly GroupSettings NoDelay = new(InitialDelayMs: 0);
+    private readonly Coordinator _rules = new(settings ?? NoDelay);
     private long _tokens;
 
     public CoordinatorState State { get; private set; } = CoordinatorState.Start;
     public List<GroupRecord> Log { get; } = [];
-    public Queue<Append> UnderWay { get; } = new();
+    public Queue<Append> InFlight { get; } = new();
     public Dictionary<long, GroupAnswer> Answers { get; } = [];
     public Dictionary<string, long> SessionAlarms { get; } = [];
     public long RebalanceAlarm { get; private set; }
@@ -35,7 +36,7 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
         foreach (var member in members) group.Join(member);
         if (members.Length > 1)
             foreach (var member in members[..^1])
-                if (group.Group.Members[member].Join is null) group.Join(member, member);
+                if (group.Group.Members[member].JoinToken is null) group.Join(member, member);
         group.SyncAll();
         group.Commit();
         Assert.Equal(GroupPhase.Stable, group.Phase);
@@ -47,12 +48,13 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
         var before = State;
         var step = _rules.Take(before, input);
         State = step.State;
-        foreach (var claim in CoordinatorState.Invariants) Assert.True(claim.Holds(State), claim.ToString());
-        foreach (var claim in CoordinatorState.StepInvariants)
-            Assert.True(claim.Holds((before, State)), claim.ToString());
+        foreach (var invariant in CoordinatorState.Invariants)
+            Assert.True(invariant.Holds(State), invariant.ToString());
+        foreach (var invariant in CoordinatorState.StepInvariants)
+            Assert.True(invariant.Holds((before, State)), invariant.ToString());
         foreach (var effect in step.Effects)
         {
-            if (effect is Append append) UnderWay.Enqueue(append);
+            if (effect is Append append) InFlight.Enqueue(append);
             if (effect is Answer answer)
                 Assert.True(Answers.TryAdd(answer.Token, answer.Body), $"request {answer.Token} got two responses");
             if (effect is SetSessionAlarm session) SessionAlarms[session.Member] = session.AtMs;
@@ -72,7 +74,7 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
     /// committed.</summary>
     public void Commit()
     {
-        while (UnderWay.TryDequeue(out var append))
+        while (InFlight.TryDequeue(out var append))
         {
             Log.AddRange(append.Records);
             Take(new Appended(append.Number, Now));
@@ -83,19 +85,18 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
         string metadata = "t", int sessionMs = 10_000, int rebalanceMs = 60_000, string type = "consumer",
         params string[] protocols)
     {
-        Take(new JoinRequested(++_tokens, Name, id, newId, instance, "client", "/127.0.0.1", sessionMs, rebalanceMs,
-            type,
+        Take(new JoinRequested(
+            ++_tokens, Name, id, newId, instance, "client", "/127.0.0.1", sessionMs, rebalanceMs, type,
             [.. (protocols.Length == 0 ? ["range"] : protocols).Select(p => new GroupProtocol(p, Bytes(metadata)))],
-                mustKnowId, Now));
+            mustKnowId, Now));
         return _tokens;
     }
 
     public long Sync(string member, int? generation = null, string? instance = null, params string[] assigned)
     {
-        Take(new SyncRequested(++_tokens, Name, generation
-            ?? Group.Generation, member, instance,
-            ImmutableSortedDictionary.CreateRange(StringComparer.Ordinal,
-                assigned.Select(m => KeyValuePair.Create(m, Bytes(m)))), Now));
+        var assignments = assigned.Select(m => KeyValuePair.Create(m, Bytes(m)));
+        Take(new SyncRequested(++_tokens, Name, generation ?? Group.Generation, member, instance,
+            ImmutableSortedDictionary.CreateRange(StringComparer.Ordinal, assignments), Now));
         return _tokens;
     }
 
@@ -105,7 +106,7 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
             Sync(member, assigned: member == Group.Leader ? [.. Group.Members.Keys] : []);
     }
 
-    public GroupError Beat(string member, int? generation = null, string? instance = null)
+    public GroupError Heartbeat(string member, int? generation = null, string? instance = null)
     {
         Take(new HeartbeatReceived(++_tokens, Name, generation ?? Group.Generation, member, instance, Now));
         return Error(_tokens);
@@ -150,7 +151,7 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
 
     public GroupError Error(long token) => Answers[token].Error;
     public JoinAnswer Joined(long token) => Assert.IsType<JoinAnswer>(Answers[token]);
-    public bool IsOpen(long token) => !Answers.ContainsKey(token);
+    public bool IsWaiting(long token) => !Answers.ContainsKey(token);
     public static Opaque Bytes(string text) => new([.. text.Select(c => (byte)c)]);
     public static readonly TopicPartition T0 = new("t", 0);
 }

@@ -9,8 +9,9 @@ public class CompactionTests
     private static SegmentShape[] Log(params long[] agesMs) =>
         [.. agesMs.Select((age, i) => new SegmentShape(10 * (i + 1), 100, Now - age))];
 
-    private static int Cleanable(SegmentShape[] log, long dirtyFrom = 0, double ratio = 0.5, long lagMs = 0,
-        long upTo = long.MaxValue) => Compaction.Cleanable(log, dirtyFrom, new(ratio, lagMs, 0), Now, upTo);
+    private static int Cleanable(
+        SegmentShape[] log, long dirtyFrom = 0, double ratio = 0.5, long lagMs = 0, long upTo = long.MaxValue) =>
+        Compaction.Cleanable(log, dirtyFrom, new(ratio, lagMs, 0), Now, upTo);
 
     [Fact, Trait("Rule", "LOG-COMPACT-1")]
     public void Compaction_skips_the_last_segment_and_uncommitted_records()

@@ -21,24 +21,24 @@ internal static class Given
 
     public static EpochStart At(int epoch, long start) => new(new(epoch), start);
 
-    public static ReplicaState Back(ReplicaLog log, ReplicaSettings? settings = null, bool cleanly = true) =>
+    public static ReplicaState Recovered(ReplicaLog log, ReplicaSettings? settings = null, bool cleanly = true) =>
         Rules.Recover(log, settings ?? MinTwo, cleanly);
 
     /// <summary>Creates a test state in which the replica is the leader in epoch 3. Its log has five records, all from
     /// epoch 1.</summary>
     public static ReplicaState Leader(BrokerSet? isr = null, BrokerSet? elr = null, long highWatermark = 0,
         ReplicaSettings? settings = null) =>
-        Rules.Take(Back(Log(5, At(1, 0)) with { CheckpointedHighWatermark = highWatermark }, settings),
-            new StateTold(State(1, 3, isr ?? All, elr), All, 1000)).State;
+        Rules.Take(Recovered(Log(5, At(1, 0)) with { CheckpointedHighWatermark = highWatermark }, settings),
+            new LeaderAndIsrReceived(State(1, 3, isr ?? All, elr), All, 1000)).State;
 
     /// <summary>Returns the state of a follower that fetches records from broker 2, the leader of epoch 3.</summary>
     public static ReplicaState Follower(ReplicaSettings? settings = null) =>
         Truncating(settings).After(new EpochEndAnswered(new(3), new(1), ReplicaError.None, new(new(1), 9)));
 
     /// <summary>Returns the state of a follower that may have to truncate its log. The follower has asked its leader
-    /// where epoch 1 ends.</summary>
+    /// where the log's last epoch ends.</summary>
     public static ReplicaState Truncating(ReplicaSettings? settings = null, ReplicaLog? log = null) =>
-        Back(log ?? Log(5, At(1, 0)), settings).After(new StateTold(State(2, 3, All), All, 1000));
+        Recovered(log ?? Log(5, At(1, 0)), settings).After(new LeaderAndIsrReceived(State(2, 3, All), All, 1000));
 
     public static Step Take(this ReplicaState s, ReplicaInput input) => Rules.Take(s, input);
 
@@ -48,8 +48,9 @@ internal static class Given
         return s;
     }
 
-    public static FetchReceived Fetch(int broker, long offset, int epoch = 3, long life = 1, long nowMs = 1000) =>
-        new(new(broker), new(life), new(epoch), offset, nowMs);
+    public static FetchReceived Fetch(
+        int broker, long offset, int epoch = 3, long brokerEpoch = 1, long nowMs = 1000) =>
+        new(new(broker), new(brokerEpoch), new(epoch), offset, nowMs);
 
     public static FetchAnswered Fetched(long offset, long highWatermark, params ReadOnlySpan<Batch> batches) =>
         new(new(3), offset, ReplicaError.None, highWatermark, 0, [.. batches]);

@@ -15,8 +15,8 @@ public class HighWatermarkTests
             var isr = BrokerSet.Of(Enumerable.Range(0, 4).Where(i => isIn[i]).Select(i => new BrokerId(i + 2)))
                 .Add(new(1));
             var highWatermark = HighWatermark.Of(leader, new(1), isr, followers);
-            return highWatermark == Enumerable.Range(0, 4).Where(i => isIn[i]).Select(i => ends[i]).Append(leader)
-                .Min();
+            var lowest = Enumerable.Range(0, 4).Where(i => isIn[i]).Select(i => ends[i]).Append(leader).Min();
+            return highWatermark == lowest;
         });
 
     [Fact, Trait("Rule", "REPL-HW-1")]

@@ -13,7 +13,7 @@ public class ReplicaInvariantsTests
     {
         var before = Leader(highWatermark: 3);
 
-        var after = before.After(new StateTold(State(newLeader, 4, All), All, 2000));
+        var after = before.After(new LeaderAndIsrReceived(State(newLeader, 4, All), All, 2000));
 
         Assert.True(HighWatermarkNeverGoesBack.Holds((before, after)));
         Assert.False(HighWatermarkNeverGoesBack.Holds((before, after with { HighWatermark = 2 })));
@@ -25,8 +25,8 @@ public class ReplicaInvariantsTests
         var log = Log(5, At(1, 0)) with { CheckpointedHighWatermark = 3 };
         var before = Rules.Recover(log, MinTwo, cleanly: false, isIncomplete: true);
 
-        var deleted = before.After(new StopTold(new(3), Delete: true));
-        var following = before.After(new StateTold(State(2, 3, All), All, 1000));
+        var deleted = before.After(new StopReplicaReceived(new(3), Delete: true));
+        var following = before.After(new LeaderAndIsrReceived(State(2, 3, All), All, 1000));
 
         Assert.Equal((0L, 0L), (deleted.HighWatermark, following.HighWatermark));
         Assert.True(HighWatermarkNeverGoesBack.Holds((before, deleted)));

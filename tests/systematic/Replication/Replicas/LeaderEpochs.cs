@@ -32,7 +32,7 @@ public class LeaderEpochsTests
     public void An_epoch_history_describes_the_remaining_records() =>
         Gen.Select(Gen.Int[0, 2].Array[1, 20], Gen.Int[0, 20], Gen.Int[0, 20]).Sample((rises, cut, start) =>
         {
-            // Each offset has one record. Its epoch is the sum of the drawn rises so far.
+            // Each offset has one record, whose epoch is the sum of the random increments up to that offset.
             var epochs = rises.Select((_, i) => rises.Take(i + 1).Sum()).ToArray();
             var history = LeaderEpochs.Empty;
             for (var i = 0; i < epochs.Length; i++) history = history.Enter(new(epochs[i]), i);

@@ -13,13 +13,13 @@ public class MutantTests
     private static readonly SortedDictionary<string, Func<BrokerId, Replica>> Mutants = new(StringComparer.Ordinal)
     {
         ["truncates to its high watermark"] = me => new TruncatesToHighWatermark(me),
-        ["asks only once where an epoch ends"] = me => new LooksUpOnce(me),
-        ["responds to followers of any epoch"] = me => new AnswersAnyQuestion(me),
+        ["asks only once where an epoch ends"] = me => new AsksEpochEndOnce(me),
+        ["responds to followers of any epoch"] = me => new AnswersAnyEpoch(me),
         ["commits with a smaller ISR before the store has it"] = me => new CommitsOverShrunkIsr(me),
         ["writes the ISR without checking the version"] = me => new WritesOnAnyVersion(me),
         ["commits below min.insync.replicas"] = me => new CommitsBelowMinInSync(me),
         ["acknowledges records before they are committed"] = me => new AnswersOnAppend(me),
-        ["reports an end offset that it does not know"] = me => new TellsUnknownEnd(me),
+        ["reports an end offset that it does not know"] = me => new ReportsUnknownEnd(me),
         ["lets consumers read uncommitted records"] = me => new ReadsToTheEnd(me),
         ["writes its epoch only with its first record"] = me => new EntersEpochLate(me),
     };
@@ -37,17 +37,18 @@ public class MutantTests
 
     private sealed class TruncatesToHighWatermark(BrokerId me) : Replica(me, 50)
     {
-        protected override Step BeginTruncation(ReplicaState s) => CutTo(s, s.HighWatermark).Then(Agree);
+        protected override Step BeginTruncation(ReplicaState s) => TruncateTo(s, s.HighWatermark).Then(StartFetching);
     }
 
-    private sealed class LooksUpOnce(BrokerId me) : Replica(me, 50)
+    private sealed class AsksEpochEndOnce(BrokerId me) : Replica(me, 50)
     {
-        protected override Step TruncateBy(ReplicaState s, EpochEnd leaders) => CutTo(s, leaders.EndOffset).Then(Agree);
+        protected override Step TruncateBy(ReplicaState s, EpochEnd leaderEnd) =>
+            TruncateTo(s, leaderEnd.EndOffset).Then(StartFetching);
     }
 
-    private sealed class AnswersAnyQuestion(BrokerId me) : Replica(me, 50)
+    private sealed class AnswersAnyEpoch(BrokerId me) : Replica(me, 50)
     {
-        protected override ReplicaError QuestionEpochError(ReplicaState s, LeaderEpoch epoch) =>
+        protected override ReplicaError EpochEndRequestError(ReplicaState s, LeaderEpoch epoch) =>
             s.Lead is null ? ReplicaError.NotLeader : ReplicaError.None;
     }
 
@@ -72,7 +73,7 @@ public class MutantTests
         protected override bool IsCommitted(ReplicaState s, Waiter waiter) => true;
     }
 
-    private sealed class TellsUnknownEnd(BrokerId me) : Replica(me, 50)
+    private sealed class ReportsUnknownEnd(BrokerId me) : Replica(me, 50)
     {
         protected override bool EndIsKnown(ReplicaState s) => true;
     }

@@ -9,22 +9,22 @@ public class ReplicaFollowerTests
     [Fact, Trait("Rule", "REPL-TRUNC-1"), Trait("Rule", "REPL-ROLE-3")]
     public void A_follower_first_asks_where_its_last_epoch_ends()
     {
-        var step = Back(Log(5, At(1, 0))).Take(new StateTold(State(2, 3, All), All, 1000));
+        var step = Recovered(Log(5, At(1, 0))).Take(new LeaderAndIsrReceived(State(2, 3, All), All, 1000));
         Assert.Equal([new SetAlarm(ReplicaAlarm.Checkpoint), new AskEpochEnd(new(2), new(3), new(1))],
             step.Effects.ToArray());
         Assert.Equal(5, step.State.Log.End);
-        Assert.Contains(new Fetch(new(2), new(3), 0), Back(ReplicaLog.Empty)
-            .Take(new StateTold(State(2, 3, All), All, 1000)).Effects);
+        Assert.Contains(new Fetch(new(2), new(3), 0),
+            Recovered(ReplicaLog.Empty).Take(new LeaderAndIsrReceived(State(2, 3, All), All, 1000)).Effects);
     }
 
     [Fact, Trait("Rule", "REPL-DISK-1")]
     public void A_log_with_missing_records_is_replaced_by_the_leaders_log()
     {
         var back = Rules.Recover(Log(5, At(1, 0)), MinTwo, cleanly: true, isIncomplete: true);
-        var waiting = back.After(new StateTold(State(-1, 2, [new(2)]), All, 1000));
+        var waiting = back.After(new LeaderAndIsrReceived(State(-1, 2, [new(2)]), All, 1000));
         Assert.True(waiting.IsIncomplete);          // The replica keeps its log until it can copy the leader's log.
         Assert.Equal(5, waiting.Log.End);
-        var following = waiting.Take(new StateTold(State(2, 3, [new(2)]), All, 1000));
+        var following = waiting.Take(new LeaderAndIsrReceived(State(2, 3, [new(2)]), All, 1000));
         Assert.Equal([new SetAlarm(ReplicaAlarm.Checkpoint), new TruncateFully(0), new Fetch(new(2), new(3), 0)],
             following.Effects.ToArray());
         Assert.False(following.State.IsIncomplete);
@@ -33,8 +33,8 @@ public class ReplicaFollowerTests
     [Fact, Trait("Rule", "REPL-TRUNC-2")]
     public void A_follower_truncates_to_the_earlier_end_of_the_epoch()
     {
-        Assert.Equal([new Truncate(3), new Fetch(new(2), new(3), 3)], Truncating()
-            .Take(End(1, 1, 3)).Effects.ToArray());
+        Assert.Equal([new Truncate(3), new Fetch(new(2), new(3), 3)],
+            Truncating().Take(End(1, 1, 3)).Effects.ToArray());
         Assert.Equal([new Fetch(new(2), new(3), 5)], Truncating().Take(End(1, 1, 8)).Effects.ToArray());
     }
 
@@ -53,7 +53,7 @@ public class ReplicaFollowerTests
     [Fact, Trait("Rule", "REPL-TRUNC-2")]
     public void An_epoch_without_records_is_removed_from_the_history()
     {
-        var deposed = Leader().After(new StateTold(State(2, 4, All), All, 2000));
+        var deposed = Leader().After(new LeaderAndIsrReceived(State(2, 4, All), All, 2000));
         Assert.Equal(LeaderEpochs.Of(At(1, 0), At(3, 5)), deposed.Log.Epochs);
         var step = deposed.Take(new EpochEndAnswered(new(4), new(3), ReplicaError.None, new(new(1), 9)));
         Assert.Equal([new Truncate(5), new Fetch(new(2), new(4), 5)], step.Effects.ToArray());
@@ -63,8 +63,8 @@ public class ReplicaFollowerTests
     [Fact, Trait("Rule", "REPL-FENCE-3")]
     public void A_follower_ignores_responses_to_earlier_requests()
     {
-        Assert.NotNull(Truncating()
-            .Take(new EpochEndAnswered(new(2), new(1), ReplicaError.None, new(new(1), 0))).Ignored);
+        Assert.NotNull(
+            Truncating().Take(new EpochEndAnswered(new(2), new(1), ReplicaError.None, new(new(1), 0))).Ignored);
         Assert.NotNull(Truncating().Take(End(0, 0, 0)).Ignored);
         Assert.NotNull(Follower().Take(End(1, 1, 0)).Ignored);
         Assert.NotNull(Follower().Take(Fetched(4, 5, new Batch(new(3), 4, 4))).Ignored);
@@ -110,8 +110,9 @@ public class ReplicaFollowerTests
 
     [Fact, Trait("Rule", "REPL-TRUNC-5")]
     public void After_an_undefined_response_a_follower_truncates_to_its_high_watermark() =>
-        Assert.Contains(new Truncate(2), Truncating(log: Log(5, At(1, 0)) with { CheckpointedHighWatermark = 2 })
-            .Take(new EpochEndAnswered(new(3), new(1), ReplicaError.None, EpochEnd.Undefined)).Effects);
+        Assert.Contains(new Truncate(2),
+            Truncating(log: Log(5, At(1, 0)) with { CheckpointedHighWatermark = 2 })
+                .Take(new EpochEndAnswered(new(3), new(1), ReplicaError.None, EpochEnd.Undefined)).Effects);
 
     [Fact, Trait("Rule", "REPL-FETCH-2")]
     public void A_follower_appends_batches_that_continue_its_log()
@@ -145,17 +146,16 @@ public class ReplicaFollowerTests
     [Fact, Trait("Rule", "REPL-FETCH-3")]
     public void A_follower_repeats_a_request_without_a_response()
     {
-        Assert.Equal([new SetAlarm(ReplicaAlarm.Retry)], Truncating()
-            .Take(new LeaderUnreachable(new(3))).Effects.ToArray());
-        Assert.Equal([new SetAlarm(ReplicaAlarm.Retry)], Truncating()
-            .Take(new EpochEndAnswered(new(3), new(1), ReplicaError.UnknownLeaderEpoch,
-                EpochEnd.Undefined)).Effects.ToArray());
-        Assert.Equal([new SetAlarm(ReplicaAlarm.Retry)], Follower()
-            .Take(new FetchAnswered(new(3), 5, ReplicaError.NotLeader, -1, -1, [])).Effects.ToArray());
-        Assert.Equal([new AskEpochEnd(new(2), new(3), new(1))], Truncating()
-            .Take(new AlarmRang(ReplicaAlarm.Retry, 1)).Effects.ToArray());
-        Assert.Equal([new Fetch(new(2), new(3), 5)], Follower()
-            .Take(new AlarmRang(ReplicaAlarm.Retry, 1)).Effects.ToArray());
+        Assert.Equal([new SetAlarm(ReplicaAlarm.Retry)],
+            Truncating().Take(new LeaderUnreachable(new(3))).Effects.ToArray());
+        var refusal = new EpochEndAnswered(new(3), new(1), ReplicaError.UnknownLeaderEpoch, EpochEnd.Undefined);
+        Assert.Equal([new SetAlarm(ReplicaAlarm.Retry)], Truncating().Take(refusal).Effects.ToArray());
+        Assert.Equal([new SetAlarm(ReplicaAlarm.Retry)],
+            Follower().Take(new FetchAnswered(new(3), 5, ReplicaError.NotLeader, -1, -1, [])).Effects.ToArray());
+        Assert.Equal([new AskEpochEnd(new(2), new(3), new(1))],
+            Truncating().Take(new AlarmFired(ReplicaAlarm.Retry, 1)).Effects.ToArray());
+        Assert.Equal([new Fetch(new(2), new(3), 5)],
+            Follower().Take(new AlarmFired(ReplicaAlarm.Retry, 1)).Effects.ToArray());
         Assert.NotNull(Follower().Take(new LeaderUnreachable(new(2))).Ignored);
     }
 

@@ -9,7 +9,7 @@ public class ReplicaIsrTests
     [Fact, Trait("Rule", "REPL-ISR-1")]
     public void A_follower_that_has_caught_up_joins_the_isr()
     {
-        var step = Leader([new(1), new(2)]).After(Fetch(2, 5)).Take(Fetch(3, 5, life: 44));
+        var step = Leader([new(1), new(2)]).After(Fetch(2, 5)).Take(Fetch(3, 5, brokerEpoch: 44));
         Assert.Equal(new WriteIsr(new(3), All, [], 1, 7, new(3), new(44)), step.Effects[^1]);
         Assert.Equal([new(1), new(2)], step.State.Partition!.Isr);
         var written = step.State.After(new IsrWritten(new(3), 8)).Partition!;
@@ -27,7 +27,7 @@ public class ReplicaIsrTests
 
     [Fact, Trait("Rule", "REPL-ISR-1")]
     public void A_broker_without_a_known_registration_does_not_join_the_isr() =>
-        Assert.DoesNotContain(Leader([new(1), new(2)]).Take(Fetch(3, 5, life: -1)).Effects, e => e is WriteIsr);
+        Assert.DoesNotContain(Leader([new(1), new(2)]).Take(Fetch(3, 5, brokerEpoch: -1)).Effects, e => e is WriteIsr);
 
     [Fact, Trait("Rule", "REPL-ISR-2")]
     public void A_follower_that_lacks_records_from_before_the_election_does_not_join_the_isr()
@@ -42,10 +42,13 @@ public class ReplicaIsrTests
     public void A_follower_that_lags_too_long_leaves_the_isr()
     {
         var leader = Leader().After(Fetch(2, 5));
-        Assert.DoesNotContain(leader.Take(new AlarmRang(ReplicaAlarm.LagCheck, 1050)).Effects, e => e is WriteIsr);
-        var step = leader.Take(new AlarmRang(ReplicaAlarm.LagCheck, 1051));
-        Assert.Equal([new WriteIsr(new(3), [new(1), new(2)], [], 1, 7, BrokerId.None, BrokerEpoch.Unknown),
-            new SetAlarm(ReplicaAlarm.LagCheck)], step.Effects.ToArray());
+        Assert.DoesNotContain(leader.Take(new AlarmFired(ReplicaAlarm.LagCheck, 1050)).Effects, e => e is WriteIsr);
+        var step = leader.Take(new AlarmFired(ReplicaAlarm.LagCheck, 1051));
+        Assert.Equal(
+        [
+            new WriteIsr(new(3), [new(1), new(2)], [], 1, 7, BrokerId.None, BrokerEpoch.Unknown),
+            new SetAlarm(ReplicaAlarm.LagCheck),
+        ], step.Effects.ToArray());
     }
 
     [Fact, Trait("Rule", "REPL-ISR-4")]
@@ -55,18 +58,18 @@ public class ReplicaIsrTests
         var leader = Leader([new(1), new(2)]).After(Fetch(2, 5));
         for (var n = 0; n < 20; n++)
             leader = leader.After(new ProduceReceived(n, 1, Acks.Leader), Fetch(2, 5 + n, nowMs: 1000 + (40 * n)));
-        Assert.DoesNotContain(leader.Take(new AlarmRang(ReplicaAlarm.LagCheck, 1000 + (40 * 19))).Effects,
+        Assert.DoesNotContain(leader.Take(new AlarmFired(ReplicaAlarm.LagCheck, 1000 + (40 * 19))).Effects,
             e => e is WriteIsr);
 
         var stuck =
             leader.After(new ProduceReceived(77, 1, Acks.Leader), Fetch(2, 20, nowMs: 1900), Fetch(2, 20, nowMs: 1950));
-        Assert.Contains(stuck.Take(new AlarmRang(ReplicaAlarm.LagCheck, 2000)).Effects, e => e is WriteIsr);
+        Assert.Contains(stuck.Take(new AlarmFired(ReplicaAlarm.LagCheck, 2000)).Effects, e => e is WriteIsr);
     }
 
     [Fact, Trait("Rule", "REPL-ISR-5")]
     public void An_isr_write_names_the_version_that_the_leader_knows()
     {
-        var leader = Leader().After(new AlarmRang(ReplicaAlarm.LagCheck, 2000), new IsrWritten(new(3), 12));
+        var leader = Leader().After(new AlarmFired(ReplicaAlarm.LagCheck, 2000), new IsrWritten(new(3), 12));
         var join = leader.Take(Fetch(2, 5)).Effects.OfType<WriteIsr>().Single();
         Assert.Equal(12, join.ExpectedVersion);
         Assert.NotNull(leader.Take(new IsrWritten(new(2), 13)).Ignored);
@@ -75,10 +78,10 @@ public class ReplicaIsrTests
     [Fact, Trait("Rule", "REPL-ISR-6")]
     public void A_replica_that_leaves_a_too_small_isr_stays_eligible()
     {
-        var alone = Leader([new(1), new(2)]).Take(new AlarmRang(ReplicaAlarm.LagCheck, 2000));
+        var alone = Leader([new(1), new(2)]).Take(new AlarmFired(ReplicaAlarm.LagCheck, 2000));
         Assert.Equal([new(2)], alone.Effects.OfType<WriteIsr>().Single().Elr);
-        Assert.Empty(Leader().After(Fetch(2, 5))
-            .Take(new AlarmRang(ReplicaAlarm.LagCheck, 1051)).Effects.OfType<WriteIsr>().Single().Elr);
+        var pair = Leader().After(Fetch(2, 5)).Take(new AlarmFired(ReplicaAlarm.LagCheck, 1051));
+        Assert.Empty(pair.Effects.OfType<WriteIsr>().Single().Elr);
 
         // The new member makes the ISR large enough, so the same write empties the list of eligible replicas.
         var joined = alone.State.After(new IsrWritten(new(3), 8)).Take(Fetch(3, 5)).Effects.OfType<WriteIsr>().Single();
@@ -109,6 +112,6 @@ public class ReplicaIsrTests
         Assert.Equal(5, waits.After(new StateRead(new(3), State(1, 3, All, version: 8))).HighWatermark);
         var deposed = waits.After(new StateRead(new(3), State(2, 4, [new(2)], version: 9)));
         Assert.Equal(5, deposed.HighWatermark);
-        Assert.DoesNotContain(deposed.Take(new AlarmRang(ReplicaAlarm.LagCheck, 9000)).Effects, e => e is WriteIsr);
+        Assert.DoesNotContain(deposed.Take(new AlarmFired(ReplicaAlarm.LagCheck, 9000)).Effects, e => e is WriteIsr);
     }
 }

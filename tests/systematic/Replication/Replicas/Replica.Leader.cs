@@ -19,10 +19,10 @@ public class ReplicaLeaderTests
     [Fact, Trait("Rule", "REPL-PRODUCE-1")]
     public void With_acks_1_the_response_follows_the_append_and_with_acks_0_there_is_none()
     {
-        Assert.Equal([new Append(9, new(new(3), 5, 5)), new AnswerProduce(9, ReplicaError.None, 5)], Leader()
-            .Take(new ProduceReceived(9, 1, Acks.Leader)).Effects.ToArray());
-        Assert.Equal([new Append(9, new(new(3), 5, 5))], Leader()
-            .Take(new ProduceReceived(9, 1, Acks.None)).Effects.ToArray());
+        Assert.Equal([new Append(9, new(new(3), 5, 5)), new AnswerProduce(9, ReplicaError.None, 5)],
+            Leader().Take(new ProduceReceived(9, 1, Acks.Leader)).Effects.ToArray());
+        Assert.Equal([new Append(9, new(new(3), 5, 5))],
+            Leader().Take(new ProduceReceived(9, 1, Acks.None)).Effects.ToArray());
         Assert.Empty(Follower().Take(new ProduceReceived(9, 1, Acks.None)).Effects);
     }
 
@@ -60,8 +60,9 @@ public class ReplicaLeaderTests
         Assert.Equal(ReplicaError.OffsetOutOfRange, Answer(leader, Fetch(2, 6)));
         Assert.Equal(4, leader.After(Fetch(2, 6)).Lead!.Followers[0].EndOffset);
         Assert.Equal(ReplicaError.UnknownTopicOrPartition, Answer(leader, Fetch(8, 4)));
-        Assert.Equal(2, leader.After(Fetch(2, 2, life: 5)).Lead!.Followers[0].EndOffset);
-        Assert.Equal(2, leader.After(Fetch(2, 2, life: 5), Fetch(2, 5, life: 4)).Lead!.Followers[0].EndOffset);
+        Assert.Equal(2, leader.After(Fetch(2, 2, brokerEpoch: 5)).Lead!.Followers[0].EndOffset);
+        Assert.Equal(2,
+            leader.After(Fetch(2, 2, brokerEpoch: 5), Fetch(2, 5, brokerEpoch: 4)).Lead!.Followers[0].EndOffset);
     }
 
     [Fact, Trait("Rule", "REPL-FENCE-1")]
@@ -79,8 +80,8 @@ public class ReplicaLeaderTests
     {
         var leader = Leader().After(Fetch(2, 5), Fetch(3, 5));
         Assert.Equal(5, leader.HighWatermark);
-        Assert.Equal(5, leader.After(Fetch(2, 1, life: 2)).HighWatermark);
-        Assert.Equal(5, leader.After(new StateTold(State(1, 4, All, version: 8), All, 2000)).HighWatermark);
+        Assert.Equal(5, leader.After(Fetch(2, 1, brokerEpoch: 2)).HighWatermark);
+        Assert.Equal(5, leader.After(new LeaderAndIsrReceived(State(1, 4, All, version: 8), All, 2000)).HighWatermark);
     }
 
     [Fact, Trait("Rule", "REPL-HW-3")]
@@ -88,7 +89,7 @@ public class ReplicaLeaderTests
     {
         // The ISR shrinks. Broker 3 counts until the store has the smaller ISR.
         var shrinking = Leader().After(new ProduceReceived(9, 1, Acks.Leader), Fetch(2, 6, nowMs: 1990), Fetch(3, 4),
-            new AlarmRang(ReplicaAlarm.LagCheck, 2000));
+            new AlarmFired(ReplicaAlarm.LagCheck, 2000));
         Assert.Equal([new(1), new(2)], shrinking.Lead!.Change!.Isr);
         Assert.Equal(4, shrinking.HighWatermark);
         Assert.Equal(6, shrinking.After(new IsrWritten(new(3), 8)).HighWatermark);

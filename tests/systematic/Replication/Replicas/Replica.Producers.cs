@@ -36,9 +36,10 @@ public class ReplicaProducersTests
     public void A_leader_that_steps_down_forgets_the_producers()
     {
         var leader = LeaderAfter(2);
-        Assert.NotNull(leader.After(new StateTold(State(1, 4, All), All, 2000)).Lead!.Producers);
-        var again =
-            leader.After(new StateTold(State(2, 4, All), All, 2000), new StateTold(State(1, 5, All), All, 2000));
+        Assert.NotNull(leader.After(new LeaderAndIsrReceived(State(1, 4, All), All, 2000)).Lead!.Producers);
+        var again = leader.After(
+            new LeaderAndIsrReceived(State(2, 4, All), All, 2000),
+            new LeaderAndIsrReceived(State(1, 5, All), All, 2000));
         Assert.IsType<ReadProducers>(Assert.Single(again.Take(Numbered(9, 2)).Effects));
     }
 
@@ -63,19 +64,23 @@ public class ReplicaProducersTests
     [Fact, Trait("Rule", "REPL-IDEM-2")]
     public void A_repeated_batch_is_refused_if_a_new_batch_would_be_refused()
     {
-        Assert.Equal([new AnswerProduce(9, ReplicaError.NotLeader, -1)], Follower().Take(Numbered(9, 0)).Effects
-            .ToArray());
-        var alone = LeaderAfter(1).After(new StateTold(State(1, 3, [new(1)], version: 8), All, 2000));
-        Assert.Equal([new AnswerProduce(9, ReplicaError.NotEnoughReplicas, -1)], alone.Take(Numbered(9, 0)).Effects
-            .ToArray());
+        Assert.Equal([new AnswerProduce(9, ReplicaError.NotLeader, -1)],
+            Follower().Take(Numbered(9, 0)).Effects.ToArray());
+        var alone = LeaderAfter(1).After(new LeaderAndIsrReceived(State(1, 3, [new(1)], version: 8), All, 2000));
+        Assert.Equal([new AnswerProduce(9, ReplicaError.NotEnoughReplicas, -1)],
+            alone.Take(Numbered(9, 0)).Effects.ToArray());
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-1"), Trait("Rule", "REPL-IDEM-3")]
     public void A_refused_batch_is_not_appended()
     {
         var leader = LeaderAfter(2);
-        foreach (var (batch, error) in new[] { (Numbered(9, 3), ReplicaError.OutOfOrderSequence),
-            (Numbered(9, 2, epoch: -1), ReplicaError.InvalidProducerEpoch) })
+        var refusals = new[]
+        {
+            (Numbered(9, 3), ReplicaError.OutOfOrderSequence),
+            (Numbered(9, 2, epoch: -1), ReplicaError.InvalidProducerEpoch),
+        };
+        foreach (var (batch, error) in refusals)
         {
             var step = leader.Take(batch);
             Assert.Equal([new AnswerProduce(9, error, -1)], step.Effects.ToArray());

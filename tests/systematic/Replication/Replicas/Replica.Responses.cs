@@ -11,16 +11,20 @@ public class ReplicaResponsesTests
         var waits = Leader().After(new ProduceReceived(9, 1, Acks.All), Fetch(2, 6));
         Assert.Equal(0, waits.HighWatermark);
         var step = waits.Take(Fetch(3, 6));
-        Assert.Equal([new HighWatermarkAdvanced(6), new AnswerProduce(9, ReplicaError.None, 5),
-            new AnswerFetch(new(3), new(3), ReplicaError.None, 6, 6, 6, 0)], step.Effects.ToArray());
-        Assert.Empty(step.State.Lead!.ForCommit);
+        Assert.Equal(
+        [
+            new HighWatermarkAdvanced(6),
+            new AnswerProduce(9, ReplicaError.None, 5),
+            new AnswerFetch(new(3), new(3), ReplicaError.None, 6, 6, 6, 0),
+        ], step.Effects.ToArray());
+        Assert.Empty(step.State.Lead!.CommitWaiters);
     }
 
     [Fact, Trait("Rule", "REPL-ACK-3")]
     public void Waiting_producers_get_an_error_when_the_isr_becomes_too_small()
     {
         var shrinking = Leader([new(1), new(2)])
-            .After(new ProduceReceived(9, 1, Acks.All), new AlarmRang(ReplicaAlarm.LagCheck, 2000));
+            .After(new ProduceReceived(9, 1, Acks.All), new AlarmFired(ReplicaAlarm.LagCheck, 2000));
         var step = shrinking.Take(new IsrWritten(new(3), 8));
         Assert.Equal([new AnswerProduce(9, ReplicaError.NotEnoughReplicasAfterAppend, -1)], step.Effects.ToArray());
         Assert.Equal(6, step.State.Log.End);

@@ -10,41 +10,48 @@ public class ReplicaRolesTests
     public void A_partition_state_of_the_same_epoch_counts_only_if_it_is_newer()
     {
         var leader = Leader().After(Fetch(2, 5));
-        Assert.NotNull(leader.Take(new StateTold(State(1, 3, [new(1)], version: 7), All, 2000)).Ignored);
-        var smaller = leader.Take(new StateTold(State(1, 3, [new(1), new(2)], version: 8), All, 2000));
+        Assert.NotNull(leader.Take(new LeaderAndIsrReceived(State(1, 3, [new(1)], version: 7), All, 2000)).Ignored);
+        var smaller = leader.Take(new LeaderAndIsrReceived(State(1, 3, [new(1), new(2)], version: 8), All, 2000));
         Assert.Equal([new(1), new(2)], smaller.State.Partition!.Isr);
         Assert.Equal(5, smaller.State.HighWatermark);
-        Assert.NotNull(leader.Take(new StateTold(State(2, 3, All, version: 8), All, 2000)).Ignored);
+        Assert.NotNull(leader.Take(new LeaderAndIsrReceived(State(2, 3, All, version: 8), All, 2000)).Ignored);
     }
 
     [Fact, Trait("Rule", "REPL-ROLE-2")]
     public void An_order_of_an_earlier_epoch_is_refused()
     {
-        Assert.Equal(ReplicaError.StaleControllerEpoch, Refused(Leader(), new StateTold(State(2, 2, All), All, 2000)));
         Assert.Equal(ReplicaError.StaleControllerEpoch,
-            Refused(Back(Log(5, At(4, 0))), new StateTold(State(2, 3, All), All, 2000)));
-        Assert.Equal(ReplicaError.FencedLeaderEpoch, Refused(Leader(), new StopTold(new(2), Delete: true)));
+            Refused(Leader(), new LeaderAndIsrReceived(State(2, 2, All), All, 2000)));
+        Assert.Equal(ReplicaError.StaleControllerEpoch,
+            Refused(Recovered(Log(5, At(4, 0))), new LeaderAndIsrReceived(State(2, 3, All), All, 2000)));
+        Assert.Equal(ReplicaError.FencedLeaderEpoch, Refused(Leader(), new StopReplicaReceived(new(2), Delete: true)));
     }
 
     [Fact, Trait("Rule", "REPL-ROLE-4")]
     public void A_replica_that_must_delete_its_log_forgets_everything()
     {
-        var step = Leader().Take(new StopTold(new(3), Delete: true));
+        var step = Leader().Take(new StopReplicaReceived(new(3), Delete: true));
         Assert.Equal([new StopFetching(), new DeleteLog()], step.Effects.ToArray());
         Assert.Equal(ReplicaLog.Empty, step.State.Log);
-        Assert.Equal(ReplicaPhase.Leading, step.State.After(new StateTold(State(1, 0, All), All, 1)).Phase);
+        Assert.Equal(ReplicaPhase.Leading, step.State.After(new LeaderAndIsrReceived(State(1, 0, All), All, 1)).Phase);
 
-        var stopped = Leader().After(new StopTold(new(3), Delete: false));
+        var stopped = Leader().After(new StopReplicaReceived(new(3), Delete: false));
         Assert.Equal((ReplicaPhase.Offline, 5L), (stopped.Phase, stopped.Log.End));
-        Assert.Contains(Leader().Take(new StopTold(LeaderEpoch.None, Delete: true)).Effects, e => e is DeleteLog);
+        Assert.Contains(Leader().Take(new StopReplicaReceived(LeaderEpoch.None, Delete: true)).Effects,
+            e => e is DeleteLog);
     }
 
     [Fact, Trait("Rule", "REPL-LEAD-1")]
     public void A_new_leader_writes_its_epoch_at_once()
     {
-        var step = Back(Log(5, At(1, 0))).Take(new StateTold(State(1, 3, All), All, 1000));
-        Assert.Equal([new StopFetching(), new WriteEpoch(new(3), 5), new SetAlarm(ReplicaAlarm.LagCheck),
-            new SetAlarm(ReplicaAlarm.Checkpoint)], step.Effects.ToArray());
+        var step = Recovered(Log(5, At(1, 0))).Take(new LeaderAndIsrReceived(State(1, 3, All), All, 1000));
+        Assert.Equal(
+        [
+            new StopFetching(),
+            new WriteEpoch(new(3), 5),
+            new SetAlarm(ReplicaAlarm.LagCheck),
+            new SetAlarm(ReplicaAlarm.Checkpoint),
+        ], step.Effects.ToArray());
         Assert.Equal(new EpochEnd(new(1), 5), Rules.EpochEndOffset(step.State, new(3), new(2)).End);
         Assert.All(step.State.Lead!.Followers, f => Assert.Equal(-1, f.EndOffset));
     }
@@ -52,32 +59,36 @@ public class ReplicaRolesTests
     [Fact, Trait("Rule", "REPL-LEAD-2")]
     public void A_replica_that_may_have_lost_records_must_leave_the_isr_before_it_leads()
     {
-        var back = Back(Log(5, At(1, 0)), cleanly: false);
-        Assert.Equal(ReplicaError.StorageError, Refused(back, new StateTold(State(1, 3, All), All, 1000)));
+        var back = Recovered(Log(5, At(1, 0)), cleanly: false);
+        Assert.Equal(ReplicaError.StorageError, Refused(back, new LeaderAndIsrReceived(State(1, 3, All), All, 1000)));
         Assert.Equal(ReplicaError.StorageError,
-            Refused(back, new StateTold(State(1, 3, [new(1)], [new(2)]), All, 1000)));
-        Assert.Equal(ReplicaError.StorageError, Refused(back, new StateTold(State(1, 1, [new(1)]), All, 1000)));
+            Refused(back, new LeaderAndIsrReceived(State(1, 3, [new(1)], [new(2)]), All, 1000)));
+        Assert.Equal(ReplicaError.StorageError,
+            Refused(back, new LeaderAndIsrReceived(State(1, 1, [new(1)]), All, 1000)));
 
         // No other replica is in the ISR or eligible.
-        Assert.Equal(ReplicaPhase.Leading, back.After(new StateTold(State(1, 3, [new(1)]), All, 1000)).Phase);
-        var rejoined = back.After(new StateTold(State(2, 3, [new(2)]), All, 1000));
-        Assert.Equal(ReplicaPhase.Leading, rejoined.After(new StateTold(State(1, 4, All), All, 1000)).Phase);
-        var bounced = back.After(new StateTold(State(2, 3, All), All, 1000));
-        Assert.Equal(ReplicaError.StorageError, Refused(bounced, new StateTold(State(1, 4, All), All, 1000)));
+        Assert.Equal(ReplicaPhase.Leading,
+            back.After(new LeaderAndIsrReceived(State(1, 3, [new(1)]), All, 1000)).Phase);
+        var rejoined = back.After(new LeaderAndIsrReceived(State(2, 3, [new(2)]), All, 1000));
+        Assert.Equal(ReplicaPhase.Leading, rejoined.After(new LeaderAndIsrReceived(State(1, 4, All), All, 1000)).Phase);
+        var bounced = back.After(new LeaderAndIsrReceived(State(2, 3, All), All, 1000));
+        Assert.Equal(ReplicaError.StorageError,
+            Refused(bounced, new LeaderAndIsrReceived(State(1, 4, All), All, 1000)));
     }
 
     [Fact, Trait("Rule", "REPL-LEAD-2")]
     public void A_replica_remembers_its_last_epoch_even_without_its_records()
     {
-        var back = Back(Log(4, At(1, 0), At(3, 5)), cleanly: false);
+        var back = Recovered(Log(4, At(1, 0), At(3, 5)), cleanly: false);
         Assert.Equal(new(1), back.Log.Epochs.Last);
-        Assert.Equal(ReplicaError.StorageError, Refused(back, new StateTold(State(1, 3, [new(1)]), All, 1000)));
+        Assert.Equal(ReplicaError.StorageError,
+            Refused(back, new LeaderAndIsrReceived(State(1, 3, [new(1)]), All, 1000)));
     }
 
     [Fact, Trait("Rule", "REPL-LEAD-3")]
     public void A_leader_that_restarts_in_its_epoch_first_reads_the_state()
     {
-        var step = Back(Log(5, At(3, 0))).Take(new StateTold(State(1, 3, [new(1), new(2)]), All, 1000));
+        var step = Recovered(Log(5, At(3, 0))).Take(new LeaderAndIsrReceived(State(1, 3, [new(1), new(2)]), All, 1000));
         Assert.Equal(new ReadState(new(3)), step.Effects[^1]);
         Assert.Equal(0, step.State.After(Fetch(2, 5)).HighWatermark);
 
@@ -90,20 +101,27 @@ public class ReplicaRolesTests
     [Fact, Trait("Rule", "REPL-ROLE-3")]
     public void A_replica_without_a_leader_waits()
     {
-        var step = Follower().Take(new StateTold(State(-1, 4, All), All, 2000));
+        var step = Follower().Take(new LeaderAndIsrReceived(State(-1, 4, All), All, 2000));
         Assert.Equal([new StopFetching()], step.Effects.ToArray());
-        Assert.NotNull(step.State.Take(new AlarmRang(ReplicaAlarm.Retry, 2000)).Ignored);
+        Assert.NotNull(step.State.Take(new AlarmFired(ReplicaAlarm.Retry, 2000)).Ignored);
     }
 
     [Fact, Trait("Rule", "REPL-ACK-5")]
     public void A_leader_that_steps_down_responds_to_waiting_producers()
     {
-        var step = Leader().After(new ProduceReceived(9, 1, Acks.All)).Take(new StateTold(State(2, 4, All), All, 2000));
-        Assert.Equal([new AnswerProduce(9, ReplicaError.NotLeader, -1), new SetAlarm(ReplicaAlarm.Checkpoint),
-            new AskEpochEnd(new(2), new(4), new(3))], step.Effects.ToArray());
+        var step = Leader().After(new ProduceReceived(9, 1, Acks.All))
+            .Take(new LeaderAndIsrReceived(State(2, 4, All), All, 2000));
+        Assert.Equal(
+        [
+            new AnswerProduce(9, ReplicaError.NotLeader, -1),
+            new SetAlarm(ReplicaAlarm.Checkpoint),
+            new AskEpochEnd(new(2), new(4), new(3)),
+        ], step.Effects.ToArray());
 
         // A leader that is elected again keeps its waiting producers.
-        var again = Leader().After(new ProduceReceived(9, 1, Acks.All), new StateTold(State(1, 4, All), All, 2000),
+        var again = Leader().After(
+            new ProduceReceived(9, 1, Acks.All),
+            new LeaderAndIsrReceived(State(1, 4, All), All, 2000),
             Fetch(2, 6, epoch: 4));
         Assert.Contains(new AnswerProduce(9, ReplicaError.None, 5), again.Take(Fetch(3, 6, epoch: 4)).Effects);
     }

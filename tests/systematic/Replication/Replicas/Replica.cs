@@ -18,7 +18,7 @@ public class ReplicaTests
             var broken = world.Run(Steps);
             Assert.True(broken is null, $"seed {seed}: {broken}\n{world.Trace}");
             foreach (var (goal, count) in world.Reached) reached[goal] = reached.GetValueOrDefault(goal) + count;
-            Assert.True(world.Heals(), $"seed {seed}: the replicas are not in sync again\n{world.Trace}");
+            Assert.True(world.TryHeal(), $"seed {seed}: the replicas are not in sync again\n{world.Trace}");
         }
         Assert.All(PartitionHistory.Goals,
             goal => Assert.True(reached.ContainsKey(goal.Name), $"no run reached the goal {goal.Name}"));
@@ -42,10 +42,10 @@ public class ReplicaTests
     public void A_replica_writes_a_changed_high_watermark_to_disk()
     {
         var leader = Given.Leader().After(Given.Fetch(2, 5), Given.Fetch(3, 5));
-        var step = leader.Take(new AlarmRang(ReplicaAlarm.Checkpoint, 2000));
+        var step = leader.Take(new AlarmFired(ReplicaAlarm.Checkpoint, 2000));
         Assert.Equal([new CheckpointHighWatermark(5), new SetAlarm(ReplicaAlarm.Checkpoint)], step.Effects.ToArray());
         Assert.Equal([new SetAlarm(ReplicaAlarm.Checkpoint)],
-            step.State.Take(new AlarmRang(ReplicaAlarm.Checkpoint, 2000)).Effects.ToArray());
-        Assert.Equal(5, Given.Back(step.State.Log).HighWatermark);
+            step.State.Take(new AlarmFired(ReplicaAlarm.Checkpoint, 2000)).Effects.ToArray());
+        Assert.Equal(5, Given.Recovered(step.State.Log).HighWatermark);
     }
 }

@@ -15,12 +15,12 @@ public class ReplicaPhaseTests
             Assert.Equal(ReplicaPhase.Offline, ReplicaPhases.After(phase, ReplicaTrigger.Stopped));
         }
         Assert.Equal(ReplicaPhase.Fetching, ReplicaPhases.After(ReplicaPhase.Truncating, ReplicaTrigger.LogsAgree));
-        Assert.Equal(ReplicaPhase.Truncating, ReplicaPhases.After(ReplicaPhase.Fetching, ReplicaTrigger.LogsPart));
+        Assert.Equal(ReplicaPhase.Truncating, ReplicaPhases.After(ReplicaPhase.Fetching, ReplicaTrigger.LogsDiverge));
     }
 
     [Theory, Trait("Rule", "REPL-PHASE-1")]
     [InlineData(ReplicaPhase.Leading, ReplicaTrigger.LogsAgree)]
-    [InlineData(ReplicaPhase.Leading, ReplicaTrigger.LogsPart)]
+    [InlineData(ReplicaPhase.Leading, ReplicaTrigger.LogsDiverge)]
     [InlineData(ReplicaPhase.Offline, ReplicaTrigger.LogsAgree)]
     public void An_unlisted_move_throws(ReplicaPhase phase, ReplicaTrigger trigger) =>
         Assert.Throws<InvalidOperationException>(() => ReplicaPhases.After(phase, trigger));

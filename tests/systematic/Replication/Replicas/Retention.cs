@@ -8,13 +8,14 @@ public class RetentionTests
 {
     private const long Now = 1_000;
 
-    /// <summary>Creates a log with one segment for each of the given ages. The age of a segment is the age of its
-    /// newest record.</summary>
+    /// <summary>Creates a log with one segment of 10 records and 100 bytes for each given age. A segment is as old as
+    /// its newest record. A negative age means that the segment has no timestamp.</summary>
     private static SegmentShape[] Log(params long[] agesMs) =>
         [.. agesMs.Select((age, i) => new SegmentShape(10 * (i + 1), 100, age < 0 ? -1 : Now - age))];
 
-    private static long Start(SegmentShape[] log, long ms = -1, long bytes = -1, long start = 0,
-        long upTo = long.MaxValue) => Retention.StartAfter(log, start, new(ms, bytes), Now, upTo);
+    private static long Start(
+        SegmentShape[] log, long ms = -1, long bytes = -1, long start = 0, long upTo = long.MaxValue) =>
+        Retention.StartAfter(log, start, new(ms, bytes), Now, upTo);
 
     [Fact, Trait("Rule", "LOG-RETAIN-1")]
     public void Retention_deletes_segments_that_are_too_old()
@@ -40,10 +41,10 @@ public class RetentionTests
     public void Retention_keeps_segments_that_reach_above_the_high_watermark() =>
         Gen.Select(Gen.Long[0, 900].Array[1, 6], Gen.Long[-1, 900], Gen.Long[-1, 700], Gen.Int[0, 60])
             .Sample((ages, ms, bytes, upTo) =>
-        {
-            var start = Start(Log(ages), ms, bytes, upTo: upTo);
-            return start == 0 || start <= upTo;
-        });
+            {
+                var start = Start(Log(ages), ms, bytes, upTo: upTo);
+                return start == 0 || start <= upTo;
+            });
 
     [Fact, Trait("Rule", "LOG-RETAIN-1")]
     public void The_log_start_never_goes_back_and_an_empty_segment_stays()
@@ -60,7 +61,7 @@ public class RetentionTests
         Assert.Equal(5, Low([(2, 7), (3, 5)]));
         Assert.Equal(7, Low([(2, 9), (3, 8), (4, 1)]));
 
-        long Low((int Broker, long Start)[] told) =>
-            Retention.LowWatermark(7, new(1), isr, told.ToDictionary(t => new BrokerId(t.Broker), t => t.Start));
+        long Low((int Broker, long Start)[] starts) =>
+            Retention.LowWatermark(7, new(1), isr, starts.ToDictionary(t => new BrokerId(t.Broker), t => t.Start));
     }
 }
