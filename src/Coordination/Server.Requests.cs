@@ -51,7 +51,7 @@ public partial class Server
             new Forward(c.Session, c.Id, xid, c.Identities, request), at);
 
     /// <summary>If a client of this server waits for the given transaction, responds to the client's write. Then
-    /// answers the reads that were queued behind that write.</summary>
+    /// answers the reads that were queued after that write.</summary>
     [Rule("COORD-ORDER-1")]
     protected virtual ServerState Answer(ServerState s, Transaction transaction, Applied applied,
         ImmutableArray<Effect>.Builder effects)

@@ -56,7 +56,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     {
         host.LogInfo($"{_id}: loading the consumer groups, in leader epoch {epoch}");
         _skipped.Clear();
-        host.Partitions.Enqueue(new CommittedRead(host.Partitions, _id, new(epoch),
+        host.Partitions.Post(new CommittedRead(host.Partitions, _id, new(epoch),
             (read, slice) => host.Post(() => LoadBatches(epoch, read, slice)),
             isComplete => host.Post(() => OnReadEnded(epoch, isComplete))));
     }
@@ -105,7 +105,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     {
         var batch = new BatchBuilder(InitialBatchBytes);
         foreach (var record in e.Records) OffsetsRecords.Add(batch, record, host.NowMs);
-        host.Partitions.Enqueue(new InternalAppend(
+        host.Partitions.Post(new InternalAppend(
             host.Partitions, _id, new(State.Epoch), batch.Seal(Compression.None), host.Settings.OffsetsCommitTimeoutMs,
             error => host.Post(() =>
             {

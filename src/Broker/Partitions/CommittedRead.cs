@@ -45,7 +45,7 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
     public override void Cancel() => End(false);
 
     /// <summary>Reads the next batches of the partition.</summary>
-    public void ReadNext() => host.Enqueue(this);
+    public void ReadNext() => host.Post(this);
 
     private void WaitForCommit(HostedPartition partition)
     {

@@ -355,8 +355,6 @@ public sealed partial class HostedPartitions : IPartitions
         }
     }
 
-    internal void Enqueue(Work work) => Post(work);
-
     /// <summary>Runs an action on the event loop. The returned task completes when the action is done.</summary>
     internal Task Do(Action run)
     {
@@ -371,7 +369,7 @@ public sealed partial class HostedPartitions : IPartitions
 
     private void Fail(IOException e) => _failed.TrySetException(e);
 
-    private void Post(Work work)
+    internal void Post(Work work)
     {
         if (!_loop.Inbox.Post(work)) work.Cancel();
     }

@@ -139,8 +139,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         !InternalTopics.Contains(topic) || caller.ClientId == InternalTopics.AdminClientId;
 
     /// <summary>Recompresses a valid batch if the topic requires another codec, and corrects the batch's largest
-    /// timestamp. Refuses the batch if it becomes too large, or if it uses zstd in a request version without
-    /// zstd.</summary>
+    /// timestamp. Refuses the batch if it becomes too large, or if it uses zstd and the request's version is too old
+    /// for zstd.</summary>
     private BatchVerdict Prepare(ProducePartition asked, LogSettings topic, BatchVerdict good)
     {
         var batch = new RecordBatch(asked.Records.Memory.Span);

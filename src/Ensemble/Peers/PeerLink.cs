@@ -30,8 +30,8 @@ public interface ILinkEvents
 /// <summary>A connection to another server of the ensemble. It carries the messages of ZAB and of the coordination
 /// service in the order in which they were sent. A snapshot is sent in several frames.</summary>
 /// <remarks>Only the server's event loop sends messages, so they leave in the order in which the protocol created them.
-/// The first byte of each frame is its kind: 1 for a message of ZAB, 2 for a message of the service, 3 for a part of a
-/// snapshot, 4 for the end of a snapshot. A frame of kind 4 contains the snapshot's zxid.</remarks>
+/// The first byte of each frame is its kind. Kind 1 is a message of ZAB, and kind 2 is a message of the service.
+/// Kind 3 is a part of a snapshot. Kind 4 ends a snapshot, and contains the snapshot's zxid.</remarks>
 public sealed class PeerLink(
     NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
 {

@@ -75,7 +75,7 @@ public sealed class TrialTopic : IAsyncDisposable
                 .AsTask().WaitAsync(_stop);
         }
         await FlushAsync(producer);
-        // With acks=0 or acks=1, the followers may be far behind. The measured time includes their catching up.
+        // With acks=0 or acks=1, the followers may still lack records. The measurement waits for the followers.
         await WriteToEachAsync();
         var (total, writing) = ((double)(_ends.Sum() - first) * _load.RecordBytes, clock.Elapsed);
 

@@ -3,7 +3,7 @@ namespace Reference.Replication.Controllers;
 /// <summary>A client's request that waits for the controller's response.</summary>
 public abstract partial record Call : IFingerprinted;
 
-/// <summary>What a client's request does to the topics that it names.</summary>
+/// <summary>Says whether a client's request creates or deletes topics.</summary>
 public enum TopicsAction
 {
     /// <summary>The request creates topics, or adds partitions to topics.</summary>
@@ -15,7 +15,7 @@ public enum TopicsAction
 
 /// <summary>A client's request to create topics, add partitions or delete topics. The client still waits for the
 /// response.</summary>
-/// <param name="Action">What the request does to its topics.</param>
+/// <param name="Action">Whether the request creates or deletes topics.</param>
 /// <param name="Done">The results of the topics that are finished.</param>
 /// <param name="Waiting">The topics that aren't finished, and how many partitions each of them will have.</param>
 /// <param name="Topics">All topics, in the order of the request. The response has the same order.</param>

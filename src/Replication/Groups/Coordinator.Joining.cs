@@ -106,20 +106,22 @@ public partial class Coordinator
         && former.MetadataFor(group.Protocol) == member.MetadataFor(group.Protocol)
         && member.Protocols.Any(p => p.Name == group.Protocol);
 
+    /// <summary>Copies the values of a JoinGroup request to a member, and restarts the member's session.</summary>
+    private static Member AfterJoin(Member member, JoinRequested i, long nowMs) => member with
+    {
+        ClientId = i.ClientId,
+        ClientHost = i.ClientHost,
+        SessionTimeoutMs = i.SessionTimeoutMs,
+        RebalanceTimeoutMs = i.RebalanceTimeoutMs,
+        Protocols = i.Protocols,
+        JoinToken = i.Token,
+        SyncToken = null,
+        DeadlineMs = nowMs + i.SessionTimeoutMs,
+    };
+
     private static Group Replaced(Group group, Member former, JoinRequested i, long nowMs)
     {
-        var member = former with
-        {
-            Id = i.NewMember,
-            ClientId = i.ClientId,
-            ClientHost = i.ClientHost,
-            SessionTimeoutMs = i.SessionTimeoutMs,
-            RebalanceTimeoutMs = i.RebalanceTimeoutMs,
-            Protocols = i.Protocols,
-            JoinToken = i.Token,
-            SyncToken = null,
-            DeadlineMs = nowMs + i.SessionTimeoutMs,
-        };
+        var member = AfterJoin(former, i, nowMs) with { Id = i.NewMember };
         var leader = group.Leader == former.Id ? member.Id : group.Leader;
         return (group with { Members = group.Members.Remove(former.Id), Leader = leader }).With(member);
     }
@@ -151,17 +153,7 @@ public partial class Coordinator
     protected virtual Step OnRejoin(CoordinatorState s, Group group, Member member, JoinRequested i)
     {
         var hasChanged = !member.Protocols.SequenceEqual(i.Protocols);
-        var next = member with
-        {
-            ClientId = i.ClientId,
-            ClientHost = i.ClientHost,
-            SessionTimeoutMs = i.SessionTimeoutMs,
-            RebalanceTimeoutMs = i.RebalanceTimeoutMs,
-            Protocols = i.Protocols,
-            JoinToken = i.Token,
-            SyncToken = null,
-            DeadlineMs = i.NowMs + i.SessionTimeoutMs,
-        };
+        var next = AfterJoin(member, i, i.NowMs);
         var step = new Step(s.With(group.With(next)),
         [
             .. RefuseWaiting(member, GroupError.RebalanceInProgress),

@@ -14,8 +14,8 @@ public enum WatchedAs
 }
 
 /// <summary>A simulated client of the coordination service, which behaves like ZooKeeper's client libraries.</summary>
-/// <remarks>When the client reconnects, it sends the new server its session, its watches and the last zxid that it has
-/// seen. Messages to a client arrive immediately. Lost messages need no simulation, because the client can disconnect
+/// <remarks>A client that reconnects sends its session, watches and last seen zxid to the new server.
+/// Messages to a client arrive immediately. Lost messages need no simulation, because the client can disconnect
 /// just before a message is sent.</remarks>
 public sealed partial record ServiceClient : IFingerprinted
 {
