@@ -37,7 +37,7 @@ public enum DiskLoss
 /// <param name="cluster">A running cluster.</param>
 public sealed class DiskLosses(LocalCluster cluster)
 {
-    /// <summary>The number of records that the benchmark sends in each test of a damaged disk.</summary>
+    /// <summary>The number of records that the benchmark sends to the cluster before it damages a disk.</summary>
     public const int Records = 200;
 
     private const string Topic = "disks";

@@ -12,9 +12,9 @@ namespace Reference.Bench;
 /// maximum.</summary>
 public sealed class PageBudgets
 {
-    /// <summary>A JavaScript function that times an action once for each given value. Callers replace the text
-    /// <c>ACTION</c> with the code to time. The times include the browser's layout work, but not the wait for the next
-    /// screen refresh.</summary>
+    /// <summary>A JavaScript function that runs an action for each element of <c>values</c>, and measures each run.
+    /// Callers replace the text <c>ACTION</c> with the action's code. A measurement includes the browser's layout work,
+    /// but not the wait for the next screen refresh.</summary>
     private const string TimeEach = """
         async values => {
           const times = [];
@@ -116,7 +116,8 @@ public sealed class PageBudgets
         }
     }
 
-    /// <summary>Simulates 1,000 random steps of three ZAB servers, and returns the web address of this run.</summary>
+    /// <summary>Simulates 1,000 random steps of three ZAB servers. Returns the address at which the web page shows this
+    /// run.</summary>
     private static Address LongRun()
     {
         var (at, draws) = (Moment.First(new Scenario("zab").Stage()), new Draws(1));

@@ -33,15 +33,16 @@ public static class Pairs
         }
     }
 
-    /// <summary>Removes the admin port from the configuration files, because old builds refuse this setting.</summary>
+    /// <summary>Removes the setting <c>admin.serverPort</c> from a cluster's configuration files. The benchmark may run
+    /// old builds of the servers, which refuse this setting.</summary>
     private static void RemoveAdminPorts(LocalCluster cluster)
     {
         foreach (var file in cluster.Processes.Select(process => process.Configuration))
             File.WriteAllLines(file, File.ReadAllLines(file).Where(line => line.Split('=')[0] != "admin.serverPort"));
     }
 
-    /// <summary>Measures each cluster once in every round. The order of the clusters rotates from round to
-    /// round.</summary>
+    /// <summary>Runs the same benchmark several times on each cluster, and returns the measurements. The clusters take
+    /// turns, and the order rotates so that the same cluster isn't always first.</summary>
     private static async Task<List<Measurement>[]> TakeTurns(Load load, List<LocalCluster> clusters, int times,
         TimeSpan time, bool scrapes)
     {

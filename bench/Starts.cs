@@ -20,8 +20,9 @@ public static class Starts
     /// the benchmark can also measure slow starts.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
-    /// <summary>Measures how quickly ensembles start. Returns the exit code 1 if a server doesn't serve clients within
-    /// <c>limit</c> after all servers accept connections.</summary>
+    /// <summary>Starts a ZooKeeper ensemble several times, and times each start. The stopwatch starts when all servers
+    /// accept connections, and stops when all servers serve clients. Returns the exit code 1 if any measured time
+    /// exceeds <c>limit</c>.</summary>
     public static async Task<int> RunAsync(string? dir, int times, TimeSpan limit)
     {
         // The first test also compiles this program's client, so it doesn't count.
@@ -103,7 +104,8 @@ public static class Starts
         }
     }
 
-    /// <summary>Returns whether a server leads or follows, and responds to a client's request.</summary>
+    /// <summary>Returns true if the server reports that it is a leader or a follower, and also answers a read
+    /// request.</summary>
     private static async Task<bool> Serves(ClusterProcess server)
     {
         if (await ClusterProbe.ModeOf("127.0.0.1", server.Port) is not ("leader" or "follower")) return false;

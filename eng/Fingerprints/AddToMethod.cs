@@ -16,7 +16,8 @@ internal sealed class AddToMethod
     private readonly Location _location;
     private int _blocks, _names;
 
-    /// <summary>Generates the source code, and collects any errors.</summary>
+    /// <summary>Generates the source code of the <c>AddTo</c> method for the given type, and collects any errors. The
+    /// generated method adds the type's fields to a hash.</summary>
     /// <param name="type">The type that needs the method.</param>
     /// <param name="location">The place of errors that concern the whole type.</param>
     public AddToMethod(INamedTypeSymbol type, Location location)

@@ -9,8 +9,8 @@ internal sealed class Field(ISymbol symbol, ITypeSymbol type, ImmutableArray<str
 
     public ITypeSymbol Type { get; } = type;
 
-    /// <summary>Lists what this field's <c>[NotInFingerprint]</c> attributes exclude from the hash, such as <c>Key</c>
-    /// for a dictionary's keys. If the list contains null, the whole field is excluded.</summary>
+    /// <summary>The parts of this field that must not be hashed, as declared by <c>[NotInFingerprint]</c> attributes.
+    /// For example, "Key" excludes the keys of a dictionary. A null item excludes the whole field.</summary>
     public ImmutableArray<string?> Omitted { get; } = omitted;
 }
 

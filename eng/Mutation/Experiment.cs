@@ -13,8 +13,8 @@ internal sealed record Options(string Root, string Core, ulong Seed, int Count, 
 /// simulations or unit tests detect each change.</summary>
 internal sealed class Experiment(Options options) : IDisposable
 {
-    /// <summary>The time limit is multiplied by this factor for simulations of the unmutated code. With the extra time,
-    /// these simulations can reach rarely executed lines.</summary>
+    /// <summary>In mutation testing, simulations of the original code get a longer time limit than simulations of
+    /// faulty code, by this factor. The extra time lets them reach rarely executed lines.</summary>
     private const int ControlFactor = 10;
 
     private readonly Dictionary<string, string> _equivalents = Equivalents.Parse(

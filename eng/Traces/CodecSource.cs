@@ -18,8 +18,8 @@ internal sealed class CodecSource(INamedTypeSymbol codec)
     private readonly HashSet<string> _done =
         [.. codec.GetMembers("Read").OfType<IMethodSymbol>().Select(read => NameOf(read.Parameters[1].Type))];
 
-    /// <summary>Returns the source code for the given types, for their subclasses, and for the types of their
-    /// properties.</summary>
+    /// <summary>Generates C# code that serializes and deserializes the given types with MessagePack. The code also
+    /// handles their subclasses and the types of their properties.</summary>
     public string For(IEnumerable<INamedTypeSymbol> roots)
     {
         foreach (var root in roots) AddNamed(root);

@@ -55,8 +55,8 @@ public sealed class BrokerDiagnostics : IDisposable
         return observers;
     }
 
-    /// <summary>Flushes the trace file after each step of a state machine. Partition replicas don't use this class,
-    /// because the broker flushes their steps in batches.</summary>
+    /// <summary>Flushes the trace file after each step of a state machine. Partition replicas don't use this class: for
+    /// them, the broker flushes the trace file once for each batch of steps.</summary>
     private sealed class TraceFlusher<TState, TInput, TEffect>(TraceWriter trace)
         : IStepObserver<TState, TInput, TEffect>
     {

@@ -72,8 +72,9 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         return null;
     }
 
-    /// <summary>Carries out a controller's command after all earlier commands have finished. If the broker doesn't know
-    /// the command's controller epoch, it first reads the latest controller epoch from ZooKeeper.</summary>
+    /// <summary>Carries out a controller's command after all earlier commands have finished. If the command's
+    /// controller epoch is higher than any that the broker knows, the broker first reads the latest controller epoch
+    /// from ZooKeeper.</summary>
     /// <remarks>Other commands don't wait while the broker reads the controller epoch.</remarks>
     private async Task<T> RunOrder<T>(int controllerEpoch, Func<Task<T>> order)
     {
@@ -81,9 +82,9 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         return await RunSerially(order).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the response to a controller's command. Before the broker confirms a topic's deletion, it waits
-    /// for its own ZooKeeper writes to finish. Otherwise, a delayed write could change a new topic with the same
-    /// name.</summary>
+    /// <summary>Waits until the broker has carried out a command from the controller, and returns the response. Before
+    /// the broker confirms a topic's deletion, it lets its pending ZooKeeper writes finish. This keeps a late write
+    /// from changing a new topic with the same name.</summary>
     [Rule("CTRL-DELETE-4")]
     private async Task<T> Confirm<T>(Message command, Task<T> running) where T : Message
     {

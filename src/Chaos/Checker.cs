@@ -49,8 +49,9 @@ public sealed class Checker
     /// <summary>Reports a part of the cluster that still doesn't work after the last fault.</summary>
     public void NotHealed(string what) => _findings.Add(ProblemKind.NotHealed, what);
 
-    /// <summary>Finishes reading all records back, and reports the acknowledged records that are missing.
-    /// <see cref="Summary"/> shows the lowest number of records that any reading has found.</summary>
+    /// <summary>Called after a test has read all records back from the cluster. Reports any acknowledged records that
+    /// are missing. If the test reads everything several times, <see cref="Summary"/> shows the lowest count of records
+    /// read back.</summary>
     public void EndReading(RecordReading reading)
     {
         reading.End();

@@ -20,17 +20,18 @@ public enum ProblemKind
     /// <summary>A record of an idempotent producer exists twice.</summary>
     Duplicated,
 
-    /// <summary>A znode or a committed offset has returned to an older value.</summary>
+    /// <summary>A znode or a committed offset has reverted to an earlier value.</summary>
     WentBack,
 
-    /// <summary>The clients of a shared znode got responses that no sequential order of their operations could
-    /// produce.</summary>
+    /// <summary>Several clients have read and written one znode, and no sequential order of their operations could
+    /// produce the responses that they got.</summary>
     NotLinearizable,
 
     /// <summary>A process ended although nobody killed it.</summary>
     EndedByItself,
 
-    /// <summary>The consumer group has skipped acknowledged records, or a watch has missed a change.</summary>
+    /// <summary>The kind of problem in which something is never delivered. Either a consumer group skips acknowledged
+    /// records, or a watch fails to report a change.</summary>
     Skipped,
 
     /// <summary>Two members of the consumer group got the same partition in the same generation.</summary>

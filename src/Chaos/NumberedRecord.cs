@@ -34,7 +34,8 @@ public static class NumberedRecord
         return Encoding.ASCII.GetBytes(text.ToString());
     }
 
-    /// <summary>Returns the index of the record's key, or −1 if the producer's records have no keys.</summary>
+    /// <summary>Picks one of a test producer's keys by hashing the record's number. Returns the zero-based index of
+    /// that key, or −1 if the producer uses no keys.</summary>
     public static int KeyIndex(ProducerProfile producer, int number) =>
         producer.Keys == 0 ? -1 : (int)(Mix((uint)number) % (uint)producer.Keys);
 

@@ -114,15 +114,16 @@ public sealed class RecordChecker
         }
     }
 
-    /// <summary>Returns the highest record number that was acknowledged to the given producer, plus 1. Returns 0 if no
-    /// record was acknowledged.</summary>
+    /// <summary>A test producer numbers its records. This method returns the number that follows the producer's highest
+    /// acknowledged one, or 0 if no record was acknowledged.</summary>
     internal int CountOf(int producer)
     {
         lock (_gate) return _places[producer].Count;
     }
 
-    /// <summary>Describes the record that a consumer has read at an offset, if it differs from the record with the
-    /// given producer and number. Otherwise returns null.</summary>
+    /// <summary>Checks whether the record at an offset has changed since a consumer read it. The arguments
+    /// <c>producer</c> and <c>number</c> say which test record is at the offset now. If a consumer saw a different
+    /// record there, returns a description of that earlier record. Otherwise returns null.</summary>
     internal string? ConsumedOther(string topic, int partition, long offset, int producer, int number)
     {
         lock (_gate)

@@ -18,12 +18,13 @@ public sealed class RecordReading
         _seen = [.. checker.Producers.Select(p => new Seen(checker.CountOf(p.Id)))];
     }
 
-    /// <summary>The number of acknowledged records that were found when the logs were read back. A record removed by
-    /// compaction counts as found if a later record has the same key.</summary>
+    /// <summary>The number of acknowledged records that the test has found while reading the logs back. A record
+    /// removed by compaction counts as found if a later record has the same key.</summary>
     /// <remarks>The number is complete after <see cref="End"/>.</remarks>
     public long Found { get; private set; }
 
-    /// <summary>Checks the next record of a partition.</summary>
+    /// <summary>Checks that the next record of a partition is in order, and that a test producer has sent exactly this
+    /// record.</summary>
     public void Read(string topic, int partition, long offset, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (offset < _ends.GetValueOrDefault((topic, partition)))
@@ -109,8 +110,8 @@ public sealed class RecordReading
 
         public NumberSet Numbers { get; } = new();
 
-        /// <summary>The highest record number read back so far from each partition. The numbers are assigned by the
-        /// test producer that sent the records.</summary>
+        /// <summary>The producer numbers its records. For each partition, this dictionary holds the highest of those
+        /// numbers that the test has read back so far.</summary>
         public Dictionary<int, int> Greatest { get; } = [];
     }
 

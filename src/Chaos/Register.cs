@@ -12,15 +12,15 @@ internal sealed class Register(ZooKeeperClient client, RegisterChecker checker)
 
     public static Blob DataOf(int value) => Blob.Of(Encoding.ASCII.GetBytes($"{value}"));
 
-    /// <summary>Reads the znode that all test clients share. Checks that no client had seen a newer version before the
-    /// read began.</summary>
+    /// <summary>Reads the znode that all test clients share, and checks that the result isn't stale. For example, once
+    /// any client has seen version 5, a read that starts later must return version 5 or higher.</summary>
     public Task ReadAsync() => ReadAtLeast(checker.Newest);
 
     /// <summary>Writes the znode, whatever version the znode has.</summary>
     public Task OverwriteAsync() => Write(RegisterChecker.AnyVersion);
 
-    /// <summary>Writes the znode that all test clients share. The write succeeds only if the znode's version equals the
-    /// highest version that any client has seen.</summary>
+    /// <summary>Writes to the test clients' shared znode, on the condition that the znode still has the highest version
+    /// seen by any client so far.</summary>
     public Task CompareAndSetAsync() => Write(checker.Newest);
 
     private async Task Write(int expected)

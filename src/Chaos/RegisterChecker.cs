@@ -31,8 +31,8 @@ public sealed class RegisterChecker(Findings findings)
         }
     }
 
-    /// <summary>Checks that a server's response is consistent with all earlier operations on the znode. The arguments
-    /// are the znode's version and value according to the response.</summary>
+    /// <summary>Checks the version and the value that a server has reported for the test clients' shared znode. They
+    /// must be consistent with all earlier operations on this znode.</summary>
     public void Observe(int version, int value)
     {
         lock (_gate)
@@ -83,8 +83,8 @@ public sealed class RegisterChecker(Findings findings)
 
     private sealed record Write(int Expected, int NewestAtStart)
     {
-        /// <summary>The znode version that this write created. Null until a client reports seeing the written
-        /// value.</summary>
+        /// <summary>The znode's version right after this write. Null until a client learns the version, either from the
+        /// reply to the write or by reading the written value.</summary>
         public int? Version { get; set; }
 
         public bool IsRefused { get; set; }

@@ -5,7 +5,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Chaos;
 
-/// <summary>Creates and deletes topics all the time. The controller is then often busy when a fault happens.</summary>
+/// <summary>A test client that keeps creating and deleting topics, so that injected faults often hit the controller
+/// while it is busy.</summary>
 public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeChecker checker)
 {
     /// <summary>The znode whose children are the topics of the cluster.</summary>

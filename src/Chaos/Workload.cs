@@ -19,8 +19,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     /// <summary>The name of the consumer group.</summary>
     public const string Group = "readers";
 
-    /// <summary>The names of three topics. The first has records with keys, the second has records without keys, and
-    /// the third is compacted.</summary>
+    /// <summary>These three constants name the test's topics. The records in <c>Keyed</c> have keys, those in
+    /// <c>Plain</c> have none, and the topic <c>Compacted</c> uses log compaction.</summary>
     public const string Keyed = "keyed", Plain = "plain", Compacted = "latest";
 
     internal const int ZnodeWriters = 3;

@@ -42,8 +42,8 @@ public sealed class ZnodeChecker(Findings findings)
         Interlocked.Increment(ref _acknowledged);
     }
 
-    /// <summary>Checks the znode version that a client has read while faults were being injected. After a session has
-    /// read or written a version, it must never read an older version.</summary>
+    /// <summary>Checks that a session's view of a znode never goes back in time. For example, a session that has read
+    /// or written version 5 must not read version 4 afterwards.</summary>
     public void Read(long session, string path, int version)
     {
         lock (_gate)
@@ -61,8 +61,8 @@ public sealed class ZnodeChecker(Findings findings)
         lock (_gate) return _written.GetValueOrDefault(path).Version;
     }
 
-    /// <summary>Checks that a client doesn't read stale data after it has completed a write. The client must see every
-    /// write that was acknowledged before its own write began.</summary>
+    /// <summary>Checks a read that a client makes after completing a write of its own. The read must include everything
+    /// that the ensemble had acknowledged to any client before that write began.</summary>
     /// <param name="path">The path of the znode.</param>
     /// <param name="version">The version that the client has read.</param>
     /// <param name="acknowledged">The znode's latest acknowledged version when the client's write began.</param>
@@ -79,8 +79,8 @@ public sealed class ZnodeChecker(Findings findings)
     public void MissedEvent(string path, int watched, int read) => findings.Add(ProblemKind.Skipped,
         $"{path}: a client watched version {watched} and later read version {read}, but got no watch event");
 
-    /// <summary>Remembers that the ensemble has acknowledged the creation of a znode. Clients never create two znodes
-    /// with the same name.</summary>
+    /// <summary>Remembers that the ensemble has acknowledged the creation of a znode. The test clients never reuse a
+    /// znode's name, so a second acknowledgement for the same path is reported as a problem.</summary>
     public void Create(string path)
     {
         lock (_gate)
@@ -107,8 +107,8 @@ public sealed class ZnodeChecker(Findings findings)
         lock (_gate) _created.Remove(path);
     }
 
-    /// <summary>Checks the version and the data that a server returns for a znode after the cluster has
-    /// recovered.</summary>
+    /// <summary>Compares a znode's version and data with the last acknowledged write to that znode. The test reads the
+    /// znode from a server after the cluster has recovered.</summary>
     /// <param name="where">The name of the server, for messages.</param>
     /// <param name="path">The path of the znode.</param>
     /// <param name="found">The version and the data, or null if the znode doesn't exist.</param>
@@ -136,8 +136,8 @@ public sealed class ZnodeChecker(Findings findings)
         }
     }
 
-    /// <summary>Checks the list of children that a server returns for a znode after the cluster has
-    /// recovered.</summary>
+    /// <summary>Checks that a znode's list of children reflects every acknowledged creation and deletion. The test
+    /// reads the list from a server after the cluster has recovered.</summary>
     public void ReadBackChildren(string where, string parent, IEnumerable<string> names)
     {
         var there = names.Select(name => $"{parent}/{name}").ToHashSet(StringComparer.Ordinal);

@@ -2,7 +2,8 @@ using System.CommandLine;
 
 namespace Reference.Checking.Tools;
 
-/// <summary>Repeats and draws saved runs, for the command <c>replay</c>.</summary>
+/// <summary>Implements the command <c>replay</c>, which executes a saved simulation run again and prints it as a
+/// diagram.</summary>
 /// <param name="stageOf">Returns the simulation in which a saved run happened.</param>
 public sealed class RunReplay(Func<Counterexample, Stage> stageOf)
 {

@@ -22,7 +22,7 @@ public sealed record Bounds(long MaxStates = 100_000_000, int MaxDepth = int.Max
     public Func<int, long, bool>? GoesOn { get; init; }
 }
 
-/// <summary>The progress of an exploration that is still running.</summary>
+/// <summary>A progress report from an exhaustive search through the states of a simulation.</summary>
 /// <remarks><c>Frontier</c> is the number of states that the explorer has found but not yet expanded.</remarks>
 public readonly record struct Progress(int Depth, long States, long Transitions, long Frontier, double Seconds);
 

@@ -17,8 +17,8 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
     /// only if the user names it.</summary>
     public bool HasBug { get; init; }
 
-    /// <summary>Creates the simulation like <see cref="Make"/>, but without its optional state-space reductions. Null
-    /// if the reductions can't be switched off.</summary>
+    /// <summary>A function that creates the simulation with its optional state-space reductions switched off. This
+    /// property is null if the reductions can't be switched off.</summary>
     public Func<bool, Stage>? MakeUnreduced { get; init; }
 
     /// <summary>Prints the run that breaks an invariant. The parameter <c>reduced</c> says whether the search that
@@ -29,8 +29,9 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
         Story.Print(make(true), violation.In(Name), to);
     }
 
-    /// <summary>Wraps a simulation so that the command <c>explore</c> can run it. The function <c>make</c> creates the
-    /// simulation, and its argument says whether events must be described in words.</summary>
+    /// <summary>Makes a simulation available to the command <c>explore</c>. The command calls <c>make(false)</c> to
+    /// create the simulation for its search. To print a run, it calls <c>make(true)</c>, which must turn on the
+    /// descriptions of events.</summary>
     public static ExploredWorld Of<TWorld>(string name, string says, Func<bool, TWorld> make)
         where TWorld : class, IWorld<TWorld> =>
         new(name, says,

@@ -311,9 +311,9 @@ public static class Explorer
             return way;
         }
 
-        /// <summary>Returns whether the explorer can skip an event that follows an intermediate state. It can if
-        /// swapping this event with the previous one gives the same result, by way of a state that the explorer
-        /// stores.</summary>
+        /// <summary>Returns whether the search can skip the event <c>move</c> because another path leads to the same
+        /// state. Suppose that events A and B give the same result in either order. If the search stores the state
+        /// after B alone, but not the state after A alone, it tries "B, then A" and skips "A, then B".</summary>
         protected bool IsFoundElsewhere(Move move, in TState next)
         {
             if (_from == Origin) return false;

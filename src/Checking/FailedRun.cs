@@ -17,8 +17,8 @@ public abstract record FailedRun(ImmutableArray<Move> Moves, Broken Broken)
     public sealed override string ToString() => $"{Broken} after: {string.Join("; ", MoveNames)}";
 }
 
-/// <summary>A failed run of the simulation whose name is <c>World</c>. <c>Seed</c> is the seed of the run's random
-/// choices.</summary>
+/// <summary>A simulated run that has failed. <c>World</c> holds the name of the simulation, and <c>Seed</c> holds the
+/// seed of the run's random choices.</summary>
 public sealed record Finding(string World, ulong Seed, ImmutableArray<Move> Moves, Broken Broken)
     : FailedRun(Moves, Broken)
 {
@@ -26,7 +26,8 @@ public sealed record Finding(string World, ulong Seed, ImmutableArray<Move> Move
     public Exception? Exception { get; init; }
 }
 
-/// <summary>A failed run that the explorer has found. <c>Initial</c> is the index of the run's initial state.</summary>
+/// <summary>A failed run that an exhaustive search has found. <c>Initial</c> is the index of the run's first state in
+/// the model's list of initial states.</summary>
 public sealed record Violation(int Initial, ImmutableArray<Move> Moves, Broken Broken) : FailedRun(Moves, Broken)
 {
     /// <summary>Converts this failed run into a <c>Finding</c>, which can be drawn and saved. <c>world</c> is the name

@@ -86,7 +86,8 @@ public sealed record Guarded<TWorld>(TWorld World, bool ReportsExceptions = true
 /// <summary>Reports a broken invariant when a state machine throws an exception.</summary>
 public static class Thrown
 {
-    /// <summary>The invariant name under which simulations report an exception from a state machine.</summary>
+    /// <summary>If a state machine throws an exception, the simulation reports a violated invariant with this
+    /// id.</summary>
     public const string InvariantId = "TOTAL";
 
     /// <summary>Returns whether a bug in a protocol's state machine could have caused this exception. Other exceptions,

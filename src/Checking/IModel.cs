@@ -47,7 +47,7 @@ public interface IModel<TState>
     }
 
     /// <summary>Returns whether a node is partway through a sequence of steps that other nodes can't interrupt. The
-    /// explorer doesn't store such intermediate states.</summary>
+    /// exhaustive search doesn't store such intermediate states.</summary>
     /// <remarks>See <see cref="Successors{TState}.Pass"/>.</remarks>
     bool IsPassing(in TState state) => false;
 }
@@ -56,7 +56,7 @@ public interface IModel<TState>
 /// <c>Add</c>.</summary>
 public abstract class Successors<TState>
 {
-    /// <summary>Reports a state that can directly follow the present state.</summary>
+    /// <summary>Tells the search about a state that can directly follow the current state.</summary>
     /// <param name="move">The event that leads to the next state.</param>
     /// <param name="next">The state after the event.</param>
     /// <param name="broken">The invariant that this step breaks, or null.</param>
@@ -64,8 +64,9 @@ public abstract class Successors<TState>
     /// for situation i.</param>
     public abstract void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0);
 
-    /// <summary>Gives the explorer the state that results from a node's private step, which no other node can observe.
-    /// The same node then takes the next step too, so the explorer has fewer states to store.</summary>
+    /// <summary>Tells the exhaustive search about an intermediate state, <c>next</c>, which the search checks but
+    /// doesn't store. Use this method when a node is partway through a series of steps, and the steps so far are
+    /// invisible to all other nodes.</summary>
     /// <remarks>The explorer checks such a state and continues from it at once, but neither counts nor stores it. Runs
     /// in which another node moves first aren't lost. The explorer finds them where this node takes the same step
     /// later.</remarks>
@@ -75,7 +76,7 @@ public abstract class Successors<TState>
     /// its own.</summary>
     public object? Scratch { get; set; }
 
-    /// <summary>Reports that one of the model's limits prevented an event. The parameter is the index of this limit in
-    /// <c>Limits</c>.</summary>
+    /// <summary>Tells the search that a limit, such as a maximum number of crashes, prevented an event. The parameter
+    /// is the index of this limit in <c>IModel.Limits</c>.</summary>
     public abstract void Limited(int limit);
 }

@@ -7,8 +7,8 @@ public interface IPlayable<TSelf> : INarrator<TSelf> where TSelf : class
     /// <summary>Returns the data that is needed to draw the current state of the simulation.</summary>
     Picture Draw();
 
-    /// <summary>Returns the events that a user can choose as the next step. The user may cause more faults and client
-    /// requests than the simulation allows in automatic runs.</summary>
+    /// <summary>Returns the events that a user can choose as the next step of the simulation. Automatic runs have a
+    /// limited number of faults and client requests, but a user can choose more.</summary>
     IEnumerable<Move> Offer();
 
     /// <summary>Describes an event that can happen in the present state.</summary>
@@ -47,7 +47,8 @@ public sealed record Choice(ChoiceKind Kind, int Node, string Text, int From = 0
 
 public enum ChoiceKind
 {
-    /// <summary>An ordinary event at one node, such as a finished write or a client's request.</summary>
+    /// <summary>A node does something locally that isn't a fault. For example, it finishes a write or takes a client's
+    /// request.</summary>
     Act,
 
     /// <summary>A node receives the oldest message that is in flight from a given sender.</summary>
@@ -66,7 +67,7 @@ public enum ChoiceKind
 
     EmptyDisk,
 
-    /// <summary>A fault that has no value of its own in this enum, such as a timeout or an expired session.</summary>
+    /// <summary>Any other kind of fault, such as a timeout or an expired session.</summary>
     OtherFault,
 }
 
@@ -74,8 +75,8 @@ public enum ChoiceKind
 /// prove the violation.</summary>
 public sealed record Verdict(string Headline, Evidence First, Evidence Second);
 
-/// <summary>A fact that helps a user understand why an invariant is violated. Each explanation consists of two such
-/// facts.</summary>
+/// <summary>A fact that helps to explain to a user why an invariant is violated. Each explanation
+/// (<see cref="Verdict"/>) contains two facts.</summary>
 /// <param name="Text">The fact as a short sentence.</param>
 /// <param name="Detail">Further sentences that support the fact, or an empty text.</param>
 /// <param name="Node">The node that the fact is about, counted from 1. 0 if there is no such node.</param>

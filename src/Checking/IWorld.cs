@@ -10,8 +10,9 @@ namespace Reference.Checking;
 /// <param name="Detail">A third number that each simulation defines.</param>
 public readonly record struct Move(int Kind, int Owner, int Other = 0, int Detail = 0)
 {
-    /// <summary>Returns a name for this event, such as "deliver at node 2 (1, 0)". Node numbers in the name start at 1.
-    /// The parentheses contain <c>Other</c> and <c>Detail</c>, and are omitted if both are 0.</summary>
+    /// <summary>Formats this event as text, such as "deliver at node 2". The text counts nodes from 1. If the field
+    /// <c>Other</c> or <c>Detail</c> isn't 0, the text ends with the values of both fields, as in "deliver at node 2
+    /// (1, 0)".</summary>
     public string Name(IReadOnlyList<string> kinds) =>
         $"{kinds.ElementAtOrDefault(Kind)?.TrimStart('!') ?? $"event {Kind}"} at node {Owner + 1}"
         + (Other == 0 && Detail == 0 ? "" : $" ({Other}, {Detail})");
@@ -29,7 +30,8 @@ public sealed record Broken(string Invariant, string Claim, string Facts)
 /// <remarks>The object is immutable, so many different runs can continue from the same state.</remarks>
 public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
 {
-    /// <summary>The names of the kinds of event in your simulation. The names of faults begin with '!'.</summary>
+    /// <summary>A name for each kind of event that can happen in the simulation. The names of faults begin with
+    /// '!'.</summary>
     static abstract IReadOnlyList<string> Kinds { get; }
 
     /// <summary>The names of situations that must each occur in at least one run, such as "a leader is elected". If one
@@ -58,8 +60,8 @@ public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
     [NotInFingerprint("text for people")]
     IReadOnlyList<string> Trail { get; }
 
-    /// <summary>Whether this is an intermediate state between two steps that one node must take without interruption.
-    /// The explorer doesn't store intermediate states.</summary>
+    /// <summary>Whether a node is in the middle of a series of steps that other nodes must not interrupt. The
+    /// exhaustive search passes through such a state without storing it.</summary>
     /// <remarks>See <see cref="Successors{TState}.Pass"/>.</remarks>
     bool IsPassing => false;
 

@@ -10,7 +10,8 @@ public sealed class Part<T>(T value, int number, ulong hash) where T : IFingerpr
 
     public T Value => value;
 
-    /// <summary>A number that identifies the value within its <see cref="Interned{T}"/> table.</summary>
+    /// <summary>A number that identifies <c>Value</c>. An <see cref="Interned{T}"/> table assigns a new number to each
+    /// distinct value that it stores.</summary>
     /// <remarks>The numbers depend on the order in which parts were first seen.</remarks>
     public int Number => number;
 
@@ -46,8 +47,8 @@ public sealed class Interned<T>(ulong seed) where T : IFingerprinted
     }
 }
 
-/// <summary>A cache of computed results. The key of a result consists of three numbers, and many threads may use the
-/// cache at the same time.</summary>
+/// <summary>A thread-safe cache of computed results. The caller identifies each result by a key of three
+/// numbers.</summary>
 public sealed class SharedMemo<T>
 {
     private readonly ConcurrentDictionary<Key, T> _known = new();

@@ -19,8 +19,8 @@ public abstract record Packet : IFingerprinted
     /// <summary>The only instance of <see cref="Down"/>.</summary>
     public static readonly Packet Closed = new Down();
 
-    /// <summary>Adds this packet to a fingerprint. A packet that carries a message is identified by that message
-    /// alone.</summary>
+    /// <summary>Adds this packet to a fingerprint (a hash of a state). If the packet carries a message, only the
+    /// message is hashed.</summary>
     public void AddTo(ref Fingerprint f)
     {
         if (this is Carries carries) carries.Message.AddTo(ref f);
@@ -43,7 +43,7 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
     /// <summary>Returns the packets that are still on their way to one end of the connection.</summary>
     public Sequence<Packet> Queue(int end) => end == 0 ? To0 : To1;
 
-    /// <summary>Returns whether the node at one end believes that the connection is open.</summary>
+    /// <summary>Returns whether the node at the given end (0 or 1) believes that the connection is open.</summary>
     public bool IsOpen(int end) => end == 0 ? Open0 : Open1;
 
     /// <summary>Whether the two nodes can open a new connection. This is possible when the old connection is closed at
@@ -63,7 +63,8 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
         ? this
         : With(1 - end, Queue(1 - end).Add(new Packet.Carries(message)));
 
-    /// <summary>Returns the connection after the node at one end has received its next packet.</summary>
+    /// <summary>Returns a copy of this connection in which the node at the given end has received its next
+    /// packet.</summary>
     public Link AfterReceive(int end)
     {
         var link = With(end, Queue(end).RemoveFirst(1));
@@ -99,8 +100,8 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
         return wasThere ? link.WithDown(other) : link;
     }
 
-    /// <summary>Returns what remains of one end's queue when the packets in flight are lost. Only a pending <c>Up</c>
-    /// packet remains.</summary>
+    /// <summary>Drops all messages that are on their way to one end of the connection. Returns what is left in that
+    /// end's queue: either nothing, or the notification that the connection has opened.</summary>
     private Sequence<Packet> AfterLoss(int end) =>
         !IsOpen(end) && Queue(end).Count > 0 && Queue(end)[0] is Packet.Up ? [Packet.Opened] : [];
 

@@ -5,13 +5,15 @@ namespace Reference.Checking;
 public sealed partial record Links(
     [NotInFingerprint("the same in every state of a run")] int Nodes, ImmutableArray<Link> All) : IFingerprinted
 {
-    /// <summary>Creates the connections of a cluster in which no nodes are connected yet.</summary>
+    /// <summary>Returns the initial state of a network with the given number of nodes. All connections are
+    /// closed.</summary>
     public static Links None(int nodes) => new(nodes, [.. Enumerable.Repeat(Link.None, nodes * (nodes - 1) / 2)]);
 
     /// <summary>Returns the index in <c>All</c> at which the connection between two nodes is stored.</summary>
     public static int IndexOf(int a, int b) => a < b ? b * (b - 1) / 2 + a : a * (a - 1) / 2 + b;
 
-    /// <summary>Returns which end of the connection with <c>peer</c> belongs to <c>node</c>: end 0 or end 1.</summary>
+    /// <summary>Returns the number (0 or 1) of <c>node</c>'s end of its connection to <c>peer</c>. The node with the
+    /// lower id has end 0.</summary>
     public static int End(int node, int peer) => node < peer ? 0 : 1;
 
     public Link Between(int a, int b) => All[IndexOf(a, b)];

@@ -19,16 +19,16 @@ public sealed record NodeAction(int Node, string Verb, string Rest, Importance I
 /// actions of each step.</summary>
 public enum Importance
 {
-    /// <summary>An action with this importance appears in diagrams only if an injected bug has caused or prevented
-    /// it.</summary>
+    /// <summary>For actions of a node that diagrams normally omit. A diagram mentions such an action only if an
+    /// injected bug has caused or prevented it.</summary>
     Hidden,
 
-    /// <summary>An action with this importance appears only in detailed text diagrams, not on the web page or in SVG
-    /// drawings.</summary>
+    /// <summary>For minor actions of a node. They appear in the detailed text output of a run, but not on the web page
+    /// or in SVG drawings.</summary>
     Detail,
 
-    /// <summary>An action with this importance is shown only if nothing more important happens in the same simulation
-    /// step.</summary>
+    /// <summary>For actions that serve as filler. A diagram shows them only if nothing more important happens in the
+    /// same simulation step.</summary>
     Fallback,
 
     Low,

@@ -19,8 +19,8 @@ public sealed record NodePicture(string Name, string Badge, NodeRole Role, strin
     /// <summary>The data that the node would lose in a power failure.</summary>
     public ImmutableArray<Block> Memory { get; init; } = [];
 
-    /// <summary>The node's data that would survive a power failure. The list contains the stored epochs first, and then
-    /// the log entries.</summary>
+    /// <summary>The node's data that would survive a power failure: first any epoch numbers that the node has stored,
+    /// and then its log entries.</summary>
     public ImmutableArray<Block> Disk { get; init; } = [];
 
     /// <summary>Whether the node is one of a partition's in-sync replicas. Null if the node isn't a replica.</summary>
@@ -42,7 +42,8 @@ public enum NodeRole
 
     Down,
 
-    /// <summary>A running client, which diagrams show without a disk.</summary>
+    /// <summary>A running client. In the diagram of a run, only servers have a disk, so a client is drawn without
+    /// one.</summary>
     Client,
 
     /// <summary>The whole ZooKeeper ensemble, which stores the brokers' metadata. Diagrams draw it as a single
@@ -50,21 +51,24 @@ public enum NodeRole
     Store,
 }
 
-/// <summary>One piece of a node's data, with a short text such as "epoch 1" or "1.1".</summary>
+/// <summary>A box in a diagram that shows one piece of a server's or client's data. Examples of its text are "epoch 1"
+/// for an epoch and "1.1" for a log entry.</summary>
 public readonly record struct Block(BlockKind Kind, string Text);
 
 public enum BlockKind
 {
     Epoch,
 
-    /// <summary>An entry of a log. Copies of the same entry have the same text on all nodes.</summary>
+    /// <summary>A log entry, drawn as a labeled box. If several servers store the same entry, their boxes have the same
+    /// label.</summary>
     Entry,
 
     /// <summary>The high watermark, drawn as a bar between log entries. Consumers may read the entries before the
     /// bar.</summary>
     HighWatermark,
 
-    /// <summary>Data that isn't an epoch, a log entry or a high watermark. Examples are votes and watches.</summary>
+    /// <summary>A box in a diagram for data that isn't an epoch, a log entry or a high watermark. Examples are a vote
+    /// and a watch.</summary>
     Other,
 }
 

@@ -14,16 +14,16 @@ public sealed class RuleLog
     /// spaces.</summary>
     public void Record(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
 
-    /// <summary>Records that a state machine has applied the given protocol rules. Each rule is counted as used, and is
-    /// added to the list <see cref="Steps"/>.</summary>
+    /// <summary>Called when a state machine applies one or more protocol rules. Each rule's counter goes up by one, and
+    /// its id appears in <see cref="Steps"/>. <c>rules</c> contains the ids, separated by spaces.</summary>
     public void RecordStep(string rules)
     {
         Record(rules);
         if (!_steps.Contains(rules)) _steps.Add(rules);
     }
 
-    /// <summary>The protocol rules that the state machine has applied, in the order of their first use. The list
-    /// includes only rules whose methods return a <c>Step</c>.</summary>
+    /// <summary>The ids of the protocol rules that the state machine has applied, in order and without duplicates. The
+    /// list includes a rule only if its method returns a <c>Step</c> (a new state and its effects).</summary>
     public ImmutableArray<string> Steps => [.. _steps.SelectMany(s => s.Split(' ')).Distinct()];
 
     /// <summary>For each rule, the number of times that it was applied.</summary>
@@ -55,7 +55,8 @@ public static class RuleRecorder
             .Where(m => !m.Rules.IsEmpty)
             .OrderBy(m => m.Method.Name, StringComparer.Ordinal);
 
-    /// <summary>Returns a copy of a state machine that records in <c>log</c> which protocol rules it applies.</summary>
+    /// <summary>Returns a copy of a state machine. Whenever the copy applies a protocol rule, it adds the rule to
+    /// <c>log</c>.</summary>
     public static TCore Wrap<TCore>(TCore core, RuleLog log) where TCore : class
     {
         Type recorder;

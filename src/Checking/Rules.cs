@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 
 namespace Reference.Checking;
 
-/// <summary>Creates the state machines of a simulation. In one of these state machines, a rule may be wrong on
+/// <summary>Creates the state machines of a simulation. One of them may implement a protocol rule wrongly on
 /// purpose.</summary>
 public sealed class Rules
 {
@@ -22,12 +22,12 @@ public sealed class Rules
     /// All other state machines stay as they are.</summary>
     public Rules With(CoreClass subclass) => new(_subclasses.SetItem(CoreOf(subclass.Type), subclass), _log);
 
-    /// <summary>Returns the class to instantiate for the given state machine. This is the state machine's own class,
-    /// unless a subclass was registered to replace it.</summary>
+    /// <summary>Returns the subclass that was registered to replace the state machine class <c>core</c>. Returns
+    /// <c>core</c> itself if there is no replacement.</summary>
     public Type ClassOf(Type core) => _subclasses.GetValueOrDefault(core)?.Type ?? core;
 
-    /// <summary>Returns a copy of these rules with logging turned on. Each state machine records in <c>log</c> which
-    /// protocol rules it applies.</summary>
+    /// <summary>Returns a copy of this factory with logging turned on. Whenever a state machine from the new factory
+    /// applies a protocol rule, the rule's id is recorded in <c>log</c>.</summary>
     public Rules WithLog(RuleLog log) => new(_subclasses, log);
 
     /// <summary>Creates a state machine of the type <c>TCore</c> with the given constructor arguments. If a subclass is

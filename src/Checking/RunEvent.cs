@@ -72,7 +72,7 @@ public interface INarrator<TSelf>
     /// object is the simulation after the event.</summary>
     IEnumerable<RunEvent> Tell(TSelf before, Move move, int number);
 
-    /// <summary>Facts that show why the invariant is broken. If possible, return two facts that contradict each
-    /// other.</summary>
+    /// <summary>Facts that show why an invariant is broken. Ideally, these are two facts that can't both be true in a
+    /// correct system.</summary>
     ImmutableArray<string> Facts { get; }
 }

@@ -50,8 +50,8 @@ public interface IStageVisitor<out T>
 /// invariant.</summary>
 public sealed record Narration(ImmutableArray<RunEvent> Events, Broken? Broken, ImmutableArray<string> Facts);
 
-/// <summary>A simulation of the type <c>TWorld</c>. Other code can run the simulation through the base class, without
-/// knowing this type.</summary>
+/// <summary>Wraps a simulation of the type <c>TWorld</c>. Callers can use the non-generic base class <c>Stage</c> to
+/// run any simulation in the same way.</summary>
 public sealed class Stage<TWorld>(Func<TWorld> make) : Stage where TWorld : class, IWorld<TWorld>
 {
     /// <inheritdoc/>

@@ -17,7 +17,7 @@ public sealed class StepReport(int number)
         else Add(action, action.To > 0 ? RunEventKind.Message : RunEventKind.Note);
     }
 
-    /// <summary>Records that the given time has passed on a node's clock.</summary>
+    /// <summary>Adds an event to this report, saying that a node's clock has advanced by the given duration.</summary>
     public void AddTime(int node, string duration) => Add(new(node, "run", $"for {duration}", Importance.High));
 
     /// <summary>Records how a node reacts to one input, and marks any differences from the reaction of a node without
@@ -44,8 +44,9 @@ public sealed class StepReport(int number)
         else if (Fingerprint.Of(actual.State) != Fingerprint.Of(correct.State)) AddDifference(node, "ignores a rule");
     }
 
-    /// <summary>Runs one simulation step by calling <paramref name="takeStep"/>, and returns the step's events. Only
-    /// the most important events get a label for diagrams (<see cref="RunEvent.Brief"/>).</summary>
+    /// <summary>Calls <c>takeStep</c> to run one simulation step, and returns everything that happened in the step. A
+    /// drawing has room for only a few events per step. The method hides the less important events from drawings by
+    /// setting their label (<see cref="RunEvent.Brief"/>) to null.</summary>
     public IEnumerable<RunEvent> Record(Action takeStep)
     {
         TolerateFailure(takeStep);

@@ -18,7 +18,8 @@ public sealed class Table<T>(ulong seed) where T : class, IFingerprinted
     /// <summary>Returns the value that the table stores under the given number.</summary>
     public T this[int number] => _values[number >> ChunkBits]![number & ((1 << ChunkBits) - 1)];
 
-    /// <summary>Returns the hash of the value that the table stores under the given number.</summary>
+    /// <summary>Looks up a value by the number that this table has assigned to it, and returns the value's
+    /// hash.</summary>
     /// <remarks>Hashes don't depend on the order in which values were added.</remarks>
     public ulong HashOf(int number) => _hashes[number >> ChunkBits]![number & ((1 << ChunkBits) - 1)];
 

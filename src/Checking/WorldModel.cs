@@ -1,7 +1,7 @@
 namespace Reference.Checking;
 
-/// <summary>Lets the explorer visit every state of a simulation that you wrote for random runs. So you don't need to
-/// write a separate model.</summary>
+/// <summary>Adapts a simulation that was written for random runs, so that an exhaustive search can visit all its
+/// states. The search then needs no separate model.</summary>
 /// <remarks>Use this class for small simulations, because the explorer then holds whole simulations in memory. A model
 /// with packed states is faster.</remarks>
 public sealed class WorldModel<TWorld>(Func<TWorld> make, ulong seed = 0, Func<TWorld, Broken?>? judge = null)

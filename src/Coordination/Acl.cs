@@ -68,7 +68,7 @@ public sealed class AclList(ImmutableArray<Acl> entries) : IEquatable<AclList>, 
     /// <inheritdoc/>
     public override int GetHashCode() => (int)Hash;
 
-    /// <summary>Adds this ACL's precomputed hash to the fingerprint.</summary>
+    /// <summary>Adds this ACL's precomputed hash to <c>fingerprint</c>, the hash of a whole state.</summary>
     public void AddTo(ref Fingerprint fingerprint) => fingerprint.Add(Hash);
 
     /// <inheritdoc/>

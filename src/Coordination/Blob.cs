@@ -24,7 +24,7 @@ public readonly partial struct Blob : IEquatable<Blob>, IFingerprinted
     /// <remarks>Null gives <see cref="None"/>.</remarks>
     public static Blob Wrap(byte[]? bytes) => new(bytes);
 
-    /// <summary>Whether this is a missing value. An empty blob isn't a missing value.</summary>
+    /// <summary>Whether this blob stands for null, which is different from a blob with zero bytes.</summary>
     public bool IsNone => _bytes is null;
 
     public int Length => _bytes?.Length ?? 0;

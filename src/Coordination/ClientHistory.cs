@@ -24,8 +24,8 @@ public readonly partial record struct SessionActivity(ServerId Server, long Last
 /// </remarks>
 public sealed partial record ClientHistory : IFingerprinted
 {
-    /// <summary>Creates an empty history of client requests. The parameter <c>service</c> is the initial state of every
-    /// server.</summary>
+    /// <summary>Creates a history in which no client has sent a request yet. All servers start in the state given by
+    /// <c>service</c>.</summary>
     public static ClientHistory Of(ServiceState service) => new()
     {
         ModelByZxid = ImmutableSortedDictionary<long, Specification>.Empty
@@ -36,12 +36,12 @@ public sealed partial record ClientHistory : IFingerprinted
     /// zxid.</summary>
     public required ImmutableSortedDictionary<long, Specification> ModelByZxid { get; init; }
 
-    /// <summary>For each connection whose session is confirmed, the id of this session.</summary>
+    /// <summary>Maps each client connection to its session id, once the server has confirmed the session.</summary>
     public ImmutableSortedDictionary<ConnectionId, SessionId> Connections { get; init; } =
         ImmutableSortedDictionary<ConnectionId, SessionId>.Empty;
 
-    /// <summary>The client requests that haven't taken effect yet. A write takes effect when a server first applies its
-    /// transaction. A read takes effect when the server responds.</summary>
+    /// <summary>The requests that clients have sent, but that haven't taken effect yet. A write takes effect when a
+    /// server first applies its transaction. A read takes effect when the server responds.</summary>
     public ImmutableSortedDictionary<(ConnectionId Connection, int Xid), OpenRequest> Open { get; init; } =
         ImmutableSortedDictionary<(ConnectionId, int), OpenRequest>.Empty;
 
@@ -59,12 +59,13 @@ public sealed partial record ClientHistory : IFingerprinted
     public ImmutableSortedDictionary<(SessionId Session, string Path), long> Watched { get; init; } =
         ImmutableSortedDictionary<(SessionId, string), long>.Empty.WithComparers(BySessionAndPath);
 
-    /// <summary>For each session, the time when a server last received a request from the client. Sessions that were
-    /// silent for their whole timeout aren't listed.</summary>
+    /// <summary>For each session, the time when its client last sent a request to a server. Only requests that reached
+    /// the current leader or one of its active followers count. Sessions that have been silent for a whole session
+    /// timeout are left out.</summary>
     public ImmutableSortedDictionary<SessionId, SessionActivity> LastHeard { get; init; } =
         ImmutableSortedDictionary<SessionId, SessionActivity>.Empty;
 
-    /// <summary>The last epoch in which a leader began to serve clients.</summary>
+    /// <summary>The epoch of the leader that most recently began to serve clients.</summary>
     public int Epoch { get; init; }
 
     /// <summary>For each broken invariant, a description of the first violation. The key is the number of the
@@ -218,7 +219,7 @@ public sealed partial record ClientHistory : IFingerprinted
             ? this with { Watched = Watched.Remove((session, e.Path)) }
             : this;
 
-    /// <summary>Removes a closed connection from this history. The client gets no more responses on that
+    /// <summary>Called when a client's connection closes. The test stops expecting responses on that
     /// connection.</summary>
     public ClientHistory WithoutConnection(ConnectionId connection) => this with
     {

@@ -19,7 +19,8 @@ public enum ConnectionPhase
 /// <summary>The events that change the phase of a client connection.</summary>
 public enum ConnectionTrigger
 {
-    /// <summary>The new session is committed, or the leader has confirmed the existing session.</summary>
+    /// <summary>The client can now use its session on this connection. Either the creation of a new session has been
+    /// committed, or the leader has confirmed that an existing session is still valid.</summary>
     SessionConfirmed,
 
     /// <summary>The client has asked to end its session.</summary>

@@ -6,8 +6,8 @@ namespace Reference.Coordination;
 /// request.</summary>
 public abstract partial record Input : IFingerprinted;
 
-/// <summary>This server is ZAB's established leader, or has synchronized with that leader. The server can now serve
-/// clients.</summary>
+/// <summary>Tells the server that it can now serve clients. Either the server leads and has synchronized with a quorum,
+/// or it follows such a leader and has synchronized with it.</summary>
 public sealed partial record Activated(int Epoch, ServerId Leader, Moment At) : Input
 {
     /// <inheritdoc/>

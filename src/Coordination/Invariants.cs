@@ -128,8 +128,9 @@ public static class Invariants
         "an applied transaction stays applied",
         step => step.Before.Committed.LastZxid <= step.After.Committed.LastZxid);
 
-    /// <summary>The leader updates its <c>Proposed</c> state as soon as it proposes a transaction. That state must
-    /// include every proposal, because the leader uses it to validate later writes.</summary>
+    /// <summary>Checks that the leader applies each transaction to <c>Proposed</c> as soon as it proposes the
+    /// transaction. <c>Proposed</c> is the state that includes uncommitted changes, and the leader uses it to validate
+    /// later writes.</summary>
     [Rule("COORD-INV-6")]
     public static readonly Invariant<(ServerState Before, ServerState After)> ProposalsUpdateTheProposedState = new(
         "COORD-INV-6",
@@ -166,9 +167,9 @@ public static class Invariants
         AppliedTransactionsStay, ProposalsUpdateTheProposedState,
     ];
 
-    /// <summary>The leader predicts a zxid for each pending proposal. Returns whether these predictions are wrong,
-    /// which happens when ZAB inserts an empty transaction. Wrong predictions are harmless, because the leader doesn't
-    /// use zxids to validate writes.</summary>
+    /// <summary>Returns whether the leader has guessed the wrong zxids for its uncommitted writes. The leader has to
+    /// guess, because it validates a write before ZAB assigns the zxid. A guess can be wrong if ZAB inserts an empty
+    /// transaction. This is harmless, because validation doesn't depend on zxids.</summary>
     private static bool HasMispredictedZxids(ServerState s) =>
         s.Leadership is { Outstanding: [var oldest, ..] } && oldest.Applied.State.LastZxid <= s.Committed.LastZxid;
 

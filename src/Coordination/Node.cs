@@ -54,7 +54,7 @@ public sealed partial class Node : IFingerprinted
     /// <summary>The zxid of the last transaction that changed the znode's data.</summary>
     public long Mzxid { get; }
 
-    /// <summary>The zxid of the last transaction that created or deleted a child.</summary>
+    /// <summary>The zxid of the last transaction that created or deleted a child of this znode.</summary>
     public long Pzxid { get; }
 
     /// <summary>The time when the znode was created, in milliseconds since 1970.</summary>
@@ -111,8 +111,8 @@ public sealed partial class Node : IFingerprinted
         new(Data, _dataHash, Acl, Czxid, Mzxid, zxid, CtimeMs, MtimeMs, Version, Aversion, Creations, EphemeralOwner,
             Children.Remove(name));
 
-    /// <summary>Returns a copy of this znode with the given children, for loading a snapshot. The copy keeps the zxids
-    /// and <c>Creations</c>.</summary>
+    /// <summary>Returns a copy of this znode with the given children, for loading a snapshot. Nothing else changes, not
+    /// even the zxids or the count of created children.</summary>
     internal Node WithChildren(ImmutableSortedSet<string> children) =>
         new(Data, _dataHash, Acl, Czxid, Mzxid, Pzxid, CtimeMs, MtimeMs, Version, Aversion, Creations, EphemeralOwner,
             children);

@@ -25,7 +25,7 @@ public enum RoleTrigger
     /// <summary>ZAB has elected this server as the leader.</summary>
     BecameLeader,
 
-    /// <summary>The server no longer leads, or has lost its leader.</summary>
+    /// <summary>The server has stopped leading, or has lost its leader.</summary>
     LostEpoch,
 
     /// <summary>The server has replaced its state with a snapshot. The server's role stays the same.</summary>

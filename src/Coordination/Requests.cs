@@ -157,8 +157,7 @@ public sealed partial record MultiReadRequest(ImmutableArray<Request> Operations
     public override string ToString() => $"multiRead [{string.Join("; ", Operations)}]";
 }
 
-/// <summary>The changes that a persistent watch reports. The values are the numbers that ZooKeeper's protocol
-/// uses.</summary>
+/// <summary>Says whether a persistent watch is recursive. The numeric values come from ZooKeeper's protocol.</summary>
 public enum WatchMode
 {
     /// <summary>The watch reports changes of a znode and of its list of children, until the client removes the
@@ -178,7 +177,8 @@ public enum WatcherType
     /// <summary>The watches on a znode itself, and not on its children.</summary>
     Data = 2,
     Any = 3,
-    /// <summary>Selects the watches that cover a single znode and stay set after they fire.</summary>
+    /// <summary>The persistent watches that cover a single znode. A persistent watch stays set after it
+    /// fires.</summary>
     Persistent = 4,
     /// <summary>The persistent watches that cover a whole subtree of znodes.</summary>
     PersistentRecursive = 5,
@@ -209,7 +209,7 @@ public sealed partial record RemoveWatchesRequest(string Path, WatcherType Type)
 }
 
 /// <summary>Sets a client's watches again after the client has reconnected. If a one-time watch has missed a change,
-/// the client gets the event instead of a new watch.</summary>
+/// the server reports the change immediately and doesn't set that watch again.</summary>
 /// <param name="SeenZxid">The last zxid that the client has seen. The client may have missed all later changes.</param>
 /// <param name="Data">The znodes with a data watch that existed when the client set the watch.</param>
 /// <param name="Exist">The znodes with a data watch that didn't exist when the client set the watch.</param>

@@ -16,7 +16,7 @@ public partial class Server
     protected virtual long DeadlineOnActivation(Session session, Moment at) => Deadline(session.TimeoutMs, at);
 
     /// <summary>The leader checks a client's write, and turns it into a transaction. A refused write also becomes a
-    /// transaction, so that the client gets its responses in order.</summary>
+    /// transaction, so that its error response can't overtake the responses to the client's earlier writes.</summary>
     [Rule("COORD-PREP-1")]
     protected virtual Step OnForward(ServerState s, ServerId from, Forward m, Moment at)
     {

@@ -18,8 +18,8 @@ public partial class Server
             ? PrepareMulti(l, ValidationState(s, l), header, callers, multi)
             : new(Prepare(ValidationState(s, l), header.Session, callers, request), l.Proposed);
 
-    /// <summary>Returns the state against which the leader checks a write. This state includes earlier writes that
-    /// aren't committed yet.</summary>
+    /// <summary>Returns the znodes and sessions as they will be once all proposed transactions are committed. The
+    /// leader checks each new write against this state.</summary>
     [Rule("COORD-PREP-2")]
     protected virtual ServiceState ValidationState(ServerState s, Leadership l) => l.Proposed;
 
@@ -167,7 +167,8 @@ public partial class Server
     [Rule("COORD-SYNC-1")]
     protected virtual Operation PrepareSync() => new Barrier();
 
-    /// <summary>The leader begins a session, unless another session has the same id.</summary>
+    /// <summary>The leader turns a client's request for a new session into a transaction. It refuses the request if the
+    /// session id is already in use.</summary>
     [Rule("COORD-SESSION-1")]
     protected virtual Operation PrepareOpenSession(ServiceState state, SessionId session, OpenSessionRequest r) =>
         state.Sessions.ContainsKey(session)

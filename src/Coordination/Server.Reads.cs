@@ -152,8 +152,9 @@ public partial class Server
         : Kinds(type).Any(kind => s.Watches.Has(kind, path, c.Id)) ? DoneResult.Instance
         : new ErrorResult(ErrorCode.NoWatcher);
 
-    /// <summary>Returns the kinds of watches that match the <c>WatcherType</c> in a client's request. The types
-    /// <c>Data</c> and <c>Children</c> match both one-time and persistent watches.</summary>
+    /// <summary>A client names a <c>WatcherType</c> when it asks to check or remove watches. This method returns the
+    /// kinds of watches that match the type. For example, the type <c>Data</c> matches one-time data watches and all
+    /// persistent watches.</summary>
     private static ImmutableArray<WatchKind> Kinds(WatcherType type) => type switch
     {
         WatcherType.Data => [WatchKind.Data, WatchKind.Persistent, WatchKind.Recursive],

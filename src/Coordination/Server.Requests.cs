@@ -28,8 +28,8 @@ public partial class Server
     [Rule("COORD-ORDER-1")]
     protected virtual bool MustWait(Connection c) => !c.Waiting.IsEmpty;
 
-    /// <summary>Adds the identity that a client's credentials prove to the client's connection. If the server doesn't
-    /// know the authentication scheme, it closes the connection.</summary>
+    /// <summary>Authenticates a client, and adds the resulting identity to the client's connection. If the server
+    /// doesn't know the authentication scheme, it closes the connection.</summary>
     [Rule("COORD-ACL-3")]
     protected virtual Step OnAuth(ServerState s, Connection c, int xid, AuthRequest request)
     {
@@ -50,8 +50,8 @@ public partial class Server
         Send(With(s, c with { Waiting = c.Waiting.Add(new(xid, request)) }), s.Leader,
             new Forward(c.Session, c.Id, xid, c.Identities, request), at);
 
-    /// <summary>If a client of this server waits for the given transaction, responds to the client's write. Then
-    /// answers the reads that were queued after that write.</summary>
+    /// <summary>Responds to the write that caused the given transaction, if the write's client is waiting on this
+    /// server. Then answers the reads that were queued after that write.</summary>
     [Rule("COORD-ORDER-1")]
     protected virtual ServerState Answer(ServerState s, Transaction transaction, Applied applied,
         ImmutableArray<Effect>.Builder effects)

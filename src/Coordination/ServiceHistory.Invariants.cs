@@ -67,8 +67,8 @@ public sealed partial record ServiceHistory
         OnlySilentSessionsExpire, NoWatchEventIsMissed, EventsComeBeforeResponses,
     ];
 
-    /// <summary>Events that must happen in at least one simulated run. If no session expired in any run, for example,
-    /// the invariants about expired sessions would never be tested.</summary>
+    /// <summary>Events that must each happen in at least one simulated run, such as the expiry of a session. Without
+    /// these events, some invariants would never be tested.</summary>
     public static readonly ImmutableArray<Reachable<ServiceHistory>> Goals =
     [
         new("a watch fired", w => w.Latest is { Input: Delivered } l && l.Step.Effects.Any(e => e is Notify)),

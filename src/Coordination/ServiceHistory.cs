@@ -14,7 +14,7 @@ public sealed partial record Conversation(SessionId Session, Sequence<int> Pendi
 /// servers themselves forget.</summary>
 public sealed partial record ServiceHistory : IFingerprinted
 {
-    /// <summary>The empty history, before any server has taken a step.</summary>
+    /// <summary>An empty record of past events, with which each simulated run starts.</summary>
     public static readonly ServiceHistory New = new();
 
     /// <summary>For each transaction's zxid, a hash of all znodes and sessions after that transaction. The hash comes
@@ -134,8 +134,8 @@ public sealed partial record ServiceHistory : IFingerprinted
             : next with { LastSeen = LastSeen.SetItem(conversation.Session, (e.Connection, e.Zxid)) };
     }
 
-    /// <summary>Records when the leader last heard from each client session. When a server becomes the leader, records
-    /// the current time for all sessions.</summary>
+    /// <summary>Records when the leader last heard from each client session. A new leader is treated as if it had just
+    /// heard from every session.</summary>
     private ServiceHistory TrackActivity(ServerId server, ServerState before, Input input, Step step)
     {
         var after = step.State;

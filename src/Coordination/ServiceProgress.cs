@@ -3,8 +3,8 @@ namespace Reference.Coordination;
 /// <summary>The conditions that the coordination service must eventually meet after all faults have stopped.</summary>
 public static class ServiceProgress
 {
-    /// <summary>A client that keeps trying eventually gets a session. <c>Confirmed</c> is the session id that the
-    /// client has received from the server.</summary>
+    /// <summary>Requires that a client eventually gets a session if it keeps trying. The requirement is met once the
+    /// client has received a session id, and the server lists this session as connected.</summary>
     [Rule("COORD-LIVE-1")]
     public static readonly ProgressProperty<(ServerState Server, SessionId Confirmed)> ClientsGetIn =
         new("COORD-LIVE-1", "a client that keeps trying gets a session at any server that has a leader",

@@ -7,7 +7,8 @@ namespace Reference.Coordination;
 public sealed partial record Specification(ImmutableSortedDictionary<string, Specification.Znode> Znodes,
     ImmutableSortedSet<SessionId> Sessions) : IFingerprinted
 {
-    /// <summary>A znode in the model. <c>Creations</c> counts all children that the znode has ever had.</summary>
+    /// <summary>A znode in <see cref="Specification"/>, the simple model of ZooKeeper that tests compare with the
+    /// servers. <c>Creations</c> counts all children that the znode has ever had.</summary>
     public sealed partial record Znode(Blob Data, AclList Acl, Stat Stat, int Creations, bool IsContainer)
         : IFingerprinted
     {
@@ -27,7 +28,8 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
         public virtual AclList? ResolveAcl(AclList acl) => acl;
     }
 
-    /// <summary>Returns a model with the znodes and the sessions of the given state.</summary>
+    /// <summary>Creates a simple model of ZooKeeper that starts with the same znodes and sessions as
+    /// <c>service</c>.</summary>
     /// <remarks>The model omits <c>/zookeeper</c> and the znodes below it, so that an exhaustive search needs less
     /// memory.</remarks>
     public static Specification Of(ServiceState service) => new(
@@ -59,7 +61,8 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
 
     public Znode? Find(string path) => Znodes.GetValueOrDefault(path);
 
-    /// <summary>Returns a summary of the response to a read, for a client that has all permissions.</summary>
+    /// <summary>Answers a read request without checking permissions. Returns only the essentials of the response, such
+    /// as the error code or the data, and leaves out zxids and timestamps.</summary>
     public Outcome Read(Request request) => Outcome.Of(Read(new(SessionId.None), request));
 
     /// <summary>Returns the response to <c>exists</c>, <c>getData</c> or <c>getChildren</c>. All other requests get an

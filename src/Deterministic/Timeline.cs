@@ -17,8 +17,8 @@ public static class Timeline
         .. failed.Findings.Select(finding => $"BROKEN  {finding}"),
     ];
 
-    /// <summary>Returns the faults and repairs of a failed run. The result omits the servers' log lines, and the
-    /// initial start of each server.</summary>
+    /// <summary>Filters the log of a failed run, and returns only the lines about faults and their repairs. Starting
+    /// the servers at time 0 doesn't count as a repair.</summary>
     public static IEnumerable<LogLine> FaultsAndRepairs(Outcome failed) =>
         failed.Events.Where(e => e is { AtMs: > 0, Source: LogLine.OfFault or LogLine.OfRepair });
 

@@ -225,8 +225,8 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
 
     private Service.Moment Now() => new(_clock.NowMs, _clock.WallMs);
 
-    /// <summary>An item in the loop's inbox, for example a message from another server or a request from a
-    /// client.</summary>
+    /// <summary>An item in the inbox of the server's event loop, for example a message from another server or a request
+    /// from a client.</summary>
     private readonly record struct Item(PeerLink? Link, object Event);
 
     private sealed record LinkOpened;

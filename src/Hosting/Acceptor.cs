@@ -48,7 +48,7 @@ public sealed class Acceptor(IListener listener, IClock clock, ILogger log)
 /// should pause before it tries again.</param>
 public sealed class AcceptException(string reason, bool isRefusal) : IOException(reason)
 {
-    /// <summary>True if the server has refused a client's connection. False if the client is still waiting, in which
-    /// case the server should soon try again to accept it.</summary>
+    /// <summary>True if the server has turned the client away. False if the client is still waiting, in which case the
+    /// server should try to accept it again after a short pause.</summary>
     public bool IsRefusal => isRefusal;
 }

@@ -13,11 +13,13 @@ namespace Reference.Hosting;
 /// <param name="log">The log, which names each closed connection and the reason.</param>
 public sealed class ClientMemory(long limit, string setting, IClock clock, ILogger log)
 {
-    /// <summary>When memory is low, the server disconnects clients that hold memory and have stalled for this many
-    /// milliseconds. Above the memory limit, the server doesn't wait this long.</summary>
+    /// <summary>A grace period for a client that stalls in the middle of a request or response. When memory runs low,
+    /// the server can disconnect the client after this time. If memory use is over the hard limit, there is no grace
+    /// period.</summary>
     private const long MaxSilenceMs = 2000;
 
-    /// <summary>The records in one response can take at most one quarter of the memory that is still free.</summary>
+    /// <summary>The records in one response may use at most a quarter of the memory that is still free for
+    /// clients.</summary>
     private const int ShareDivisor = 4;
 
     /// <summary>One quarter of the memory limit is reserved for responses to followers and for responses without
@@ -60,8 +62,9 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         if (Interlocked.Add(ref _used, bytes) > limit) Reclaim(limit, minSilenceMs: 0);
     }
 
-    /// <summary>Closes connections until the used memory falls to <paramref name="target"/> bytes. Only clients that
-    /// have stalled in the middle of a request or response are closed, longest stall first.</summary>
+    /// <summary>Closes client connections until at most <paramref name="target"/> bytes of memory are in use. This
+    /// method closes only connections that have stalled in the middle of a request or response, and begins with the
+    /// longest stall.</summary>
     [Rule("LIMIT-RESPONSE-3")]
     private void Reclaim(long target, long minSilenceMs)
     {

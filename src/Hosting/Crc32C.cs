@@ -42,8 +42,9 @@ public static class Crc32C
         return Shift(Shift(first) ^ second) ^ third;
     }
 
-    /// <summary>Returns the checksum that results from appending 512 zero bytes to the data. Because a CRC is linear,
-    /// this takes only one table lookup for each byte of <c>sum</c>.</summary>
+    /// <summary>Given the checksum <c>sum</c> of some data, returns the checksum of that data followed by 512 zero
+    /// bytes. The method needs only one table lookup for each byte of <c>sum</c>, because a CRC is a linear
+    /// function.</summary>
     private static uint Shift(uint sum) => ShiftTable[(byte)sum] ^ ShiftTable[256 + (byte)(sum >> 8)]
         ^ ShiftTable[512 + (byte)(sum >> 16)] ^ ShiftTable[768 + (sum >> 24)];
 

@@ -31,8 +31,8 @@ public static partial class Descriptors
     [Rule("LIMIT-ACCEPT-2")]
     public static bool IsForClients(nint descriptor) => Limit is not { } limit || descriptor < limit - ReserveOf(limit);
 
-    /// <summary>Returns whether a log file is allowed to use this file descriptor. The highest descriptors are reserved
-    /// for files that are open only briefly.</summary>
+    /// <summary>Returns whether the number of a file descriptor is low enough to be used for a log file. The numbers
+    /// just below the process's limit are reserved for files that are open only briefly.</summary>
     public static bool IsForLogs(nint descriptor) =>
         Limit is not { } limit || descriptor < limit - ReserveOf(limit) / 2;
 

@@ -38,8 +38,8 @@ public sealed class DiskException : IOException
             : Of(path, cause);
     }
 
-    /// <summary>Returns whether a <see cref="DiskException"/> can explain this error to the operator. Returns false for
-    /// a missing file, because the caller handles that case.</summary>
+    /// <summary>Returns whether <c>e</c> should be wrapped in a <see cref="DiskException"/>, whose message explains the
+    /// problem to the operator. Returns false for a missing file, because the caller handles that case.</summary>
     public static bool CanExplain(Exception e) =>
         e is UnauthorizedAccessException or ArgumentOutOfRangeException
         || e is IOException and not (DiskException or FileNotFoundException or DirectoryNotFoundException);

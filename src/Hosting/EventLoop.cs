@@ -13,10 +13,10 @@ namespace Reference.Hosting;
 /// <param name="runsInline">Whether an idle loop handles an item on the thread that posted it.</param>
 public sealed class EventLoop<T>(string name, int capacity, Action<T> handle, Action flush, bool runsInline = true)
 {
-    /// <summary>The items that the loop hasn't handled yet.</summary>
+    /// <summary>The event loop's input queue. Posted items wait here until the event loop handles them.</summary>
     public MessageQueue<T> Inbox { get; } = new(capacity, runsInline);
 
-    /// <summary>Lets a class check that its methods are called from inside this loop.</summary>
+    /// <summary>An object with which other classes can check that their code runs on this event loop.</summary>
     public LoopScope Scope { get; } = new(name);
 
     /// <inheritdoc cref="LoopScope.AssertInside"/>

@@ -18,7 +18,7 @@ public interface IClock
     /// <summary>Waits for <paramref name="ms"/> milliseconds.</summary>
     Task Delay(long ms, CancellationToken cancellation);
 
-    /// <summary>Waits for <c>ms</c> milliseconds, and wakes up on time even in a busy process. Keep the code after the
-    /// <c>await</c> short, because it delays other callers of this method.</summary>
+    /// <summary>Waits for <c>ms</c> milliseconds, and ends on time even if the thread pool is busy. The code after the
+    /// <c>await</c> can run on a shared timer thread. Keep that code short, or other timers will fire late.</summary>
     Task DelayPunctually(long ms, CancellationToken cancellation) => Delay(ms, cancellation);
 }

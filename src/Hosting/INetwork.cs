@@ -50,8 +50,8 @@ public interface IConnection : IDisposable
     /// <exception cref="IOException">The connection broke.</exception>
     ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation);
 
-    /// <summary>Reports how many bytes of memory the caller uses to buffer a partly received frame. When the frame is
-    /// complete, the caller reports 0.</summary>
+    /// <summary>Tells the connection how many bytes of memory the caller uses to buffer a partly received frame. When
+    /// the frame is complete, the caller passes 0.</summary>
     /// <remarks>Only the connections of clients count this memory (<see cref="ClientMemory"/>).</remarks>
     void SetPartialFrameBytes(long bytes)
     {

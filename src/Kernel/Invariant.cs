@@ -30,8 +30,8 @@ public sealed class Reachable<T>(string name, Func<T, bool> reached)
 {
     public string Name { get; } = name;
 
-    /// <summary>Returns whether the event that this object represents, such as a commit, has happened in the given
-    /// state.</summary>
+    /// <summary>Returns whether the given state shows that the expected event, such as a commit, has
+    /// happened.</summary>
     public bool Reached(T value) => reached(value);
 
     /// <inheritdoc/>

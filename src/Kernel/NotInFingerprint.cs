@@ -11,7 +11,8 @@ public sealed class NotInFingerprintAttribute(string reason) : Attribute
 {
     public string Reason { get; } = reason;
 
-    /// <summary>Names the part of the field that the fingerprint leaves out, for example <c>Key</c> for the keys of a
-    /// dictionary. Null if the fingerprint leaves out the whole field.</summary>
+    /// <summary>Set this property to exclude only a part of the marked field from the state's hash. For example,
+    /// <c>Part = "Key"</c> on a dictionary excludes the keys, but not the values. Null excludes the whole
+    /// field.</summary>
     public string? Part { get; init; }
 }

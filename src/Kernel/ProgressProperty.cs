@@ -16,8 +16,8 @@ public sealed class ProgressProperty<T>(string rule, string claim, Func<T, bool>
     /// <summary>Returns whether this property is true in the given state.</summary>
     public bool Holds(T value) => holds(value);
 
-    /// <summary>Adapts this progress property to a larger object, such as a whole simulation. The given function
-    /// extracts the value to check from the larger object.</summary>
+    /// <summary>Returns a property that checks the same condition on a larger object, such as a whole simulation. The
+    /// function <c>part</c> extracts the value to check from the larger object.</summary>
     public ProgressProperty<TWhole> Of<TWhole>(Func<TWhole, T> part) => new(Rule, Claim, whole => holds(part(whole)));
 
     /// <inheritdoc/>

@@ -15,7 +15,8 @@ internal sealed record DiskChange(
     /// <summary>Whether this change to the simulated disk survives a loss of power.</summary>
     public bool IsDurable { get; set; }
 
-    /// <summary>Whether the change concerns a file's name, and not its content.</summary>
+    /// <summary>Whether this disk operation creates, renames or deletes a file, as opposed to changing a file's
+    /// content.</summary>
     public bool ChangesName => Kind is Operation.Create or Operation.Rename or Operation.Delete;
 }
 

@@ -19,8 +19,8 @@ public static class HostExploration
 {
     private const int MaxSteps = 100_000;
 
-    /// <summary>The testing tool Coyote may schedule tasks unfairly for this many steps at the start of a run. Later
-    /// steps are scheduled fairly, so that the servers can recover.</summary>
+    /// <summary>The number of steps at the start of a run during which the testing tool Coyote is allowed to starve
+    /// tasks. Afterwards, Coyote schedules all tasks fairly, so that the servers can recover.</summary>
     private const int MaxUnfairSteps = 4_000;
 
     /// <summary>Whether the testing tool Coyote has rewritten the code of the servers and of this simulation. Coyote

@@ -15,13 +15,13 @@ public sealed record HostSetup(
     /// <summary>How the simulated disks behave.</summary>
     public DiskKind Disk { get; init; }
 
-    /// <summary>The maximum number of servers that lose their disk in one run. The simulation erases a disk only while
-    /// all servers are allowed to vote. A server that has just lost its disk, for example, isn't allowed to
+    /// <summary>The maximum number of servers that lose their disk in one run. A server that loses its disk also loses
+    /// its right to vote for a while. The simulation erases a disk only while all servers have the right to
     /// vote.</summary>
     public int LostDisks { get; init; }
 
-    /// <summary>Whether the testing tool Coyote can interrupt the servers' code at every lock. Such runs find more
-    /// bugs, but take ten times as many steps.</summary>
+    /// <summary>Whether the testing tool Coyote can switch to another task whenever a server takes a lock. With this
+    /// option, runs find more bugs, but take ten times as many steps.</summary>
     public bool Locks { get; init; }
 
     /// <summary>Controls how often the simulation handles an event in a separate task. With the value N, each event has

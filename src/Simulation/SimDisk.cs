@@ -14,8 +14,8 @@ public enum DiskKind
     /// <c>forceSync=no</c> has the same effect.</summary>
     FlushesEarly,
 
-    /// <summary>The leader's disk reports that the log is flushed before the data has been written. The other servers'
-    /// disks work correctly.</summary>
+    /// <summary>The leader's disk reports a flush of the log as complete while the data is still unwritten. The other
+    /// servers' disks work correctly.</summary>
     LeaderFlushesEarly,
 
     /// <summary>The disk ignores truncations of the log. Records that a server has removed reappear after a

@@ -191,8 +191,8 @@ internal sealed class SimNetwork(SimWorld world)
                 : new(Task.FromException(new IOException("the connection broke")));
         }
 
-        /// <summary>Stores arriving bytes until the process reads them. Returns false if the connection is
-        /// broken.</summary>
+        /// <summary>Buffers bytes that arrive at this end of the connection, until the receiving process reads them.
+        /// Returns false if the connection is broken.</summary>
         public bool Take(ReadOnlyMemory<byte> bytes)
         {
             if (IsClosed) return false;

@@ -1,7 +1,7 @@
 namespace Reference.Simulation;
 
-/// <summary>Simulates one process, from its start until it ends or is killed. The code of a dead process can continue
-/// to run, but has no effect.</summary>
+/// <summary>Simulates one process, from its start until it ends or is killed. Killing a simulated process doesn't stop
+/// its code, but from then on the code has no effect.</summary>
 internal sealed class SimProcess(int id, SimWorld world)
 {
     /// <summary>The id of the server or client that this process runs.</summary>

@@ -31,8 +31,8 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : Random
     /// lists the possible events, must not use this source.</summary>
     protected Dice Dice { get; private set; } = new(0);
 
-    /// <summary>Returns a hash of all events in this run so far, so that states from different runs never count as
-    /// equal.</summary>
+    /// <summary>Returns a hash that identifies the simulation's state. The hash covers all events of the run so far, so
+    /// two states count as equal only if the same events led to them.</summary>
     public ulong Fingerprint(ulong seed) => new Draws(_runHash.Value ^ seed).Next();
 
     public void Moves(List<Move> moves)
@@ -64,15 +64,15 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : Random
     public IEnumerable<RunEvent> Tell(TSelf before, Move move, int number) =>
         _lines.Reverse().SelectMany(line => RunEvent.OfTrail([line.Text()], line.Node ?? move.Owner + 1, number));
 
-    /// <summary>Chooses the settings of a simulated run, and creates the servers. Every run begins with this start
-    /// event, so <c>Kinds</c> must list the start event first.</summary>
+    /// <summary>Chooses the settings of a simulated run, and creates the servers. This setup is the first event of
+    /// every run. A subclass must put a name for it, such as "start", at index 0 of its list <c>Kinds</c>.</summary>
     protected abstract void Start();
 
     /// <summary>Fills <c>moves</c> with the events that are currently possible. Leave each event's <c>Detail</c> at 0,
     /// because the base class stores a random seed there.</summary>
     protected abstract void AddMoves(List<Move> moves);
 
-    /// <summary>Applies a simulated event to this object, which is modified in place.</summary>
+    /// <summary>Carries out an event by modifying this simulation's state in place.</summary>
     protected abstract void Take(Move move);
 
     /// <summary>Adds a line of text to the description of this event. A text such as <c>1→2 PING</c> appears in

@@ -17,7 +17,8 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
     /// any data.</summary>
     public static readonly Durable New = new(0, 0, History.Empty);
 
-    /// <summary>The empty disk of a server that may have lost its data. Such a server isn't allowed to vote.</summary>
+    /// <summary>The stored state of a server that starts with an empty disk. The server isn't allowed to vote, because
+    /// it may have lost its data.</summary>
     public static readonly Durable Empty = New with { HasVote = false };
 
     /// <summary>Returns what the disk contains after the given write has finished.</summary>

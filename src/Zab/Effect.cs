@@ -69,8 +69,8 @@ public sealed partial record TakeSnapshot(Zxid Zxid) : Effect
     public override string ToString() => $"TakeSnapshot {Zxid}";
 }
 
-/// <summary>Tells the application on top of ZAB to start serving clients. By this time, the application has applied
-/// every transaction that earlier leaders committed.</summary>
+/// <summary>A signal from ZAB to the application: start serving clients. ZAB gives this signal only after the
+/// application has applied every transaction that earlier leaders committed.</summary>
 public sealed partial record Activate(int Epoch, NodeId Leader) : Effect
 {
     /// <inheritdoc/>
@@ -78,7 +78,7 @@ public sealed partial record Activate(int Epoch, NodeId Leader) : Effect
         string.Create(CultureInfo.InvariantCulture, $"Activate epoch {Epoch} leader {Leader}");
 }
 
-/// <summary>Tells the application on top of ZAB to stop serving, because this server no longer leads or follows.
+/// <summary>A signal from ZAB to the application: stop serving clients, because this server no longer leads or follows.
 /// Uncommitted transactions may still be committed later, or may be lost.</summary>
 public sealed partial record Depose(string Why) : Effect
 {

@@ -61,7 +61,8 @@ public sealed partial record EnsembleHistory
         e => e.NewlyEstablished is not { Leading: { } term }
             || e.HoldsOnQuorum(disk => disk.CurrentEpoch >= term.Epoch && Has(disk, term.Initial)));
 
-    /// <summary>When a follower acknowledges NEWLEADER, it has the leader's initial history on disk.</summary>
+    /// <summary>A follower acknowledges NEWLEADER only after it has copied the leader's history to disk. The copy must
+    /// begin with the whole history that the leader had when its epoch began.</summary>
     [Rule("ZAB-INV-14")]
     public static readonly Invariant<EnsembleHistory> FollowersAcknowledgeTheWholeInitialHistory = new("ZAB-INV-14",
         "a follower that acknowledges NEWLEADER has the leader's epoch "

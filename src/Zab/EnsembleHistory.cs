@@ -1,6 +1,6 @@
 namespace Reference.Zab;
 
-/// <summary>A committed transaction that a server applied in its latest step.</summary>
+/// <summary>A committed transaction that a server applied while it handled its latest input.</summary>
 /// <param name="Position">The transaction's index in <see cref="EnsembleHistory.Log"/>. The value is -1 if the server
 /// has loaded a snapshot whose last transaction isn't in that log.</param>
 /// <param name="Entry">The transaction, with its zxid.</param>
@@ -48,7 +48,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>> Established { get; init; } =
         ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>>.Empty;
 
-    /// <summary>For each current leader, the history that this leader had when its epoch began.</summary>
+    /// <summary>For each server that currently acts as a leader, the transactions that it had when its epoch began.
+    /// Leaders of different epochs can exist at the same time.</summary>
     public ImmutableSortedDictionary<(int Epoch, NodeId Leader), History> InitialHistories { get; init; } =
         ImmutableSortedDictionary<(int Epoch, NodeId Leader), History>.Empty;
 
@@ -59,7 +60,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<(NodeId Node, int Round), Vote> OwnVotes { get; init; } =
         ImmutableSortedDictionary<(NodeId Node, int Round), Vote>.Empty;
 
-    /// <summary>The latest step of the run, including which server took it and that server's previous state. Null
+    /// <summary>The latest step of the run: which server acted, its previous state, its input, and the result. Null
     /// before the first step.</summary>
     [NotInFingerprint("the invariants read this field only directly after the step")]
     public (NodeId Node, NodeState Before, Input Input, Step Step)? Latest { get; init; }
@@ -140,8 +141,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
         };
     }
 
-    /// <summary>Discards the data recorded about a leader that has stepped down: its history at the start of its epoch,
-    /// and the followers that accepted the epoch.</summary>
+    /// <summary>Forgets two facts about a leader that has stepped down: which transactions it had at the start of its
+    /// epoch, and which followers accepted that epoch.</summary>
     private EnsembleHistory AfterTermEnd(NodeId node) => this with
     {
         Promises = Promises.RemoveRange(Promises.Keys.Where(p => p.Leader == node)),

@@ -19,8 +19,8 @@ public sealed partial record NodeState
             return true;
         });
 
-    /// <summary>The current epoch on disk is never later than the accepted epoch on disk, not even after a crash
-    /// between two writes.</summary>
+    /// <summary>A server stores two epochs: <c>currentEpoch</c> and <c>acceptedEpoch</c>. On disk, the first is never
+    /// greater than the second, even if the server crashes between writing one and the other.</summary>
     [Rule("ZAB-INV-2")]
     public static readonly Invariant<NodeState> CurrentEpochIsAccepted = new("ZAB-INV-2",
         "whenever the server crashes, the current epoch on disk is not above the accepted epoch",
@@ -82,8 +82,8 @@ public sealed partial record NodeState
             return previous.IsFollowedBy(history.Entries[count - 1].Zxid);
         });
 
-    /// <summary>When a server changes one of its epochs, the current epoch never becomes later than the accepted
-    /// epoch.</summary>
+    /// <summary>Checks every step that changes a server's current epoch or accepted epoch. The current epoch must never
+    /// exceed the accepted epoch.</summary>
     [Rule("ZAB-INV-2")]
     public static readonly Invariant<(NodeState Before, NodeState After)> CurrentEpochStaysAccepted = new("ZAB-INV-2",
         "when a step writes an epoch, the current epoch is not above the accepted epoch at any crash point",

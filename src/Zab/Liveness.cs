@@ -15,8 +15,8 @@ public static class Liveness
         "if a quorum of servers is running, connected and allowed to vote, a server wins the election",
         servers => servers.Any(s => s.Leading is not null));
 
-    /// <summary>A leader eventually commits all its proposals. The list contains the state of each server, or null for
-    /// a server that is down.</summary>
+    /// <summary>Requires that a leader with a quorum eventually commits all its proposals. The check looks at the
+    /// states of all servers, where null stands for a server that is down.</summary>
     [Rule("ZAB-LIVE-3")]
     public static readonly ProgressProperty<IReadOnlyList<NodeState?>> ProposalsAreCommitted = new("ZAB-LIVE-3",
         "a leader that has a quorum commits all its proposals, even if no client writes again",
@@ -53,8 +53,8 @@ public static class Liveness
 /// and connected for long enough to exchange messages.</param>
 public sealed record Departure(NodeState Server, ImmutableArray<NodeId> Others);
 
-/// <summary>The time that a server has spent without a quorum or without a live leader, together with the limit on that
-/// time.</summary>
+/// <summary>Says how long a server has been cut off, and what the time limit is. A leader is cut off if it has no
+/// quorum. A follower is cut off if it has no live leader.</summary>
 /// <param name="Ticks">The time that has passed on the server's own clock, in ticks of the simulation.</param>
 /// <param name="MaxTicks">The longest time that is allowed, in the same ticks.</param>
 public readonly record struct TimeCutOff(int Ticks, int MaxTicks);

@@ -62,8 +62,8 @@ public sealed partial record AckEpoch(bool Promised, int CurrentEpoch, Zxid Last
             + $"ends {string.Join(' ', EpochEnds)}");
 }
 
-/// <summary>Tells a follower that the leader has all of the follower's transactions. Next, the leader sends the
-/// transactions that the follower lacks.</summary>
+/// <summary>Tells a follower that its log needs no truncation. Next, the leader sends the transactions that the
+/// follower lacks.</summary>
 public sealed partial record Diff(Zxid From) : Message
 {
     /// <inheritdoc/>

@@ -77,8 +77,9 @@ public partial class Peer
     [Rule("ZAB-BCAST-6")]
     protected virtual bool MayCommit(NodeState s) => s.IsEstablished;
 
-    /// <summary>Returns the last zxid that is on the disks of a quorum. The leader's own disk counts like the disk of a
-    /// follower.</summary>
+    /// <summary>Returns the zxid up to which the leader can commit. A transaction can be committed once a quorum of
+    /// servers has written it to disk. The leader counts as one of these servers only if its own write has
+    /// finished.</summary>
     [Rule("ZAB-BCAST-5")]
     protected virtual Zxid CommitPoint(NodeState s)
     {

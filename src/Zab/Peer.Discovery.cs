@@ -145,9 +145,9 @@ public partial class Peer
     [Rule("ZAB-DISC-7")]
     protected virtual bool IsAhead(NodeState s, AckEpoch m) => (m.CurrentEpoch, m.LastZxid).CompareTo(RecencyOf(s)) > 0;
 
-    /// <summary>Returns whether a quorum has answered NEWEPOCH, but too few servers have promised to join the leader's
-    /// epoch. Connected followers that haven't answered yet count as if they had promised. If the result is true, the
-    /// leader steps down.</summary>
+    /// <summary>Returns whether a new leader must step down because it can't get a quorum for its epoch. The leader
+    /// decides this only after a quorum has answered NEWEPOCH. It counts the servers that have promised to join the
+    /// epoch, plus the connected voters that have yet to answer.</summary>
     /// <remarks>A follower promises an epoch only once. If its link breaks before the promise arrives, the follower
     /// comes back and answers without a promise.</remarks>
     [Rule("ZAB-DISC-9")]

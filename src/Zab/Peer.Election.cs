@@ -27,8 +27,9 @@ public partial class Peer
     [Rule("ZAB-ELECT-3")]
     protected virtual bool CountsInRound(NodeState s, Notification ballot) => ballot.Round == s.Round;
 
-    /// <summary>Returns whether this server is allowed to vote for the candidate. A server can vote for itself, and for
-    /// connected servers that haven't lost data.</summary>
+    /// <summary>Returns whether this server is allowed to vote for the candidate. A server can always vote for itself.
+    /// Any other candidate must be connected, and must not have reported that it is a non-voter because of data
+    /// loss.</summary>
     [Rule("ZAB-ELECT-7")]
     protected virtual bool MayVoteFor(NodeState s, NodeId candidate) =>
         candidate == Self || (s.Connected.Contains(candidate) && !IsJoining(s, candidate));
@@ -38,8 +39,8 @@ public partial class Peer
     [Rule("ZAB-ELECT-7")]
     protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
 
-    /// <summary>Returns whether a received vote credits this server with a more recent history than it really has. This
-    /// can happen if a crash has erased unsynced writes since the vote was cast.</summary>
+    /// <summary>Returns whether a received vote for this server claims more recent data than this server really has.
+    /// This can happen if a crash has erased unsynced writes since the vote was cast.</summary>
     [Rule("ZAB-ELECT-7")]
     private bool OverratesThisServer(NodeState s, Notification m) =>
         m.Vote.Candidate == Self && m.Round >= s.Round && HasVote(s) && IsBetter(m.Vote, OwnVote(s));
@@ -118,8 +119,9 @@ public partial class Peer
         return new(s.Epoch == 0 ? updated : s, HasNoLeader(m) ? [new Send(from, BallotOf(s))] : []);
     }
 
-    /// <summary>Handles an election notification on a follower. If its leader reports having stepped down, the follower
-    /// looks for a new leader. If the sender has no leader, the follower replies with its own vote.</summary>
+    /// <summary>Handles an election notification that a follower receives. If the follower's own leader reports that it
+    /// has stepped down, the follower looks for a new leader. If a server without a leader sent the notification, the
+    /// follower replies with its own vote.</summary>
     [Rule("ZAB-ELECT-8")]
     private Step OnNotificationAsFollower(NodeState s, NodeId from, Notification m)
     {
@@ -138,13 +140,14 @@ public partial class Peer
         NodeState s, ImmutableSortedDictionary<NodeId, Notification> ballots) =>
         ballots.RemoveRange(ballots.Keys.Except(Supporters(s with { Ballots = ballots })));
 
-    /// <summary>Called after a received vote has made this leader step down. Handles the same vote again, this time as
-    /// part of the election.</summary>
+    /// <summary>A leader steps down if another server's vote shows that the leader has lost its majority. This method
+    /// then handles that vote a second time, so that the vote counts in the election.</summary>
     private Step ReplayVote(NodeState s, NodeId from, Notification m) =>
         s.Phase == Phase.Election && s.Connected.Contains(from) ? OnNotification(s, from, m) : new(s, []);
 
-    /// <summary>Makes this server stop leading or following, and return to the election. If the server hasn't learned
-    /// the new epoch yet, it resumes the same election round.</summary>
+    /// <summary>Makes this server stop leading or following, and return to the election. Normally, the server starts a
+    /// new election round. If the server gives up so early that it doesn't know the new epoch yet, it stays in the same
+    /// round.</summary>
     [Rule("ZAB-ELECT-9")]
     private Step ResumeElection(NodeState s, string why) => s.Epoch == 0 ? EndTerm(s, why, s.Round) : Leave(s, why);
 
@@ -172,13 +175,13 @@ public partial class Peer
         return s.Settling ? new(s, []) : new(s with { Settling = true }, [new SetAlarm(Alarm.ElectionSettles)]);
     }
 
-    /// <summary>Returns whether the candidate has reported that it won the present election round.</summary>
+    /// <summary>Returns whether <c>candidate</c> has announced its victory in the current election round.</summary>
     [Rule("ZAB-ELECT-5")]
     protected virtual bool HasBegunToLead(NodeState s, NodeId candidate) =>
         s.Ballots.GetValueOrDefault(candidate) is { Standing: Standing.Leading } ballot && ballot.Round == s.Round;
 
-    /// <summary>A candidate has waited long enough for a better candidate. It now leads if a quorum still votes for
-    /// it.</summary>
+    /// <summary>Called when this server has finished waiting for late votes in an election. The server becomes the
+    /// leader if it still has the votes of a quorum.</summary>
     [Rule("ZAB-ELECT-5")]
     protected virtual Step OnElectionSettles(NodeState s)
     {

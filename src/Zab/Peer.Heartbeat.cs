@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
-/// <summary>The rules for links and heartbeats. A leader that has lost its quorum steps down, and a follower that has
-/// lost its leader returns to the election.</summary>
+/// <summary>The rules for heartbeats and for connections between servers. A leader that has lost its quorum steps down,
+/// and a follower that has lost its leader looks for a new one.</summary>
 public partial class Peer
 {
     private static readonly SetAlarm LeaderSilent = new(Alarm.LeaderSilent);

@@ -10,8 +10,9 @@ public partial class Peer
     [Rule("ZAB-VOTE-1")]
     protected virtual bool HasVote(NodeState s) => s.HasVote;
 
-    /// <summary>Returns whether this server's right to vote is still being written to disk. Until the write finishes,
-    /// the server can't count towards a quorum, so it doesn't join a leader.</summary>
+    /// <summary>Returns whether this server is in the middle of becoming a voter. The right to vote takes effect only
+    /// once it is saved on disk. Until then, the server can't count towards a quorum, so it doesn't join a
+    /// leader.</summary>
     [Rule("ZAB-VOTE-1")]
     private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
 
@@ -20,8 +21,9 @@ public partial class Peer
     [Rule("ZAB-VOTE-1")]
     protected static IEnumerable<Learner> Voters(Leading term) => term.Learners.Where(l => l.HasVote);
 
-    /// <summary>Allows a server with an empty disk to vote, but only in a new ensemble, where no server has ever
-    /// accepted an epoch. In an older ensemble, the server may have lost its data, so it waits for a leader.</summary>
+    /// <summary>Gives this server the right to vote if the whole ensemble is new. An ensemble is new if no server has
+    /// ever accepted an epoch. In any other ensemble, a server with an empty disk may have lost data, so it must wait
+    /// for a leader.</summary>
     [Rule("ZAB-VOTE-2")]
     protected virtual Step GainVoteIfNew(NodeState s) =>
         s.Durable is { HasVote: false, AcceptedEpoch: 0 } && IsNewEnsemble(s) ? Write(s, new GainVote()) : new(s, []);
@@ -32,14 +34,14 @@ public partial class Peer
     protected virtual bool IsNewEnsemble(NodeState s) =>
         Members.Remove(Self).All(other => s.Ballots.TryGetValue(other, out var ballot) && !ballot.HasAcceptedEpoch);
 
-    /// <summary>Called on the leader when a follower that had lost data has finished synchronizing. An established
-    /// leader then allows the follower to serve clients.</summary>
+    /// <summary>Called on the leader when a follower that had lost data has finished synchronizing. If the leader
+    /// already has a synchronized quorum without this follower, it allows the follower to serve clients.</summary>
     [Rule("ZAB-VOTE-3")]
     private Step OnNonVoterSynchronized(NodeState s) =>
         s.IsEstablished ? SendUpToDate(s).Then(ProveQuorum) : new(s, []);
 
-    /// <summary>The leader proposes an empty transaction if a follower is barred from voting because of data loss. The
-    /// follower regains its vote once this transaction is committed.</summary>
+    /// <summary>A follower that has lost data isn't allowed to vote until it sees a new commit. If the leader has such
+    /// a follower, it proposes an empty transaction, so that there is a commit even if no client writes.</summary>
     /// <remarks>Before the follower lost its disk, it may have promised a later epoch to another candidate. Once the
     /// empty transaction is committed, at least one server in every quorum has it. A candidate that lacks the
     /// transaction steps down when it learns of that server's more recent history (ZAB-DISC-7).</remarks>
@@ -49,15 +51,15 @@ public partial class Peer
             ? OnProposed(s, Payload.Empty)
             : new(s, []);
 
-    /// <summary>Restores the right to vote of a follower that had lost data. The follower must first learn that a new
-    /// transaction is committed. Only transactions received after the NEWLEADER message count as new.</summary>
+    /// <summary>Gives the right to vote back to a follower that has lost its data. The follower must first copy the
+    /// leader's history. It must then see the leader commit a transaction that is newer than this copy.</summary>
     /// <remarks>The commit proves that the leader still has a quorum without this follower.</remarks>
     [Rule("ZAB-VOTE-4")]
     protected virtual Step RegainVote(NodeState s) =>
         s.Committed > s.Following!.Target ? Write(s, new GainVote()) : new(s, []);
 
-    /// <summary>The server has recorded on disk that it is now allowed to vote. If the server is in an election, it
-    /// sends its vote. If it follows a leader, it acknowledges the transactions on its disk.</summary>
+    /// <summary>Called when a server has recorded on disk that it is now a voter. If the server is in an election, it
+    /// sends its vote. If it is following a leader, it acknowledges the transactions that it has stored.</summary>
     [Rule("ZAB-VOTE-4")]
     private Step OnVoteGained(NodeState s)
     {

@@ -68,8 +68,8 @@ public partial class Peer
             .Then(n => n.Phase == Phase.Discovery ? BeginSynchronization(n) : new(n, []));
     }
 
-    /// <summary>Called when the leader's history and epoch are on this server's disk. If the server is a follower, it
-    /// acknowledges NEWLEADER. If it is the leader, it counts itself towards the quorum.</summary>
+    /// <summary>Called when this server has stored the new epoch and the leader's history on disk. A follower now
+    /// acknowledges NEWLEADER. A leader counts its own write like a follower's acknowledgement.</summary>
     [Rule("ZAB-SYNC-9"), Rule("ZAB-SYNC-10")]
     protected virtual Step OnEpochEntered(NodeState s)
     {
@@ -89,7 +89,8 @@ public partial class Peer
             ? AdvanceCommit(s with { Leading = term with { Position = zxid } })
             : AnswerPropose(s, zxid);
 
-    /// <summary>Takes a snapshot if the history in memory contains transactions that this server has applied.</summary>
+    /// <summary>Handles a request to take a snapshot. A snapshot lets the server drop applied transactions from memory.
+    /// If no applied transactions are left in memory, the server ignores the request.</summary>
     [Rule("ZAB-DISK-4")]
     protected virtual Step OnSnapshotWanted(NodeState s) =>
         s.Delivered > s.Durable.History.Base

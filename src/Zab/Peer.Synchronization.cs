@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
-/// <summary>Phase 2: the leader copies its history to the disks of a quorum. After that, the history is
-/// committed.</summary>
+/// <summary>Synchronization, phase 2 of ZAB: the leader copies its transactions to the disks of a quorum. After that,
+/// these transactions are committed.</summary>
 public partial class Peer
 {
     /// <summary>Once a quorum has accepted the leader's new epoch, the leader stores it as its current epoch. The
@@ -95,8 +95,8 @@ public partial class Peer
     [Rule("ZAB-SYNC-5")]
     protected virtual Step TruncateTo(NodeState s, Zxid zxid) => Write(s, new Truncate(zxid));
 
-    /// <summary>A follower receives the leader's snapshot. The snapshot replaces the follower's history, and the state
-    /// that the follower has built by applying transactions.</summary>
+    /// <summary>Handles a snapshot that the leader has sent to this follower. The follower discards its own
+    /// transactions and application state, and continues from the snapshot.</summary>
     [Rule("ZAB-SYNC-6")]
     protected virtual Step OnSnap(NodeState s, NodeId from, Snap m)
     {

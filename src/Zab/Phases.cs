@@ -24,8 +24,9 @@ public enum Trigger
     /// <summary>The server begins to lead, or to follow a leader.</summary>
     LeaderDecided,
 
-    /// <summary>The discovery phase is complete. For a leader, this means that a quorum has accepted its epoch. For a
-    /// follower, it means that the follower has answered NEWEPOCH.</summary>
+    /// <summary>The event that ends the discovery phase. On a leader, the event occurs when a quorum has promised to
+    /// join the new epoch. On a follower, the event occurs when the follower answers the leader's NEWEPOCH
+    /// message.</summary>
     EpochPromised,
 
     /// <summary>Synchronization has finished: a leader has a quorum of acknowledgements for NEWLEADER, or a follower

@@ -9,7 +9,8 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>The writes to disk that this server has started, and that may still be in progress.</summary>
     public Outstanding Outstanding { get; init; } = Outstanding.None;
 
-    /// <summary>The accepted epoch that is certainly on disk. The server may still be writing a later epoch.</summary>
+    /// <summary>The latest accepted epoch that the server has finished writing to disk. The server may still be writing
+    /// a later epoch.</summary>
     public int SyncedAcceptedEpoch { get; init; }
 
     /// <summary>The last value of the server's current epoch that is known to be on disk. A write of a later value may
@@ -32,8 +33,8 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>The servers to which this server has an open link.</summary>
     public ImmutableSortedSet<NodeId> Connected { get; init; } = [];
 
-    /// <summary>This server's vote in the present election round. After the election, the server keeps its vote for the
-    /// leader.</summary>
+    /// <summary>This server's vote in the current election round. Once the election is over, this property names the
+    /// elected leader.</summary>
     public Vote Vote { get; init; }
 
     /// <summary>The number of this server's election round. A server that loses its leader begins the next
@@ -155,8 +156,9 @@ public enum LearnerStage
 public sealed partial record Learner(NodeId Id, LearnerStage Stage, Zxid Position, bool WasHeardFrom, Zxid Last,
     ImmutableArray<Zxid> EpochEnds) : IFingerprinted
 {
-    /// <summary>Whether this follower counts toward a quorum. A follower that has lost data doesn't count until it
-    /// sends its first ACK, which shows that it has regained its vote.</summary>
+    /// <summary>Whether the leader counts this follower towards a quorum. A follower that has lost its data doesn't
+    /// count until it regains the right to vote. The leader learns of the regained right from the follower's first
+    /// ACK.</summary>
     public bool HasVote { get; init; } = true;
 }
 

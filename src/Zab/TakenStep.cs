@@ -58,7 +58,8 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
                 x is not Persist { Write: Append append }
                 || (t.Before is { IsEstablished: true, Leading: { } term } && append.Zxid.Epoch == term.Epoch)));
 
-    /// <summary>The invariants that examine a step's input and effects as well as the server's state.</summary>
+    /// <summary>The invariants that examine not only a server's state, but also the input that the server has just
+    /// handled and the actions that it took in response.</summary>
     public static readonly ImmutableArray<Invariant<TakenStep>> Invariants =
     [
         FollowersHaveHeardTheirLeader, FollowersMissNoProposal, LeadersHearAQuorum, OnlyTheLeaderRestartsTheTimeout,

@@ -7,7 +7,8 @@ namespace Reference.Zab;
 /// <param name="LastZxid">The last zxid of the candidate's history.</param>
 public readonly partial record struct Vote(NodeId Candidate, int CurrentEpoch, Zxid LastZxid) : IFingerprinted
 {
-    /// <summary>Returns the candidate, the current epoch and the last zxid, for example <c>2 (1, 1.3)</c>.</summary>
+    /// <summary>Formats the vote as text. For example, <c>2 (1, 1.3)</c> is a vote for server 2, whose current epoch is
+    /// 1 and whose last zxid is 1.3.</summary>
     public override string ToString() => $"{Candidate} ({CurrentEpoch}, {LastZxid})";
 }
 

@@ -14,16 +14,16 @@ public sealed partial record AcceptEpoch(int Epoch) : Write
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"ACCEPTEPOCH {Epoch}");
 }
 
-/// <summary>Records on disk that the server has all the transactions that its leader had at the start of the given
-/// epoch.</summary>
+/// <summary>A disk write that sets the server's current epoch. It certifies that the server has all transactions that
+/// the leader had at the start of this epoch.</summary>
 public sealed partial record EnterEpoch(int Epoch) : Write
 {
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"ENTEREPOCH {Epoch}");
 }
 
-/// <summary>Records on disk that the server is allowed to vote. A server that has lost data may vote again only after
-/// it has copied a leader's history.</summary>
+/// <summary>A disk write that marks the server as a voter. A server that has lost data is allowed to vote again only
+/// after it has copied a leader's history.</summary>
 public sealed partial record GainVote : Write
 {
     /// <inheritdoc/>

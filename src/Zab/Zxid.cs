@@ -28,7 +28,7 @@ public readonly partial record struct Zxid(long Value) : IComparable<Zxid>, IFin
     /// <inheritdoc/>
     public int CompareTo(Zxid other) => Value.CompareTo(other.Value);
 
-    /// <summary>Returns the epoch and the number, for example <c>1.3</c>.</summary>
+    /// <summary>Formats the zxid as text. For example, <c>1.3</c> means transaction 3 of epoch 1.</summary>
     public override string ToString() =>
         string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Epoch}.{Counter}");
 

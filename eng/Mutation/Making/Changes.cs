@@ -63,9 +63,9 @@ internal sealed class Changes(SemanticModel model)
         return drops.Select(d => new Mutant(ChangeKind.DroppedEffect, node, d.Left, $"drop {Quote(d.Dropped)}"));
     }
 
-    /// <summary>Returns whether a C# statement may produce a state machine's effect, such as sending a message. The
-    /// result is true for a method call that takes an effect as an argument. It is also true for an assignment like
-    /// <c>s = Post(s, …)</c>.</summary>
+    /// <summary>Returns whether a C# statement might emit an effect, such as a message to send. This is true for a
+    /// method call with an effect as an argument. It is also true for <c>x = F(x, …)</c>, because <c>F</c> might add an
+    /// effect to <c>x</c>.</summary>
     private bool Emits(ExpressionSyntax statement) => statement switch
     {
         InvocationExpressionSyntax call => call.ArgumentList.Arguments.Any(HasEffects),

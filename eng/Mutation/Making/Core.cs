@@ -18,8 +18,9 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
 
     public string Project => Folder.Split('/')[0];
 
-    /// <summary>Returns the protocols that match <c>name</c>, which can be a protocol's name, a project's name, or
-    /// "all".</summary>
+    /// <summary>Returns the protocols that match a name from the command line. For example, "groups" selects one
+    /// protocol, "replication" selects every protocol in the C# project Replication, and "all" selects all
+    /// protocols.</summary>
     public static ImmutableArray<Core> Named(string name) =>
         [.. All.Where(core => name == "all" || name == core.Name || name == core.Project.ToLowerInvariant())];
 
@@ -28,8 +29,8 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
     public bool Owns(string file) =>
         this == All.LastOrDefault(core => file.StartsWith($"src/{core.Folder}/", StringComparison.Ordinal));
 
-    /// <summary>Returns whether the simulations in the given subfolder of <c>src/Worlds</c> might use this protocol. If
-    /// no protocol lists the subfolder in its <c>WorldFolders</c>, the result is true.</summary>
+    /// <summary>Returns whether the simulations in the given subfolder of <c>src/Worlds</c> might run this protocol's
+    /// code. A subfolder that isn't assigned to any protocol might run every protocol.</summary>
     public bool MayRunIn(string folder) =>
         WorldFolders.Contains(folder) || !All.Any(core => core.WorldFolders.Contains(folder));
 }

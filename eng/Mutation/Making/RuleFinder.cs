@@ -12,9 +12,9 @@ internal sealed class RuleFinder(Compilation project)
     private readonly ILookup<string, IdentifierNameSyntax> _uses =
         project.SyntaxTrees.SelectMany(ProtocolCode.In).OfType<IdentifierNameSyntax>().ToLookup(n => n.Identifier.Text);
 
-    /// <summary>Returns the ids of the protocol rules that a mutant affects. The ids come from the <c>[Rule]</c>
-    /// attributes of the mutated method. If it has none, they come from its callers or, failing that, from its
-    /// callees.</summary>
+    /// <summary>Returns the ids of the protocol rules that an injected bug affects. The ids come from the <c>[Rule]</c>
+    /// attributes of the method with the bug. If that method has none, the search tries its callers, and then the
+    /// methods that it calls.</summary>
     public ImmutableArray<string> Of(Mutant mutant) =>
         Nearest(mutant, Callers) is { IsEmpty: false } rules ? rules : Nearest(mutant, Callees);
 

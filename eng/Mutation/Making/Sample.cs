@@ -4,8 +4,9 @@ namespace Reference.Mutation.Making;
 /// all source files.</summary>
 internal static class Sample
 {
-    /// <summary>Returns the mutants that compile, in an order that depends on the seed. The kinds of change take turns,
-    /// and source files without a mutant so far come first.</summary>
+    /// <summary>Picks deliberate code changes (mutants) in a random order, and skips those that don't compile. For
+    /// variety, the method cycles through the kinds of change, and prefers source files that it hasn't picked
+    /// yet.</summary>
     public static IEnumerable<Mutant> Draw(IEnumerable<Mutant> all, ulong seed, Func<Mutant, bool> compiles)
     {
         var kinds = new Queue<List<Mutant>>(all.OrderBy(m => Mutant.Hash($"{seed} {m.Id}"), StringComparer.Ordinal)

@@ -37,7 +37,8 @@ internal sealed class Sources(string root)
         projects.SelectMany(project => Read($"tests/systematic/{project}"))
             .Append(CSharpSyntaxTree.ParseText("global using Xunit;")));
 
-    /// <summary>Creates a library whose code can use all other libraries of this program.</summary>
+    /// <summary>Sets up the compilation of C# source files into a DLL. The DLL references all other assemblies that are
+    /// available to the running process.</summary>
     public static Compilation Library(string name, IEnumerable<SyntaxTree> files) => CSharpCompilation.Create(name,
         [CSharpSyntaxTree.ParseText(Usings + Attributes), .. files],
         Libraries.Where(library => Path.GetFileNameWithoutExtension(library.FilePath) != name),

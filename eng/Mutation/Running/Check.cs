@@ -2,8 +2,8 @@ namespace Reference.Mutation.Running;
 
 internal enum Method
 {
-    /// <summary>A worker process initializes the static fields of the protocol and simulation classes. This is always
-    /// the worker's first task.</summary>
+    /// <summary>The task that every worker process runs first: initializing the static fields of the protocol and
+    /// simulation classes.</summary>
     Start,
 
     /// <summary>Simulates a protocol with random events, and checks each step against the protocol's
@@ -14,8 +14,8 @@ internal enum Method
     UnitTest,
 }
 
-/// <summary>One short attempt to detect a mutant: a few random runs of a simulation, a search through a simulation's
-/// states, or a unit test.</summary>
+/// <summary>One short attempt to detect a deliberate bug (a mutant). A check does one of three things: it runs a
+/// simulation a few times at random, searches a simulation's states, or runs a unit test.</summary>
 /// <param name="Method">Whether the check makes random runs, searches states or runs a unit test.</param>
 /// <param name="Name">The name of the simulation or of the test.</param>
 /// <param name="Round">Numbers the checks of one simulation. A higher number selects different random runs, or a search
@@ -54,15 +54,16 @@ internal sealed record Outcome(Failure? Failure = null)
     /// <summary>How often the simulation reached each of its goals, such as "a leader is elected".</summary>
     public IReadOnlyDictionary<string, long> Goals { get; init; } = ImmutableDictionary<string, long>.Empty;
 
-    /// <summary>How often execution reached the location of each mutant. The index is the mutant's number.</summary>
+    /// <summary>Counts how often execution reached each place in the code where a bug (a mutant) can be injected.
+    /// <c>Visits[n]</c> is the count for mutant number n.</summary>
     public long[] Visits { get; init; } = [];
 }
 
 /// <summary>Runs simulations and unit tests, with at most one code change (mutant) switched on.</summary>
 internal interface IWorker
 {
-    /// <summary>Runs a simulation or unit test against a mutant. A run that uses more than <c>limitSeconds</c> of CPU
-    /// time is treated as a hang.</summary>
+    /// <summary>Runs a simulation or unit test with a deliberate bug (a mutant) switched on. A run that uses more than
+    /// <c>limitSeconds</c> of CPU time is treated as a hang.</summary>
     Outcome Run(Check check, int mutant, double limitSeconds);
 
     /// <summary>Discards the values of all static fields, so that the next call of <c>Run</c> initializes the fields

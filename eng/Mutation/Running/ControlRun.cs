@@ -8,13 +8,13 @@ internal sealed record Baseline(Check Check, Outcome Outcome)
     public bool Reaches(int mutant) => Outcome.Visits[mutant] > 0;
 }
 
-/// <summary>The results of all simulations and unit tests on the unmutated code. Each result includes coverage data for
-/// the places that will be mutated.</summary>
+/// <summary>The baseline for mutation testing: the results of all simulations and unit tests before any bug is
+/// injected.</summary>
 internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
 {
-    /// <summary>Runs the simulations and unit tests on the unmutated code. The simulations form two groups: comparisons
-    /// with a specification, and all others. The parameter <c>seconds</c> is the CPU time budget of each
-    /// group.</summary>
+    /// <summary>Runs the simulations and unit tests on the original code, without any injected bug. The simulations
+    /// that check the code against its specification share a CPU time budget of <c>seconds</c>. The remaining
+    /// simulations share a second budget of the same size.</summary>
     /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
     /// differently when it is repeated.</exception>
     public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,
@@ -36,9 +36,9 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
     private static string SeedOf(Check check) =>
         check.Method is Method.Compare or Method.Walk ? $" with seed {check.Round}" : "";
 
-    /// <summary>Runs the simulations in short turns until the given time is used up. To share the time fairly, the
-    /// simulation with the lowest cost runs next. A simulation's cost is its running time so far plus the expected
-    /// length of its next turn.</summary>
+    /// <summary>Runs the simulations in short turns until the time is used up. All simulations should get a similar
+    /// share of the time. So each turn goes to the simulation that is expected to have the lowest total running time
+    /// afterwards.</summary>
     private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, double seconds)
     {
         var waiting = new PriorityQueue<(Check Check, double Used), double>();
@@ -58,8 +58,8 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
         }
     }
 
-    /// <summary>Runs a simulation twice, and throws if the code coverage differs. The likely cause is a static cache,
-    /// which could leak results from one mutation test into the next.</summary>
+    /// <summary>Runs a simulation twice, and throws if the two runs differ in code coverage. A difference usually means
+    /// that a static cache keeps data between runs, so that one test could influence the next.</summary>
     private static Baseline Repeat(Check check, Func<Check, Baseline> run)
     {
         var (first, second) = (run(check), run(check));

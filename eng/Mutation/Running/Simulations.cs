@@ -5,21 +5,22 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Mutation.Running;
 
-/// <summary>Runs the same simulations as the commands <c>walk</c> and <c>explore --short</c>. Each call makes only a
-/// few random runs, or visits a limited number of states.</summary>
+/// <summary>Runs simulations in small portions for mutation testing. A portion is either a few random runs, or a search
+/// of a limited number of states.</summary>
 internal static class Simulations
 {
     private const int RunsPerRound = 8, FirstStates = 200;
 
-    /// <summary>The simulations that are tested with random runs. The list includes simulations designed for exhaustive
-    /// search, because a random run can go deeper than a search that is cut short.</summary>
+    /// <summary>The simulations to run with random events. The list even includes simulations that were designed for
+    /// exhaustive search. A search may have to stop early, and random runs can reach states that the search has
+    /// missed.</summary>
     private static IEnumerable<Stage> Stages => SpecifiedWorlds.All
         .Concat(WorldCatalog.All).Concat(ProgressChecks.Recoveries)
         .Select(world => world.Unguarded(new(Rules.Correct, [], Narrates: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 
-    /// <summary>Returns the initial list of simulations for testing the mutants of a protocol. Each item is either a
-    /// series of random runs or an exhaustive search.</summary>
+    /// <summary>Returns the simulation jobs that try to detect bugs injected into the given protocol. A job either runs
+    /// a simulation with random events, or searches the simulation's states systematically.</summary>
     public static IEnumerable<Check> Of(Core core) =>
     [
         .. Stages.Where(stage => Runs(stage, core)).Select(stage => new Check(MethodOf(stage), stage.World)),

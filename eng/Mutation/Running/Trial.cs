@@ -11,8 +11,9 @@ internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
 /// seconds of CPU time.</summary>
 internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
 {
-    /// <summary>A mutant counts as detected if it never reaches a goal that the unchanged code reaches in at least this
-    /// many random runs.</summary>
+    /// <summary>A test goal, such as "a transaction commits", is frequent if the correct code reaches it in at least
+    /// this many random runs. An injected bug counts as detected if it prevents all runs from reaching a frequent
+    /// goal.</summary>
     private const int FrequentGoal = 20;
 
     /// <summary>The extra time that a new worker process gets for JIT compilation.</summary>
@@ -20,8 +21,8 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, doub
 
     private readonly Dictionary<Check, Outcome> _outcomes = [];
 
-    /// <summary>Whether the mutated code runs while static fields are initialized. Such a mutant can affect every
-    /// simulation and test.</summary>
+    /// <summary>Whether the injected bug is in code that initializes static fields. Such a bug can affect every
+    /// simulation and test, because they all share the static fields.</summary>
     private bool IsStatic => control.Start.Reaches(mutant);
 
     public Verdict Run()

@@ -30,8 +30,8 @@ internal static class Worker
         return 0;
     }
 
-    /// <summary>Loads a fresh copy of the test assembly, so that the tests' static fields keep no values from the
-    /// previous mutant.</summary>
+    /// <summary>Loads a fresh copy of the test assembly, which resets the tests' static fields. Values computed with
+    /// one injected bug must not affect the tests of the next bug.</summary>
     private static Lazy<UnitTests> LoadTests() => new(() => new(AppContext.BaseDirectory));
 
     private static Outcome Run(Check check, Lazy<UnitTests> tests)

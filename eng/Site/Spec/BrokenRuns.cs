@@ -45,13 +45,12 @@ internal sealed class BrokenRuns
 
     private readonly Dictionary<string, BrokenRun> _shown = [];
 
-    /// <summary>The failed simulation runs that <see cref="Show"/> has returned so far. The web site's build writes an
-    /// SVG drawing of each run.</summary>
+    /// <summary>The failed simulation runs that the web site displays. Calls of <see cref="Show"/> fill this list, and
+    /// the site's build then draws each run as an SVG file.</summary>
     public IEnumerable<BrokenRun> Shown => _shown.Values;
 
-    /// <summary>Returns a saved run that shows why a rule is needed, and adds the run to <see cref="Shown"/>. For an
-    /// invariant, this is the shortest saved run in which a known bug breaks it. Returns null if there is no such
-    /// run.</summary>
+    /// <summary>Returns a saved simulation run that shows why a protocol rule is needed, or null if there is none. The
+    /// run is also added to the list of runs to draw for the project's web site.</summary>
     public BrokenRun? Show(SpecRule rule)
     {
         var run = BrokenRun.Of(SavedRuns.OfRule(rule.Id)) ?? _bugs.Select(known => known.Run).OfType<BrokenRun>()
@@ -63,8 +62,9 @@ internal sealed class BrokenRuns
 
     public bool CanSwitchOff(SpecRule rule) => _switches.Contains(rule.Id);
 
-    /// <summary>Returns the known bugs that violate the given rule, which may be an invariant. The result also includes
-    /// the bugs listed in the rule's "Checked by" section.</summary>
+    /// <summary>Returns the known bugs that are related to a rule of the specification. These are the bugs that violate
+    /// the rule, and the bugs that the specification names when it explains how the rule is tested. The rule can also
+    /// be an invariant.</summary>
     public IEnumerable<(ZooBug Bug, BrokenRun? Run)> BugsOf(SpecRule rule)
     {
         var listed = rule.Why.Split("*Checked by*") is [_, var checks] ? checks.Split(' ', ',', ';', '.') : [];

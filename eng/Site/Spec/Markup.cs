@@ -37,8 +37,8 @@ internal static class Markup
     /// <summary>Escapes a text for use as the content of an HTML element.</summary>
     public static string Escaped(string text) => text.Replace("&", "&amp;").Replace("<", "&lt;");
 
-    /// <summary>Returns an image that the browser loads when it becomes visible. The image scrolls sideways on a
-    /// narrow screen, so that its text stays readable.</summary>
+    /// <summary>Returns the HTML for a lazily loaded image. On a narrow screen, the image scrolls sideways so that the
+    /// text in the image stays readable.</summary>
     public static string Figure(string link, string svg)
     {
         var drawing = XElement.Parse(svg);

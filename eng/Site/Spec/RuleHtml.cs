@@ -64,8 +64,8 @@ internal sealed partial class RuleHtml(
         return items is "" ? "" : $"<p class=\"known\">Known bugs that break it</p><ul>{items}</ul>";
     }
 
-    /// <summary>Returns a collapsible HTML section with the diagram of a simulated run. The section starts expanded
-    /// only if the run is short and the page has no expanded diagram yet.</summary>
+    /// <summary>Returns a collapsible HTML section with the diagram of a simulated run. The section is initially open
+    /// only if the run is short and no other diagram on the page is open.</summary>
     private string Drawing(SpecPage page, BrokenRun run) =>
         $"<details{(run.Last.Number <= ShortRunSteps && _pagesWithDrawing.Add(page) ? " open" : "")}>"
         + $"<summary>Picture of the run <span>{Words.Count(run.Last.Number, "step")}</span></summary>"

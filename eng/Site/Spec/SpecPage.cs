@@ -24,6 +24,7 @@ internal sealed class SpecPage(string file, string text)
 
     public bool IsGenerated => File.StartsWith("generated/", StringComparison.Ordinal);
 
-    /// <summary>Returns the rule that a part of the page defines, or null if the part defines no rule.</summary>
+    /// <summary>Returns the protocol rule that is defined in the given Markdown element, or null if the element defines
+    /// no rule.</summary>
     public SpecRule? RuleIn(MarkdownObject part) => Rules.FirstOrDefault(rule => rule.Line == part.Line + 1);
 }

@@ -28,8 +28,8 @@ public static class SpecSite
         }
     }
 
-    /// <summary>Returns one line for each rule, with the rule's number, its link and its plain text. Tabs separate the
-    /// three parts.</summary>
+    /// <summary>Returns all protocol rules of the specification as text, one rule per line. A line has three columns,
+    /// separated by tabs: the rule's id, the relative URL of its definition, and its wording.</summary>
     public static string RulesText(string repositoryRoot) => RulesText(new Specification(repositoryRoot));
 
     private static string RulesText(Specification spec) => string.Concat(spec.Pages.SelectMany(page => page.Rules)

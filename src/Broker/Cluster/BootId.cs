@@ -6,6 +6,7 @@ public static class BootId
 {
     private const string File = "/proc/sys/kernel/random/boot_id";
 
-    /// <summary>Returns the boot id, or null if the operating system has none.</summary>
+    /// <summary>Returns the id that Linux generates each time the machine boots. Returns null if the operating system
+    /// provides no such id.</summary>
     public static string? Read() => System.IO.File.Exists(File) ? System.IO.File.ReadAllText(File).Trim() : null;
 }

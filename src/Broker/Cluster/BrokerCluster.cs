@@ -61,7 +61,7 @@ public sealed class BrokerCluster : ICluster
     /// <summary>The latest cluster metadata that this broker has received from the controller.</summary>
     public ClusterView View => Volatile.Read(ref _view);
 
-    /// <summary>The current settings of this broker and of the topics that it uses.</summary>
+    /// <summary>This broker's current settings, and its cache of topic settings.</summary>
     public TopicConfigs Configs { get; }
 
     internal WritesInFlight Writes { get; } = new();

@@ -48,8 +48,8 @@ public sealed class ControllerHost
     /// throws an exception.</summary>
     public Task RunAsync() => _core.RunAsync();
 
-    /// <summary>Keeps checking that the active controller, broker <paramref name="id"/>, accepts connections. If
-    /// the controller refuses them, this broker can try to replace it.</summary>
+    /// <summary>Starts to monitor the cluster's controller, which runs on the broker with the given id. A refused
+    /// connection suggests that the controller has died, and can trigger a new controller election.</summary>
     public void ProbeController(int id) => _core.Do(() =>
     {
         if (id == _controllerId) return;
@@ -72,7 +72,8 @@ public sealed class ControllerHost
         foreach (var (answered, notController) in _calls.Values) answered.SetResult(notController);
     });
 
-    /// <summary>Handles a CreateTopics request. The controller checks whether the request is valid.</summary>
+    /// <summary>Passes a CreateTopics request to the controller's state machine, which validates it. Returns the
+    /// response for the client.</summary>
     public async Task<CreateTopicsResponse> CreateTopicsAsync(CreateTopicsRequest request)
     {
         var answer = (AnswerTopics)await Call(

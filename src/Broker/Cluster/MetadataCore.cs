@@ -111,9 +111,9 @@ public sealed class MetadataCore<TState> : ISessionListener
         else Take(new AlarmFired(alarm));
     }
 
-    /// <summary>Reports an expired timer to the state machine, but first confirms with a <c>sync</c> request that
-    /// ZooKeeper has a leader. While ZooKeeper has no leader, no sessions expire, so dead brokers still look
-    /// alive.</summary>
+    /// <summary>A starting broker gives up if another session holds its broker id for too long. But a ZooKeeper
+    /// ensemble without a leader can't expire any session, not even a dead one. So this method holds back the broker's
+    /// timeout until a successful <c>sync</c> request proves that the ensemble has a leader.</summary>
     private async Task FireAfterSyncAsync(ZooKeeperClient client, int generation, Alarm alarm)
     {
         try

@@ -7,8 +7,8 @@ using CreateMode = Reference.Coordination.CreateMode;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Carries out a state machine's reads and writes in ZooKeeper. The results arrive in the same order as the
-/// requests.</summary>
+/// <summary>Sends ZooKeeper the reads and writes that a state machine requests. The results arrive in the same order as
+/// the requests.</summary>
 /// <param name="answer">Receives each result, with the generation number that the caller passed to
 /// <see cref="Run"/>.</param>
 /// <param name="changed">Called when a watched znode has changed.</param>
@@ -205,9 +205,9 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         _ => null,
     };
 
-    /// <summary>Translates metadata operations into the operations of one ZooKeeper transaction. One metadata operation
-    /// can become several ZooKeeper operations. Also returns, for each ZooKeeper operation, the index of the metadata
-    /// operation from which it came.</summary>
+    /// <summary>Translates the metadata operations in <c>write</c> into one ZooKeeper transaction. One metadata
+    /// operation can become several ZooKeeper operations. The second result maps each ZooKeeper operation back to its
+    /// index in <c>write</c>.</summary>
     /// <remarks>This method also writes to ZooKeeper, outside the transaction. It creates the missing parents of
     /// partition states, and deletes most descendants of a large topic that is being removed.</remarks>
     private async ValueTask<(ImmutableArray<Operation>, ImmutableArray<int>)> Operations(ZooKeeperClient client,
@@ -272,8 +272,9 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         }
     }
 
-    /// <summary>Returns operations that delete all descendants of a znode. If there are too many descendants for one
-    /// transaction, this method first deletes most of them in separate transactions.</summary>
+    /// <summary>Returns the operations that delete everything below a znode. The subtree can be too large for one
+    /// ZooKeeper transaction. If so, this method first shrinks the subtree by deleting znodes in separate
+    /// transactions.</summary>
     /// <param name="checks">The version checks that begin each of the separate transactions. They fail if another
     /// broker has become the controller.</param>
     private static async Task<ImmutableArray<DeleteOperation>> RemoveBelow(ZooKeeperClient client, string path,

@@ -28,7 +28,8 @@ public sealed class TopicConfigs(BrokerSettings settings,
     public TopicSettings Of(string topic) =>
         Volatile.Read(ref _cached).GetValueOrDefault(topic, Volatile.Read(ref _defaults));
 
-    /// <summary>The current settings of this broker, from the broker's file and from ZooKeeper.</summary>
+    /// <summary>This broker's current settings. They combine the broker's configuration file with the overrides stored
+    /// in ZooKeeper.</summary>
     public BrokerConfigLayers Broker => Volatile.Read(ref _layers);
 
     /// <summary>Reads this broker's settings from ZooKeeper again. Returns whether the settings have changed.</summary>
@@ -100,7 +101,8 @@ public enum ConfigKind
     Broker,
 }
 
-/// <summary>A broker's effective settings, together with the overrides that are stored in ZooKeeper.</summary>
+/// <summary>A broker's settings. <c>Settings</c> has the final values, with all overrides applied. The two dictionaries
+/// have only the overrides, which come from ZooKeeper.</summary>
 /// <param name="Settings">The current settings.</param>
 /// <param name="OfAll">The settings in ZooKeeper for all brokers.</param>
 /// <param name="Own">The settings in ZooKeeper for this broker, which override the settings for all brokers.</param>

@@ -3,8 +3,8 @@ using Reference.Wire.Batches;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Reads a partition's log up to its current end, waiting for any uncommitted records to be committed. Records
-/// that are appended later aren't read.</summary>
+/// <summary>Reads the records that a partition's log contains when the read begins. If some of these records aren't
+/// committed yet, the read waits until they are.</summary>
 /// <param name="host">The partitions of this broker.</param>
 /// <param name="id">The partition, which this broker must lead.</param>
 /// <param name="term">The leader epoch in which this broker started to lead. The read ends early when the broker stops
@@ -53,8 +53,8 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
         _waits = true;
     }
 
-    /// <summary>Checks whether this waiting read request can continue. The request ends if the broker no longer leads
-    /// the partition.</summary>
+    /// <summary>Resumes this read after it has waited for records to be committed. The read waits again if some records
+    /// are still uncommitted, and ends if the broker no longer leads the partition.</summary>
     public void Resume()
     {
         _waits = false;

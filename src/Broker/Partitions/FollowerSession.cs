@@ -64,8 +64,8 @@ public sealed class FollowerSession
     /// <summary>Ends the fetch session, so that the next request starts a new session.</summary>
     public void Reset() => _epoch = 0;
 
-    /// <summary>Returns whether both values result in the same fetch request. Their high watermarks may differ, because
-    /// fetch requests don't contain a high watermark.</summary>
+    /// <summary>Returns whether <c>known</c> and <c>wanted</c> result in the same fetch request. Their high watermarks
+    /// may differ, because fetch requests don't contain a high watermark.</summary>
     private static bool IsSame(PartitionFetch known, PartitionFetch wanted) =>
         known with { HighWatermark = wanted.HighWatermark } == wanted;
 

@@ -54,7 +54,8 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
     /// <summary>The fetch requests, from followers or consumers, that are waiting for more records.</summary>
     public List<PendingFetch> WaitingFetches { get; } = [];
 
-    /// <summary>The broker's internal reads of this partition that are waiting for records to be committed.</summary>
+    /// <summary>The reads that wait until records of this partition are committed. These reads come from the broker's
+    /// own group coordinator, not from clients.</summary>
     public List<CommittedRead> WaitingReads { get; } = [];
 
     /// <summary>DeleteRecords requests that wait until all in-sync replicas have deleted the records.</summary>
@@ -205,8 +206,9 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
             ? log.BeginCompaction(State.HighWatermark, host.Clock.WallMs)
             : null;
 
-    /// <summary>Replaces old segments of the log with their compacted copies. If the disk had no room for the copies,
-    /// the log stays unchanged, and the broker tries to compact it again later.</summary>
+    /// <summary>Finishes a compaction by replacing old segments of the log with their compacted copies. If the
+    /// compaction has failed because the disk is full, the log stays unchanged, and the broker tries again
+    /// later.</summary>
     [Rule("LIMIT-DISK-2")]
     public void EndCompaction(CompactionResult? result)
     {
@@ -311,9 +313,9 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         OnAppended(records);
     }
 
-    /// <summary>Requests the next records from the leader. After a restart, the leader-epoch file may end with epochs
-    /// that have no records. This method removes those epochs first, so that the fetched records aren't assigned to
-    /// them.</summary>
+    /// <summary>Fetches the next records from the leader. After a restart, the follower's leader-epoch file can end
+    /// with leftover epochs that have no records. This method first removes these leftovers, so that the file doesn't
+    /// assign the fetched records to the wrong epoch.</summary>
     [Rule("REPL-EPOCH-1")]
     private void RunFetch(Fetch e)
     {

@@ -14,8 +14,8 @@ public sealed partial class HostedPartitions
 {
     private const long Latest = -1, Earliest = -2;
 
-    /// <summary>The replica ids that clients put in their requests instead of a broker id: −1 for consumers, and −2 for
-    /// debugging tools.</summary>
+    /// <summary>Two special values for the replica id in a request, which clients send instead of a broker id.
+    /// Consumers send −1, and debugging tools send −2.</summary>
     internal const int Consumer = -1, DebuggingConsumer = -2;
 
     private const short FirstVersionWithOffsetNotAvailable = 5;

@@ -109,7 +109,8 @@ public sealed partial class HostedPartitions : IPartitions
 
     internal long NextToken() => _token++;
 
-    /// <summary>Registers the object to notify when the log append identified by <c>token</c> has a result.</summary>
+    /// <summary>Remembers that the request <c>produce</c> is waiting for the result of a log append. The <c>token</c>
+    /// identifies the append.</summary>
     internal void ExpectAppendResult(long token, IPendingAppend produce) => _pendingAppends[token] = produce;
 
     internal void AnswerProduce(HostedPartition partition, AnswerProduce answer)
@@ -141,8 +142,8 @@ public sealed partial class HostedPartitions : IPartitions
         _alarms.Set(HostAlarm.Timeouts, ms);
     }
 
-    /// <summary>Sets an alarm for a partition's state machine. The broker has one timer for each kind of alarm, shared
-    /// by all partitions.</summary>
+    /// <summary>Sets a timer for a partition's state machine. Partitions that wait for the same kind of timeout share
+    /// one timer.</summary>
     internal void SetAlarm(HostedPartition partition, ReplicaAlarm alarm)
     {
         var name = (HostAlarm)alarm;
@@ -301,8 +302,8 @@ public sealed partial class HostedPartitions : IPartitions
         foreach (var partition in wanted) partition.Take(new AlarmFired((ReplicaAlarm)alarm, Clock.NowMs));
     }
 
-    /// <summary>Compacts all logs that need compaction, one after the other. After a pause, the broker checks all logs
-    /// again.</summary>
+    /// <summary>Compacts each log in the queue that needs compaction, one after the other. When the queue is empty,
+    /// this method sets a timer for the next check of all logs.</summary>
     private void Compact(Queue<HostedPartition> round)
     {
         while (round.TryDequeue(out var partition))

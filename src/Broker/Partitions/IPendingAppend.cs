@@ -2,7 +2,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>A request that has passed batches to replicas, and waits for the result of each append.</summary>
+/// <summary>A request that is waiting for its record batches to be appended to partition logs. The request receives one
+/// result for each append.</summary>
 public interface IPendingAppend
 {
     /// <summary>Receives the result of one append. The token identifies the append. After an error, the base offset is

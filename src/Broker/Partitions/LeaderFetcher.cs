@@ -214,9 +214,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns how long the leader may delay its next fetch response. The limit is short while this follower
-    /// is flushing records. The follower acknowledges records by fetching again, so a late response would delay the
-    /// acknowledgement.</summary>
+    /// <summary>Returns the maximum wait time for this follower's next fetch request. A follower acknowledges records
+    /// by fetching again, so a request that waits at the leader can delay an acknowledgement. The follower therefore
+    /// chooses a short time while it is flushing records to disk.</summary>
     private int NextWaitMs()
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)
@@ -226,8 +226,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         return Math.Max(ShortWaitMs, flushingMs / FlushToWaitRatio);
     }
 
-    /// <summary>Waits for the leader's response, and returns whether it arrived. Once the follower has a new request to
-    /// send, the remaining wait is limited to <c>PreemptAfterMs</c>.</summary>
+    /// <summary>Waits for the leader's response to a fetch request, and returns whether the response arrived. If a new
+    /// request becomes ready to send during the wait, this method waits at most <c>PreemptAfterMs</c> longer.</summary>
     private async Task<bool> TryWaitForAnswerAsync(Task answer, Task newRequest)
     {
         if (await Task.WhenAny([answer, newRequest]).ConfigureAwait(false) == answer) return true;
@@ -286,8 +286,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         });
     }
 
-    /// <summary>Unregisters a fetch request that the leader has answered. Returns false if the follower has withdrawn
-    /// or replaced the request in the meantime.</summary>
+    /// <summary>Removes a fetch request from the pending requests, after the leader has answered it. Returns false if
+    /// the follower has withdrawn or replaced the request since sending it.</summary>
     private bool TryRemove(PartitionFetch fetch)
     {
         lock (_gate)

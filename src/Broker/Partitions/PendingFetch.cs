@@ -109,8 +109,9 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
         return true;
     }
 
-    /// <summary>Returns whether a partition has new records or an error, or the client accepts an empty response. This
-    /// check is cheaper than reading the records.</summary>
+    /// <summary>Returns whether the fetch request might be ready for a response, without the cost of reading records.
+    /// The result is true if a partition has new records or an error. It is also true if the client accepts an empty
+    /// response.</summary>
     private bool MayHaveEnough()
     {
         foreach (var wanted in _session.Partitions)
@@ -165,8 +166,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
         return bytes;
     }
 
-    /// <summary>Returns whether the result for a partition contains anything that the client doesn't know
-    /// yet.</summary>
+    /// <summary>Returns whether a partition's entry in a fetch response tells the client anything new.</summary>
     [Rule("FETCH-SESSION-2")]
     private static bool HasChanges(FetchedPartition wanted, FetchPartitionResult result) =>
         result.Records.Length > 0 || result.Error != ErrorCode.None || result.HighWatermark != wanted.SentHighWatermark
@@ -204,8 +204,8 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
 
     private void Complete() => _done.SetResult(_response!);
 
-    /// <summary>Holds the memory of the records in a response. The memory is released after the response has been
-    /// sent.</summary>
+    /// <summary>Owns the buffers that contain the records of a fetch response. The buffers are released after the
+    /// response has been sent.</summary>
     private sealed class Slices(ClientMemory.Client memory) : IDisposable
     {
         private readonly List<(HostedPartition Partition, RecordSlice Slice)> _slices = [];

@@ -20,8 +20,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<(HostedPartition Partition, long Token, ProducePartitionResult Result)> _waiting = [];
 
-    /// <summary>The response to the request. The event loop can still change the response until <see cref="Done"/>
-    /// completes.</summary>
+    /// <summary>The response to this produce request. The broker's event loop can still change the response until the
+    /// task <see cref="Done"/> completes.</summary>
     public ProduceResponse Response { get; } = new();
 
     /// <summary>This task completes when the response to the produce request is ready.</summary>
@@ -138,9 +138,9 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     private bool MayWriteTo(string topic) =>
         !InternalTopics.Contains(topic) || caller.ClientId == InternalTopics.AdminClientId;
 
-    /// <summary>Recompresses a valid batch if the topic requires another codec, and corrects the batch's largest
-    /// timestamp. Refuses the batch if it becomes too large, or if it uses zstd and the request's version is too old
-    /// for zstd.</summary>
+    /// <summary>Prepares a valid batch for the log: recompresses it if the topic requires another codec, and corrects
+    /// the maximum timestamp in its header. Refuses a batch that is too large after recompression. Also refuses a zstd
+    /// batch if the request's version is too old for zstd.</summary>
     private BatchVerdict Prepare(ProducePartition asked, LogSettings topic, BatchVerdict good)
     {
         var batch = new RecordBatch(asked.Records.Memory.Span);

@@ -38,7 +38,7 @@ public interface IDelayedRequest
     /// <summary>Whether the request is complete and no longer waits.</summary>
     bool IsCompleted { get; }
 
-    /// <summary>Called when the request has timed out, so that it stops waiting.</summary>
+    /// <summary>Ends the wait of a request whose timeout has expired.</summary>
     void Expire();
 }
 

@@ -181,8 +181,8 @@ public sealed record BrokerSettings
     /// <summary>The address of the admin port, or null if the admin port is turned off.</summary>
     public IPEndPoint? AdminAddress { get; init; }
 
-    /// <summary>Kafka settings in the broker's file that this implementation ignores. The broker lists them when it
-    /// starts.</summary>
+    /// <summary>The names of the Kafka settings that appear in the broker's configuration file, but have no effect in
+    /// this implementation. The broker lists them when it starts.</summary>
     public IReadOnlyList<string> IgnoredKeys { get; init; } = [];
 
     /// <summary>Reads the settings from <c>server.properties</c>.</summary>

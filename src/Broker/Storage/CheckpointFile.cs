@@ -15,8 +15,9 @@ internal sealed class CheckpointFile
     private readonly string _path;
     private readonly object _gate = new();
 
-    /// <summary>For each partition, the highest offset that this checkpoint file could contain if the power failed
-    /// now.</summary>
+    /// <summary>The checkpoint file on disk stores one offset for each partition, such as the high watermark. The
+    /// offset in the file is never higher than the partition's value in this dictionary. This stays true even if a
+    /// power failure brings back an older version of the file.</summary>
     private Dictionary<PartitionId, long> _highest;
 
     /// <summary>The offsets in the latest write to this checkpoint file. That write may still be in progress.</summary>
@@ -31,8 +32,8 @@ internal sealed class CheckpointFile
         _latest = [.. _highest];
     }
 
-    /// <summary>Returns the highest offset that this checkpoint file may contain for the given partition. Offsets that
-    /// are still being written count too. Returns 0 if the file doesn't list the partition.</summary>
+    /// <summary>Returns an upper bound for the partition's offset in this checkpoint file. The bound also covers writes
+    /// that are still in progress. Returns 0 if the file doesn't list the partition.</summary>
     public long HighestOf(PartitionId partition) => _highest.GetValueOrDefault(partition);
 
     /// <summary>Waits for the given task, and then rewrites the checkpoint file with the given offsets in the

@@ -60,8 +60,8 @@ public sealed class LogCompaction(
         return done.ToImmutable();
     }
 
-    /// <summary>Compacts consecutive segments into one new file. Takes as many segments as fit into the file, but at
-    /// least one.</summary>
+    /// <summary>Compacts one or more consecutive segments into one new file. After the first segment, this method adds
+    /// more only while the file stays within the size limit for a segment.</summary>
     private void RewriteGroup(ImmutableArray<Segment> segments, ref int at, long tombstonesBelow,
         ImmutableArray<CompactedSegment>.Builder done)
     {

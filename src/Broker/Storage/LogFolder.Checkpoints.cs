@@ -40,9 +40,9 @@ public sealed partial class LogFolder
     /// <summary>Waits until all writes of checkpoint files that are in progress have finished.</summary>
     public Task WaitForCheckpointsAsync() => _writing;
 
-    /// <summary>Prepares the checkpoint files for a truncation of a partition's log. If committed records will be
-    /// removed, this method lowers the checkpointed offsets, such as the high watermark. After a clean leader election,
-    /// no committed records are removed, so the files don't change.</summary>
+    /// <summary>Call this method before truncating a partition's log. If the truncation will remove committed records,
+    /// the method lowers the offsets in the checkpoint files, such as the high watermark. Otherwise it does
+    /// nothing.</summary>
     [Rule("REPL-TRUNC-3")]
     public void PrepareTruncation(PartitionId partition, long end)
     {

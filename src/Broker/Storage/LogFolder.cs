@@ -32,8 +32,8 @@ public sealed partial class LogFolder
         _ledger = LogLedger.Open(disk);
     }
 
-    /// <summary>Whether the broker's last shutdown was clean, or the directory had no logs. After a crash, the last
-    /// write to each log can be incomplete.</summary>
+    /// <summary>True if the broker's last shutdown was clean. Also true for a new directory without logs. If the value
+    /// is false, the last write to each log can be incomplete.</summary>
     public bool StoppedCleanly { get; }
 
     /// <summary>Whether unflushed records are certain to have survived the broker's restart. The value is true after a
@@ -133,8 +133,9 @@ public sealed partial class LogFolder
         }
     }
 
-    /// <summary>Returns whether a partition's log has lost records since the broker last ran. After a crash of the
-    /// whole machine, this check ignores records that were never flushed.</summary>
+    /// <summary>Returns whether a partition's log has lost records since the broker last ran. A crash of the whole
+    /// machine is expected to destroy unflushed records. After such a crash, this method checks only that the flushed
+    /// records are still there.</summary>
     private bool HasLost(PartitionLog log, LedgerEntry before) =>
         TailKept ? log.EndOffset < before.End || log.SegmentCount < before.Segments : log.EndOffset < before.Durable;
 

@@ -49,7 +49,8 @@ public sealed class LogLedger : IDisposable
         return new(disk.Open(Name, create: false), [], [], 0);
     }
 
-    /// <summary>Adds an entry for a partition. The new entry says that the partition's log is empty.</summary>
+    /// <summary>Adds a line for a partition to the file <c>log-ledger</c>, which tracks the length of each log. The new
+    /// line describes an empty log.</summary>
     public LedgerEntry Add(PartitionId partition)
     {
         var line = _free.TryPop(out var free) ? free : _lines++;
@@ -112,7 +113,8 @@ public sealed class LogLedger : IDisposable
     }
 }
 
-/// <summary>A line of the file <c>log-ledger</c>. Each line contains the length of one partition log.</summary>
+/// <summary>One line of the file <c>log-ledger</c>. The line stores the end offset of one partition's log, so that a
+/// starting broker notices missing records.</summary>
 /// <remarks>Only the event loop that owns the log may use this object.</remarks>
 public sealed class LedgerEntry(IFile file, long position, long end, long durable, int segments)
 {
@@ -166,7 +168,8 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
         if (isShorter) file.Flush();
     }
 
-    /// <summary>Lowers the log's offsets in the file <c>log-ledger</c> to at most <c>end</c>, and its segment count to
-    /// 1. Call this method before deleting records or segments, or a restart will report them as lost.</summary>
+    /// <summary>Call this method before shortening a log on purpose, so that a restarted broker doesn't mistake the
+    /// shorter log for data loss. The method caps the offsets in the file <c>log-ledger</c> at <c>end</c>. It also sets
+    /// the stored segment count to 1.</summary>
     public void Lower(long end) => Set(Math.Min(End, end), Math.Min(Durable, end), 1);
 }

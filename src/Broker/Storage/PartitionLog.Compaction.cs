@@ -10,9 +10,9 @@ public sealed partial class PartitionLog
     /// <summary>The first offset that hasn't been compacted yet.</summary>
     public long DirtyFrom => _passes.IsEmpty ? 0 : _passes[^1].UpTo;
 
-    /// <summary>Starts a task that compacts the log on another thread, or returns null if no compaction is needed. The
-    /// caller must pass the task's result to <see cref="Replace(CompactionResult, long)"/>. That result is null if part
-    /// of the log was deleted while the task ran.</summary>
+    /// <summary>Starts to compact the log on another thread. Returns null instead of a task if no compaction is needed.
+    /// When the task has finished, the caller must install the compacted segments by calling
+    /// <see cref="Replace(CompactionResult, long)"/>.</summary>
     /// <param name="upTo">The high watermark. Records at or above it stay unchanged.</param>
     /// <param name="nowMs">The current time.</param>
     internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs)
@@ -35,7 +35,7 @@ public sealed partial class PartitionLog
             catch (Exception e) when (
                 e is ObjectDisposedException or DirectoryNotFoundException or FileNotFoundException)
             {
-                return null;
+                return null;        // part of the log was deleted during the compaction
             }
             catch (IOException e)
             {
@@ -44,8 +44,9 @@ public sealed partial class PartitionLog
         });
     }
 
-    /// <summary>Replaces old segments with the compacted ones. Skips segments that were deleted during the compaction,
-    /// and replaces nothing if the log was truncated. The new files are on disk when this method returns.</summary>
+    /// <summary>Finishes a compaction by installing the compacted segment files and flushing the change to disk.
+    /// Segments that were deleted during the compaction stay deleted. If the log was truncated during the compaction,
+    /// this method discards the whole result.</summary>
     /// <returns>The number of bytes by which the log became smaller.</returns>
     /// <exception cref="IOException">The compaction failed, and no truncation explains this.</exception>
     internal long Replace(CompactionResult result, long nowMs)

@@ -65,8 +65,8 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Returns whether unflushed records are missing between two segments. A power failure can destroy the
-    /// last batches of one segment, and spare the next segment.</summary>
+    /// <summary>Returns whether a segment lacks its last, unflushed records, so that there is a gap before the next
+    /// segment. A power failure can destroy the last batches of one segment, and spare the next segment.</summary>
     [Rule("LOG-RECOVER-1")]
     private static bool HasHole(List<Segment> segments, long recoveryPoint) => segments.Zip(segments.Skip(1))
         .Any(pair => recoveryPoint <= pair.First.NextOffset && pair.First.NextOffset < pair.Second.BaseOffset);

@@ -59,8 +59,9 @@ public sealed partial class PartitionLog : IDisposable
 
     public int SegmentCount => _segments.Count;
 
-    /// <summary>Whether recovery found that a log file has lost its end, and no interrupted write explains the loss.
-    /// This includes a gap between two segments after a power failure.</summary>
+    /// <summary>Whether the broker found at startup that this log has lost records. Either a segment file has been cut
+    /// short, or a power failure has left a gap between two segments. An interrupted last write doesn't count as a
+    /// loss.</summary>
     public bool HasLostData { get; private init; }
 
     /// <summary>Removes incomplete batches from the ends of log files.</summary>
@@ -80,16 +81,18 @@ public sealed partial class PartitionLog : IDisposable
 
     private Segment Active => _segments[^1];
 
-    /// <summary>Writes the log's end offset, recovery point and segment count to the file <c>log-ledger</c>, unless the
-    /// log has lost records. The broker must call this method before it acknowledges new records.</summary>
+    /// <summary>Writes the log's end offset, recovery point and segment count to the file <c>log-ledger</c>, which lets
+    /// a restarted broker notice missing records. Does nothing if the log has already lost records. The broker must
+    /// call this method before it acknowledges new records.</summary>
     [Rule("LOG-LEDGER-1")]
     public void UpdateLedger()
     {
         if (!IsIncomplete) Entry?.Set(EndOffset, RecoveryPoint, _segments.Count);
     }
 
-    /// <summary>Lowers the end offset and the segment count that the file <c>log-ledger</c> stores for this log. Call
-    /// this method before deleting records or segments, or a restart will report them as lost.</summary>
+    /// <summary>Call this method before deleting records or segments on purpose. It reduces the log's expected length
+    /// in the file <c>log-ledger</c>. Without this call, a restarted broker would mistake the shorter log for data
+    /// loss.</summary>
     private void LowerLedger(long end)
     {
         if (!IsIncomplete) Entry?.Lower(end);
@@ -284,8 +287,8 @@ public sealed partial class PartitionLog : IDisposable
         return RecordSlice.Empty;
     }
 
-    /// <summary>Returns the position of the first batch that ends at or after the given offset. If there is no such
-    /// batch, returns the size of the segment.</summary>
+    /// <summary>Finds the first batch whose last offset is at least <c>offset</c>, and returns the batch's byte
+    /// position in the segment. If there is no such batch, returns the size of the segment.</summary>
     private static int PositionOf(Segment segment, long offset)
     {
         using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(offset));
@@ -323,8 +326,8 @@ public sealed partial class PartitionLog : IDisposable
         return waited > Settings.SegmentMs;
     }
 
-    /// <summary>Returns whether the last segment must keep growing, because too few file descriptors are left for a new
-    /// segment. Returns false if the segment's 32-bit positions or offsets could overflow.</summary>
+    /// <summary>Returns whether the log must keep writing to its current segment because the broker is short of file
+    /// descriptors. Always returns false if the segment would exceed its hard limit of 2 GB or 2^30 offsets.</summary>
     [Rule("LIMIT-ACCEPT-3")]
     private bool MustDeferRoll(RecordBatch first, int bytes)
     {

@@ -10,8 +10,8 @@ namespace Reference.Checking.Tools.Coyote;
 internal sealed class ControlledRun<TWorld>(TWorld start, ICoyoteRuntime runtime, bool canary)
     where TWorld : class, IWorld<TWorld>
 {
-    /// <summary>The number of available probability distributions for events. Each run picks one distribution, which
-    /// determines how often each kind of event happens.</summary>
+    /// <summary>The number of different event mixes. Each simulated run picks one mix, which determines how often each
+    /// kind of event happens.</summary>
     private const int Swarms = 1024;
 
     private readonly int[] _weights = WeightsOf(runtime.RandomInteger(Swarms));
@@ -19,9 +19,9 @@ internal sealed class ControlledRun<TWorld>(TWorld start, ICoyoteRuntime runtime
 
     public TWorld World { get; private set; } = start;
 
-    /// <summary>Carries out a random event at the node <c>owner</c>, or at any node if <c>owner</c> is null. Does
-    /// nothing if no event is possible at <c>owner</c>. Returns false only if no event is possible anywhere in the
-    /// simulation.</summary>
+    /// <summary>Carries out at most one event of the simulation, chosen at random. The caller can limit the choice to
+    /// the events of one node, <c>owner</c>. Returns false if the run is over, because no node has a possible
+    /// event.</summary>
     public bool Step(int? owner)
     {
         _possible.Clear();

@@ -2,7 +2,7 @@ using Microsoft.Coyote.SystematicTesting;
 
 namespace Reference.Checking.Tools.Coyote;
 
-/// <summary>Runs a <see cref="Stage"/> under Microsoft Coyote.</summary>
+/// <summary>Runs a simulation (a <see cref="Stage"/>) under the testing tool Microsoft Coyote.</summary>
 public static class CoyoteStage
 {
     private const int StepsPerRun = 120;

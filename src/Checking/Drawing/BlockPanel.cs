@@ -1,7 +1,7 @@
 namespace Reference.Checking.Drawing;
 
-/// <summary>A box that shows part of a node's data in the diagram of an invariant violation. <c>Facts</c> holds the
-/// numbers of the diagram's notes that refer to this box.</summary>
+/// <summary>One piece of a node's data, such as a log entry, in the diagram of a failed run. <c>Facts</c> contains the
+/// numbers of the diagram's footnotes about this data.</summary>
 internal sealed record MarkedBlock(Block Block, ImmutableArray<int> Facts, bool IsMissing = false);
 
 /// <summary>Draws the contents of a node's memory or disk as rows of small boxes.</summary>
@@ -24,7 +24,7 @@ internal sealed class BlockPanel
         }
     }
 
-    /// <summary>The height of all rows and the caption, in pixels.</summary>
+    /// <summary>The total height of this panel in pixels, including its caption.</summary>
     public int Height => Bottom + 5 + CaptionHeight;
 
     private int Bottom => _chips.Select(chip => chip.Y + chip.Height).DefaultIfEmpty().Max();

@@ -45,7 +45,8 @@ internal sealed class Canvas
     public void Text(int x, int y, string text, Font font, string style = "") => _shapes.Append(
         $"<text{Class($"{font.Class} {style}")} x='{x}' y='{y + (font.Size + 1) / 3}'>{Escaped(text)}</text>\n");
 
-    /// <summary>Writes a paragraph, and returns the position of its lower edge.</summary>
+    /// <summary>Draws a paragraph of text on the canvas, and returns the y coordinate of the paragraph's lower
+    /// edge.</summary>
     public int Write(int x, int top, Paragraph text, string style = "")
     {
         foreach (var (i, line) in text.Lines.Index())

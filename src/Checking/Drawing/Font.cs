@@ -1,7 +1,7 @@
 namespace Reference.Checking.Drawing;
 
-/// <summary>A size and a weight of text. SVG can't wrap lines, so this type estimates how wide a text will
-/// be.</summary>
+/// <summary>A font for SVG drawings. A font can also estimate the width of a text, which is needed to wrap lines
+/// because SVG doesn't wrap them.</summary>
 /// <param name="Class">The CSS class that selects the font in a drawing.</param>
 /// <param name="Size">The font size in pixels.</param>
 /// <param name="IsBold">Whether the letters are bold.</param>

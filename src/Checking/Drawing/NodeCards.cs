@@ -112,8 +112,8 @@ internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
     private void DrawCaption(int left, int bottom, string place) =>
         canvas.Text(left + columns.CardWidth - 8, bottom - 12, place, Font.Small, "soft end");
 
-    /// <summary>Returns whether the node has a disk. Servers have disks, and clients don't. A stopped client looks like
-    /// a stopped server, so the method also checks the node's role in all earlier steps.</summary>
+    /// <summary>Returns whether to draw a disk for a node. Servers have a disk, and clients don't. A node that has ever
+    /// had the client role in this run counts as a client.</summary>
     private bool HasDisk(int node) => moment.Path().All(step => step.Picture.Nodes[node - 1].Role != NodeRole.Client);
 
     private sealed record Card(NodePicture Node, int Number, Paragraph Name, Paragraph Status,

@@ -45,7 +45,8 @@ internal sealed class StepRows(Canvas canvas, Columns columns)
 
     private static RunRow Folded(Moment[] steps) => new(RowKind.Note, 1, 0, RunRow.Summary(steps));
 
-    /// <summary>Wraps the text of a row, so that the text fits between the lines of two nodes.</summary>
+    /// <summary>Wraps the label of a row in a sequence diagram, so that the label fits between the vertical lines of
+    /// two neighbouring nodes.</summary>
     private Paragraph LabelOf(RunRow row) => (row.Kind == RowKind.RuleIgnored ? Font.Bold : Font.Plain)
         .Wrap(row.Text, columns.Distance - (row.From > 0 ? 58 : row.Kind == RowKind.RuleIgnored ? 40 : 26));
 

@@ -17,7 +17,8 @@ public sealed class Peterson(bool isPolite = true) : IModel<Peterson.State>
         /// <summary>Where a process is.</summary>
         public At this[int who] => who == 0 ? First : Second;
 
-        /// <summary>Returns whether a process has said that it wants the lock.</summary>
+        /// <summary>In Peterson's algorithm, each of two processes sets a flag when it wants to enter the critical
+        /// section. Returns the flag of process <c>who</c> (0 or 1).</summary>
         public bool Wants(int who) => who == 0 ? FirstWants : SecondWants;
 
         /// <summary>Returns a copy of this state with new values for one of the two processes in Peterson's

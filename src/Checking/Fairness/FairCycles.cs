@@ -7,8 +7,9 @@ namespace Reference.Checking.Fairness;
 /// state.</remarks>
 public static class FairCycles
 {
-    /// <summary>Checks the invariants in the reachable states of a model. If they hold, searches for a livelock or
-    /// deadlock that prevents the given progress property from ever becoming true.</summary>
+    /// <summary>Checks that a protocol always makes progress, for example that it eventually elects a leader. The
+    /// method first checks the invariants in the reachable states. If they hold, it searches for a run that gets stuck
+    /// or loops forever without reaching the goal <c>property</c>.</summary>
     /// <remarks>The search uses one thread, and keeps all transitions in memory. If <paramref name="bounds"/> ends the
     /// search early, the search may miss failures, but never reports a false one.</remarks>
     public static Exploration Explore<TState>(IModel<TState> model, ProgressProperty<TState> property,
@@ -41,8 +42,9 @@ public static class FairCycles
     private static bool IsFair(HashSet<Vertex> states) => states.First().Edges.All(due =>
         states.Any(s => !s.Allows(due.Move) || s.Edges.Any(e => e.Move == due.Move && states.Contains(e.To))));
 
-    /// <summary>Returns a fair cycle that starts and ends at <c>entry</c>. A cycle is fair if it includes every event
-    /// that is possible in all of its states. The result is empty if <c>entry</c> has no outgoing edge.</summary>
+    /// <summary>Returns a fair cycle of steps that starts and ends at the state <c>entry</c>. In a fair cycle, every
+    /// event that stays possible throughout the cycle also happens. The result is empty if <c>entry</c> has no outgoing
+    /// edge.</summary>
     private static List<Edge> CycleThrough(Vertex entry, HashSet<Vertex> states)
     {
         List<Edge> cycle = [];

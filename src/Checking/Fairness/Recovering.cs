@@ -36,7 +36,8 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
 
     private TWorld World => world;
 
-    /// <summary>The result of the recovery check, or null if the latest event wasn't "faults stop".</summary>
+    /// <summary>The result of checking that the system recovers once faults stop. Null unless the simulation's latest
+    /// event was this check.</summary>
     private RecoveryRun<TWorld>? Recovery { get; init; }
 
     private bool HasRecovered { get; init; }

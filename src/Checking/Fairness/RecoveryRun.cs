@@ -1,7 +1,8 @@
 namespace Reference.Checking.Fairness;
 
-/// <summary>Checks that a simulated system recovers within a limited number of time steps (rounds) after the random
-/// faults have stopped. After the first failure, the methods of this class leave the simulation unchanged.</summary>
+/// <summary>Continues a simulated run without random faults, and checks that the system recovers within a time limit.
+/// The limit is a number of time steps, called rounds. The run stops at its first failure, and ignores all later
+/// attempts to continue it.</summary>
 /// <param name="start">The simulation at the moment when the random faults stop.</param>
 /// <param name="variant">The seed for the order of events and for the speed of each node's timers.</param>
 public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld : class, IWorld<TWorld>
@@ -15,7 +16,8 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
 
     public TWorld World { get; private set; } = start;
 
-    /// <summary>Selects which recovery scenario this run tests, for example which node is stopped.</summary>
+    /// <summary>A number that selects one variation of a recovery test. For example, a test can use it to choose which
+    /// node to stop.</summary>
     public int Variant => variant;
 
     /// <summary>The invariant or the progress property that has failed, or null.</summary>
@@ -94,8 +96,8 @@ public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld 
         _summarized = _events.Count;
     }
 
-    /// <summary>Returns the events to show in a diagram of this run, without duplicates. Each completed stage of the
-    /// recovery (a call to <c>Await</c>) is summarized in one line.</summary>
+    /// <summary>Returns the events for a diagram of this run. To keep the diagram short, repeated events appear only
+    /// once. Each part of the run that ended in a successful recovery is shortened to one line.</summary>
     internal IEnumerable<RunEvent> Describe(int number) =>
         _events.SelectMany(describe => describe(number)).DistinctBy(e => $"{e.From} {e.Node} {e.Text}");
 }

@@ -44,8 +44,8 @@ internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<
 
     internal sealed record Visit(TState State, ulong Fingerprint);
 
-    /// <summary>The states in which the progress property is false. States with unexplored transitions are left out,
-    /// because those transitions might make the property true.</summary>
+    /// <summary>The states in which the system hasn't yet made the required progress. A state is listed only if the
+    /// search has explored all its transitions, because an unexplored transition might lead to progress.</summary>
     public List<Vertex> Waiting { get; } = [];
 
     public IReadOnlyList<string> Kinds => model.Kinds;

@@ -18,8 +18,8 @@ internal sealed class Network<TState, TMessage>
     [NotInFingerprint("it only gives names to events")]
     private readonly int[,] _sent;
 
-    /// <summary>A message in flight, with the event that delivers it. Equal messages between the same nodes have
-    /// the same <c>Number</c>.</summary>
+    /// <summary>A message that has been sent but not yet delivered. <c>Arrival</c> is the simulation event that will
+    /// deliver it. Two envelopes have the same <c>Number</c> if their sender, receiver and content are equal.</summary>
     private sealed record Envelope(Move Arrival, int From, int To, TMessage Message, int Number);
 
     public Network(Protocol<TState, TMessage> protocol)

@@ -64,8 +64,9 @@ public sealed record Address(string World, string Off, string Moves, int? Step =
     public override string ToString() => $"#play?v={Version}&world={World}&off={Off}&moves={Moves}"
         + (Checksums is "" ? "" : $"&check={Checksums}") + (Step is null ? "" : $"&step={Step}");
 
-    /// <summary>Returns a checksum of the nodes' roles, their logs and the messages in flight after a step. The
-    /// checksum ignores descriptive texts, so saved links stay valid when these texts are reworded.</summary>
+    /// <summary>Returns a checksum of the nodes' roles, their logs and the messages in flight after a step. A web link
+    /// that replays a simulated run contains this checksum. Descriptive texts are left out, so that rewording them
+    /// doesn't break old links.</summary>
     private static string ChecksumOf(Moment step)
     {
         var hash = new Fingerprint(0);

@@ -17,8 +17,8 @@ public abstract class Moment
     /// <summary>The number of steps from the start of the run to this state.</summary>
     public int Number { get; }
 
-    /// <summary>The direct successors of this state that have been visited, in the order of their first
-    /// visit.</summary>
+    /// <summary>The states that have so far been reached from this state in one step, in the order in which they were
+    /// first reached.</summary>
     public IReadOnlyList<Moment> Branches => _branches;
 
     public abstract Picture Picture { get; }
@@ -38,13 +38,14 @@ public abstract class Moment
     /// <summary>Explains the invariant that is false in this state. Null if all invariants are true.</summary>
     public abstract Verdict? Verdict { get; }
 
-    /// <summary>Whether a server ignored a rule of its protocol in the step that led to this state.</summary>
+    /// <summary>Whether an injected bug made a server deviate from the correct protocol in the latest step.</summary>
     public bool IgnoresRule => Events.Any(e => e.Kind == RunEventKind.Difference);
 
     /// <summary>Says which event led to this state, and names the most important consequence of the event.</summary>
     public string Sentence => field ??= Cause is null ? "The run begins." : $"{Cause.Text}.{Consequence(Cause)}";
 
-    /// <summary>Returns the first state of a simulation that implements <see cref="IPlayable{TSelf}"/>.</summary>
+    /// <summary>Returns the initial state of the given simulation. The simulation must implement
+    /// <see cref="IPlayable{TSelf}"/>, so that a user can step through it.</summary>
     public static Moment First(Stage stage) => stage.Accept(new Starter());
 
     /// <summary>Returns the state after an event, or null if the event can't happen now.</summary>

@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Reference.Checking.Playing;
 
-/// <summary>Writes the events of a run as a short text that fits into a web address, such as
-/// <c>11_12.1_1.0.0.1</c>.</summary>
+/// <summary>Encodes the events of a simulated run as a short text for a web address. For example,
+/// <c>11_12.1_1.0.0.1</c> encodes three events, separated by underscores.</summary>
 /// <remarks>Each event consists of the four numbers of its <see cref="Move"/>, without zeros at the end.</remarks>
 public static class MoveText
 {

@@ -33,8 +33,8 @@ public sealed record Odds(int Runs, ImmutableArray<(int Step, int Broken)> Point
         return new(numbers[0], [.. numbers[1..].Chunk(2).Select(pair => (pair[0], pair[1]))]);
     }
 
-    /// <summary>Returns how many random runs violated an invariant after starting from the given step. Returns null if
-    /// no random runs were started from that step.</summary>
+    /// <summary>To estimate the risk at a step, we restart the simulation from that step many times, with random
+    /// events. Returns how many of these trials violated an invariant, or null if the step wasn't sampled.</summary>
     public int? At(int step)
     {
         foreach (var point in Points)

@@ -19,15 +19,16 @@ public sealed class PlayedRun(Moment last)
     /// <summary>The first step that breaks an invariant, or the last step if the run breaks none.</summary>
     public int DecisiveStep => (Findings is [var first, ..] ? first : last).Number;
 
-    /// <summary>Returns the latest invariant violation at or before the given step. If there is none yet, returns the
-    /// run's first violation. Returns null if the run has no violations.</summary>
+    /// <summary>Returns the latest invariant violation at or before the given step. If all violations come after that
+    /// step, returns the first of them. Returns null if the run has no violations.</summary>
     public Moment? FindingAt(int step) =>
         Findings.LastOrDefault(finding => finding.Number <= step) ?? (Findings is [var first, ..] ? first : null);
 
     public IEnumerable<Move> Moves => Path.Skip(1).Select(step => step.Move);
 
-    /// <summary>Returns a run that branches off from this one after <c>step</c>, with <c>move</c> as the next event. If
-    /// the user has made the same choice before, the steps that followed it are restored too.</summary>
+    /// <summary>Lets the user go back to an earlier step and choose the next event, <c>move</c>. Returns the resulting
+    /// run. If the user has made the same choice before, the run also contains the events that followed last
+    /// time.</summary>
     public PlayedRun Choose(int step, Move move)
     {
         if (step < last.Number && Path[step + 1].Move == move) return this;
@@ -36,8 +37,9 @@ public sealed class PlayedRun(Moment last)
         return new(end);
     }
 
-    /// <summary>Returns a copy of this run that postpones the messages between two nodes, in one direction, from the
-    /// given step on. Returns null if only faults could happen before these messages arrive.</summary>
+    /// <summary>Replays this run with one slow connection, and returns the new run. After the given step, the messages
+    /// from node <c>from</c> to node <c>to</c> wait while other events happen first. The method adds no new faults to
+    /// the run. Returns null if there is no other event that could happen first.</summary>
     public PlayedRun? Delay(int step, int from, int to)
     {
         var (start, end) = (Path[step], Path[step]);

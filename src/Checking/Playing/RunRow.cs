@@ -14,7 +14,8 @@ public enum RowKind
     /// <summary>A fault at a node, drawn as a gap in the node's vertical line.</summary>
     Fault,
 
-    /// <summary>Marks the place where a node ignored a rule of its protocol.</summary>
+    /// <summary>A step in which an injected bug made a node ignore a protocol rule, drawn with a highlighted
+    /// label.</summary>
     RuleIgnored,
 }
 
@@ -25,7 +26,7 @@ public enum RowKind
 /// <param name="Text">The label of the row.</param>
 public sealed record RunRow(RowKind Kind, int Node, int From, string Text)
 {
-    /// <summary>Returns the rows that show one step. Every step has at least one row.</summary>
+    /// <summary>Converts one step of a simulated run into one or more rows of a sequence diagram.</summary>
     public static IReadOnlyList<RunRow> Of(Moment step)
     {
         List<RunRow> rows = [.. step.Events.Where(e => e.Brief is not null).Select(Of)];
@@ -47,7 +48,8 @@ public sealed record RunRow(RowKind Kind, int Node, int From, string Text)
         }
     }
 
-    /// <summary>Returns a short label that says what has changed during a group of steps.</summary>
+    /// <summary>Returns a short label for several consecutive steps of a simulated run. The label says what changed
+    /// during these steps.</summary>
     public static string Summary(Moment[] group)
     {
         var (before, after) = (group[0].Before!.Picture.Nodes, group[^1].Picture.Nodes);

@@ -54,7 +54,7 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
     /// <summary>The fraction of the search time that is spent on random runs. It must be less than 1.</summary>
     public double RandomShare { get; init; } = 0.5;
 
-    /// <summary>How long to use only exhaustive search. After this time, the search also tries random runs.</summary>
+    /// <summary>How long the exhaustive search runs alone before random runs are tried as well.</summary>
     public TimeSpan ExplorerAlone { get; init; }
 
     /// <summary>Events to carry out before the search begins. The run that the search returns doesn't include

@@ -1,7 +1,8 @@
 namespace Reference.Checking.Searching;
 
-/// <summary>Wraps a simulation, and reports a fake invariant violation when a run meets the given conditions. This lets
-/// the bug-finding tools search for runs that meet the conditions.</summary>
+/// <summary>Wraps a simulation, so that the bug-finding tools can search for a run that meets given conditions. These
+/// tools look for invariant violations, so the wrapper reports a fake violation when a run meets the
+/// conditions.</summary>
 internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : class, IWorld<TWorld>
 {
     private static readonly Broken Met = new("WANTED", "no run meets the conditions", "this run meets them");
@@ -43,8 +44,9 @@ internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : c
         return new(next, _wanted, _onStep, Reached);
     }
 
-    /// <summary>Returns a hash of the simulation's state and of the search goals reached so far. Including the goals
-    /// keeps the search from merging runs that have made different progress.</summary>
+    /// <summary>Returns a hash of the simulation's state. A search can ask for a run that passes through certain
+    /// situations, such as a leader election. The hash includes which of these situations have occurred, because the
+    /// state alone may not show that.</summary>
     public ulong Fingerprint(ulong seed)
     {
         var hash = new Fingerprint(_world.Fingerprint(seed));

@@ -62,7 +62,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     public void Unassign(string topic, int partition) => _positions.Remove((topic, partition));
 
     /// <summary>Returns the next records, in order within each partition. The list is empty if no record arrived in
-    /// time, or if leaders are unknown.</summary>
+    /// time, or if the consumer can't find the leaders of its partitions.</summary>
     /// <exception cref="KafkaException">The partition can't be read at its current offset, because the records there
     /// are deleted, damaged, or not written yet.</exception>
     /// <exception cref="InvalidDataException">A batch has a wrong checksum or an invalid header.</exception>

@@ -7,8 +7,8 @@ namespace Reference.Clients.Kafka;
 /// <summary>Asks brokers where the logs of many partitions end, with one request to each broker.</summary>
 public static class EndOffsets
 {
-    /// <summary>The special replica id that a client sends in a ListOffsets request to get the leader's high
-    /// watermark.</summary>
+    /// <summary>The replica id that marks a ListOffsets request as coming from a consumer. The leader then reports its
+    /// high watermark as the end of the log.</summary>
     public const int ConsumerReplicaId = -1;
 
     /// <summary>A special replica id for ListOffsets requests. It makes a broker report where its copy of the log ends,
@@ -17,7 +17,8 @@ public static class EndOffsets
 
     private const long Latest = -1;
 
-    /// <summary>Returns the offsets that one broker reports. Partitions with an error are left out.</summary>
+    /// <summary>Asks one broker for the end offset of each given partition. If the broker reports an error for a
+    /// partition, the result omits that partition.</summary>
     public static async Task<Dictionary<TopicPartition, long>> AskAsync(KafkaConnection broker,
         IEnumerable<TopicPartition> partitions, int replicaId)
     {

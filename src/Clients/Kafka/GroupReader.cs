@@ -155,7 +155,7 @@ public sealed class GroupReader : IAsyncDisposable
     }
 
     /// <summary>Sends a request to the group's coordinator, and handles the response. If the coordinator can't be
-    /// reached, the reader looks for the current coordinator.</summary>
+    /// reached, this consumer looks up which broker is the coordinator now.</summary>
     private async Task AskCoordinator(Func<Task<ConsumerInput>> ask)
     {
         ConsumerInput answer;

@@ -252,8 +252,9 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         }
     }
 
-    /// <summary>Asks a broker for a new producer id if any partition's queued batches need one. A partition needs an id
-    /// for its first batch, and again after a failed batch may have left a gap in the sequence numbers.</summary>
+    /// <summary>Gets a new producer id from a broker if any queued batches are waiting for one. Each partition needs a
+    /// producer id before its first batch is sent. A failed batch can leave a gap in a partition's sequence numbers, so
+    /// that partition starts over with a new id.</summary>
     private async Task InitProducerId()
     {
         PartitionQueue[] withoutId;
@@ -476,8 +477,9 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             NextSequence = sequence.After(batch.Builder.Count);
         }
 
-        /// <summary>Discards the partition's producer id if the failed batch already had sequence numbers. Otherwise,
-        /// the leader could see a gap before the next batch.</summary>
+        /// <summary>Called when the producer gives up sending a batch. If the batch already had sequence numbers, the
+        /// partition's leader could see a gap in the numbering. To avoid the gap, later batches for this partition get
+        /// a new producer id.</summary>
         public void GiveUp(Batch batch)
         {
             if (batch.Sequence is not null) NextSequence = null;

@@ -3,8 +3,8 @@ using Reference.Wire.Jute;
 
 namespace Reference.Clients.ZooKeeper;
 
-/// <summary>A client's connection to the server that serves its session. It sends requests, and matches each reply to
-/// its request.</summary>
+/// <summary>A ZooKeeper client's connection to one server. This class sends the client's requests, and matches the
+/// server's replies to those requests.</summary>
 /// <remarks>The client's loop reads replies, and any thread may send requests. So a thread must hold the client's lock
 /// to send a request or to match a reply.</remarks>
 public sealed class ServerLink : IDisposable

@@ -119,8 +119,9 @@ public sealed partial class ZooKeeperClient
         return null;
     }
 
-    /// <summary>Returns how many milliseconds the client waits for one server to accept or close the session. The
-    /// client must be able to try all servers within the session timeout.</summary>
+    /// <summary>Returns the timeout for connecting to one server, in milliseconds. The value is a fraction of the
+    /// session timeout, so that the client has time to try every server. The client uses the same timeout for its
+    /// request to close the session.</summary>
     private long ConnectTimeoutMs() => Math.Max(100, TimeoutMs / Math.Max(2, _servers.Length));
 
     private async Task<bool> HandshakeAsync(ServerLink link)

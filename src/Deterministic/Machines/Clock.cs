@@ -19,9 +19,9 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     public long WallMs => _wallAtStartMs + NowMs;
 
-    /// <summary>The resolution of short timers in milliseconds, or 0 to keep all timers exact. If a timer's delay is
-    /// between 6 ms and this value, its deadline is rounded up to a multiple of this value. The rounding saves
-    /// simulation steps in retry loops.</summary>
+    /// <summary>Slows down retry loops, so that they take fewer simulation steps. For example, if the value is 100,
+    /// every sleep of 6 to 99 ms is extended until the clock shows a multiple of 100 ms. Shorter and longer sleeps are
+    /// unchanged. The value 0 turns this off.</summary>
     public int CoarseMs { get; set; }
 
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't

@@ -17,8 +17,8 @@ internal sealed class Network(Scheduler scheduler)
     private List<(int From, int To, Action Arrive)> _held = [];
     private int _connections;
 
-    /// <summary>Called for each write to a connection, with the number of the sending machine and the written
-    /// bytes.</summary>
+    /// <summary>Called whenever a machine writes to a connection. The first argument is the machine's id, and the
+    /// second is the data.</summary>
     public required Action<int, byte[]> Sent { get; init; }
 
     public static string HostOf(int machine) => $"10.0.0.{machine}";

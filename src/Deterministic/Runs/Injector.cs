@@ -15,8 +15,8 @@ internal sealed class Injector(ClusterRun run)
     private readonly List<long> _beginningsMs = [];
     private readonly List<(int Machine, FaultKind Kind)> _active = [];
 
-    /// <summary>The number of milliseconds until the test clients send their next burst of requests. The value is
-    /// negative during a burst. Each burst starts one second before a fault begins, and lasts two seconds.</summary>
+    /// <summary>The number of milliseconds until the test clients begin a burst of requests, or a negative number while
+    /// a burst is in progress. Each burst starts one second before a fault begins, and lasts two seconds.</summary>
     public long UntilBurstMs => _beginningsMs
         .Select(at => at - run.Scheduler.NowUs / 1000)
         .Where(left => left > -NearMs)
@@ -25,8 +25,8 @@ internal sealed class Injector(ClusterRun run)
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
     public bool IsDataMissing => _lostData.Count > 0;
 
-    /// <summary>Call this method when the cluster has recovered. It clears the list of servers that have lost data, so
-    /// that earlier losses no longer restrict which faults can be injected.</summary>
+    /// <summary>Tells the fault injector that the cluster has recovered from all data losses. Between two calls, the
+    /// injector destroys data on at most one broker and one ZooKeeper server.</summary>
     public void Recovered() => _lostData.Clear();
 
     /// <summary>Waits until the fault's scheduled time, injects the fault, and later ends it.</summary>
@@ -76,9 +76,9 @@ internal sealed class Injector(ClusterRun run)
         server.Start();
     }
 
-    /// <summary>Kills a server and flips a bit on its disk. A broker may never read the damaged batch, so this method
-    /// erases a broker's disk if it is still damaged near the end of the minute. The broker then fetches the data
-    /// again, before later faults can destroy the intact copies.</summary>
+    /// <summary>Kills a ZooKeeper server or a broker, and flips a bit on its disk. A broker might never notice the
+    /// damage, so its disk is later erased if it is still damaged. That forces the broker to copy the data again while
+    /// intact replicas still exist.</summary>
     private async Task Corrupt(Server server, Fault fault)
     {
         var replacement = Sleep(Math.Max(0, CorruptUntilMs - fault.AtMs % Plan.MinuteMs));

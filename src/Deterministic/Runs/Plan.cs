@@ -49,8 +49,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     public static string NameOf(int machine) =>
         machine == Clients ? "clients" : machine <= PerKind ? $"server {machine}" : $"broker {machine - PerKind}";
 
-    /// <summary>Returns shorter or simpler versions of this plan, simplest first. The whole list repeats with several
-    /// seeds, because removing a fault changes the timing and can hide a bug.</summary>
+    /// <summary>Returns simplified versions of this plan of faults, for example with a fault removed. Each version is
+    /// returned with several random seeds, because a simplification changes the timing and can hide a bug.</summary>
     public IEnumerable<Plan> Simpler() =>
         Enumerable.Range(0, SeedsPerAttempt).SelectMany(more => Smaller().Select(p => p with { Seed = Seed + more }));
 

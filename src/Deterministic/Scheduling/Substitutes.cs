@@ -128,8 +128,8 @@ public static class Substitutes
 
     public static class ForObject
     {
-        /// <summary>Returns a hash code that, for strings, is the same in every process. With .NET's randomized string
-        /// hashes, the order of the znodes in a snapshot would differ from run to run.</summary>
+        /// <summary>Returns a hash code that, for strings, is the same in every process. .NET's own string hashes are
+        /// randomized, so hash tables would list the znodes for a snapshot in a different order in each run.</summary>
         public static int GetHashCode(object value) =>
             value is string text ? (int)Crc32C.Of(MemoryMarshal.AsBytes(text.AsSpan())) : value.GetHashCode();
     }

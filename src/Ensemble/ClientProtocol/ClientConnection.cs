@@ -128,8 +128,8 @@ public sealed class ClientConnection : IDisposable
         _replies.Add(effect);
     }
 
-    /// <summary>Starts to send the queued replies. If too many replies wait for a slow client, returns a reason to
-    /// close the client's connection.</summary>
+    /// <summary>Starts to send the queued replies. Returns null normally, or a message if the client has left too many
+    /// replies unread. The message explains why the connection must be closed.</summary>
     [Rule("LIMIT-RESPONSE-4")]
     public string? RunFlush()
     {
@@ -188,8 +188,9 @@ public sealed class ClientConnection : IDisposable
         }
     }
 
-    /// <summary>Encodes a reply or a watch event just before it is sent. A request counts as unanswered until its reply
-    /// is encoded. So a client that never reads its replies reaches the limit on unanswered requests.</summary>
+    /// <summary>Encodes a reply or a watch event just before it is sent. The server limits how many unanswered requests
+    /// a client can have. A request counts as unanswered until its reply is encoded here, so the limit also stops a
+    /// client that never reads replies.</summary>
     private void Encode(FrameBuffer frames, Effect effect)
     {
         switch (effect)

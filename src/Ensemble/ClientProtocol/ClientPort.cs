@@ -103,8 +103,8 @@ public sealed class ClientPort : IDisposable
         }
     }
 
-    /// <summary>Sends a reply or a watch event to a client, or closes a client's connection. Does nothing if the effect
-    /// is of another kind.</summary>
+    /// <summary>Carries out <c>effect</c> if it concerns a client, and otherwise does nothing. Such an effect sends a
+    /// reply or a watch event, or closes the client's connection.</summary>
     /// <returns>Whether the effect was for a client.</returns>
     public bool Run(Effect effect)
     {

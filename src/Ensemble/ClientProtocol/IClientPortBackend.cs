@@ -9,8 +9,8 @@ namespace Reference.Ensemble.ClientProtocol;
 /// <see cref="ClientPort.Run"/>. After each batch it calls <see cref="ClientPort.Flush"/>.</remarks>
 public interface IClientPortBackend
 {
-    /// <summary>Tells the server's event loop about a new connection, a request, or the end of a connection. The loop
-    /// handles the input after <see cref="Wake"/> is called.</summary>
+    /// <summary>Queues an input for the server's event loop: a new connection, a request, or the end of a connection.
+    /// Call <see cref="Wake"/> afterwards to make the loop handle the queued inputs.</summary>
     void Add(Input input);
 
     /// <summary>Wakes the server's event loop, so that it handles the inputs in its inbox.</summary>

@@ -19,9 +19,9 @@ internal sealed class CandidateWatch(AlarmTimes times)
         if (peer == _watched.Candidate) _repetitions = 0;
     }
 
-    /// <summary>Detects an unresponsive candidate. Call this method whenever this server resends its vote. Returns the
-    /// candidate named in the vote if it has sent nothing for longer than <c>syncLimit</c>, and null
-    /// otherwise.</summary>
+    /// <summary>Detects whether the candidate that this server votes for is unresponsive. Returns the candidate if it
+    /// has been silent for longer than <c>syncLimit</c>, and null otherwise. Call this method whenever this server
+    /// resends its vote.</summary>
     [Rule("ZAB-ELECT-7")]
     public NodeId? OnVoteRepeated(NodeState s)
     {

@@ -53,8 +53,8 @@ public sealed class PeerLink(
 
     private FrameWriter Writer => _writer ??= new(connection, e => Close(e.Message));
 
-    /// <summary>Queues a message of ZAB or of the coordination service. <see cref="Flush"/> sends the queued
-    /// messages.</summary>
+    /// <summary>Queues a message for the server at the other end of this link. The method <see cref="Flush"/> sends the
+    /// queued messages.</summary>
     public void Send(object message)
     {
         events.AssertInside();

@@ -139,8 +139,9 @@ public sealed class PeerPort : IDisposable
         }
     }
 
-    /// <summary>Makes sure that a connection is closed when the port is disposed. Otherwise a connection that opens
-    /// while the server is stopping would stay open, and the server would never stop.</summary>
+    /// <summary>Makes sure that <c>connection</c> is closed when this server stops listening to other servers.
+    /// Otherwise, a connection that opens during the shutdown would stay open and block the shutdown for
+    /// ever.</summary>
     private AbortRegistration AbortWhenPortCloses(IConnection connection) =>
         new(_ended.Token.Register(connection.Abort));
 

@@ -142,8 +142,8 @@ public sealed class EnsembleStorage : IDisposable
         _ => throw new InvalidOperationException($"there is no code for the write {write}"),
     };
 
-    /// <summary>Records on disk that this server is now allowed to vote in elections. If the file that stores the
-    /// current epoch is missing, this method creates it first.</summary>
+    /// <summary>Gives this server the right to vote in elections, and saves this right on disk. If the disk has no file
+    /// for the current epoch yet, this method creates that file first.</summary>
     private async Task GainVoteAsync()
     {
         if (!_disk.Exists(StorageNames.CurrentEpoch))

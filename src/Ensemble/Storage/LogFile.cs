@@ -28,7 +28,8 @@ public sealed class LogFile : IDisposable
     /// <summary>The number of this log file. The log's files are numbered in the order of their creation.</summary>
     public long Sequence { get; }
 
-    /// <summary>The next unused zxid at the time when this log file was created.</summary>
+    /// <summary>The zxid at which this log file starts: the first zxid that was still unused when the file was
+    /// created.</summary>
     public Zxid First { get; }
 
     /// <summary>The size of all records in this file, in bytes.</summary>

@@ -15,7 +15,8 @@ public enum LogRecordKind
     Truncate = 2,
 
     /// <summary>A log record that replaces all earlier transactions with a snapshot. The record's zxid identifies the
-    /// snapshot. Recovery ignores the record if it ends the log and the snapshot file doesn't exist.</summary>
+    /// snapshot. If this is the last record in the log and the snapshot file doesn't exist, recovery ignores the
+    /// record.</summary>
     /// <remarks>The snapshot file gets its final name only after the log record is written. A crash in between leaves a
     /// record without a snapshot.</remarks>
     InstallSnapshot = 3,

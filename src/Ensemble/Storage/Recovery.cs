@@ -13,8 +13,9 @@ public sealed record Recovered(Durable Durable, ReadOnlyMemory<byte>? Snapshot, 
 /// <summary>Restores the state of an ensemble server from its newest snapshot and its log.</summary>
 public static class Recovery
 {
-    /// <summary>Restores the server's state from its data folder. If some data is missing, the server renames the
-    /// remaining files and starts empty, without the right to vote.</summary>
+    /// <summary>Restores the server's state from its data folder. If some data is missing, the server sets the
+    /// remaining files aside under new names and starts empty. It can't vote in elections until it has copied a
+    /// leader's data.</summary>
     /// <exception cref="CorruptFileException">A file is damaged.</exception>
     [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
     public static Recovered Run(IDisk disk, ILogger log)
@@ -147,8 +148,10 @@ public static class Recovery
         }
     }
 
-    /// <summary>Returns the state that ZAB needs after a restart. A server with an empty disk may have lost data, so it
-    /// starts as a non-voter unless the ensemble is new. A file named <c>initialize</c> marks a new ensemble.</summary>
+    /// <summary>Builds a starting server's state from its disk: the accepted epoch, the current epoch, the transactions
+    /// and the right to vote. A server with an empty disk may have lost data, so it normally starts without the right
+    /// to vote. However, if a file named <c>initialize</c> exists, the ensemble is new and the server can vote at
+    /// once.</summary>
     private static Durable DurableOf(IDisk disk, (int Epoch, bool HasVote)? accepted, int? current, History history)
     {
         var isNewEnsemble = disk.Exists(StorageNames.Initialize);
@@ -171,8 +174,9 @@ public static class Recovery
         return new(found.Epoch, current ?? 0, history) { HasVote = found.HasVote };
     }
 
-    /// <summary>Renames the remaining files in a data folder that has lost data. The server then starts empty, without
-    /// the right to vote. Deleting the files instead could destroy the last copy of some data.</summary>
+    /// <summary>Sets the files of an incomplete data folder aside by renaming them. Deleting them could destroy the
+    /// last copy of some data. The server then starts empty, and can't vote in elections until it has copied a leader's
+    /// data.</summary>
     /// <remarks>The method leaves an accepted epoch above 0 in the folder, so that other servers don't mistake this
     /// server for a new one. It returns the suffix of the renamed files.</remarks>
     private static string SetAside(IDisk disk)

@@ -51,7 +51,8 @@ public static partial class Browser
     public static partial void Work(string job, string address,
         [JSMarshalAs<JSType.Function<JSType.String, JSType.String>>] Action<string, string> report);
 
-    /// <summary>Stops the web worker's current job, and makes sure that an idle worker is available.</summary>
+    /// <summary>Makes the web worker idle by cancelling its current job. Cancelling a search terminates the worker, so
+    /// a new worker is started in that case.</summary>
     [JSImport(Script + "rest")]
     public static partial void Rest();
 }

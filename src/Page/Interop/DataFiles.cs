@@ -1,14 +1,15 @@
 namespace Reference.Page.Interop;
 
-/// <summary>The data that the build has prepared for the web page.</summary>
+/// <summary>Gives access to text files that the build generates for the project's web site, such as the list of
+/// protocol rules.</summary>
 public static class DataFiles
 {
     /// <summary>A text with one line for each rule of the specification. A line has the rule's number, link and
     /// wording, separated by tabs.</summary>
     public static string Rules { get => field ??= Browser.Loaded("rules.txt"); set; }
 
-    /// <summary>Precomputed probabilities for the example run on the web site's start page. Each value estimates how
-    /// likely an invariant violation is if the run continues at random from a particular step.</summary>
+    /// <summary>The contents of the file <c>odds.txt</c>. The web site's start page shows a simulated run, and plots
+    /// the risk of an invariant violation at selected steps. The file holds the numbers for this plot.</summary>
     public static string Odds { get => field ??= Browser.Loaded("odds.txt"); set; }
 
     /// <summary>Returns where the specification defines a rule, and what the rule says.</summary>

@@ -27,8 +27,8 @@ public sealed partial class PlayView : IDisposable
 
     private Moment Now => Player.Now;
 
-    /// <summary>The next state of the run. Null at the end of the run, and while a tutorial waits for the user to
-    /// answer its question.</summary>
+    /// <summary>The state that follows the selected step of the run. Null if the run ends here, or if a tutorial is
+    /// waiting for the user to answer a question.</summary>
     private Moment? Next => At < Run.Last.Number && !Player.IsAsked ? Run.Path[At + 1] : null;
 
     private Moment? Finding => Run.FindingAt(At);
@@ -80,9 +80,9 @@ public sealed partial class PlayView : IDisposable
         return true;
     }
 
-    /// <summary>Returns the events that the user can choose next. The event that continues the current run comes first,
-    /// followed by the user's earlier choices. During a tutorial question, the list is alphabetical to avoid revealing
-    /// the answer.</summary>
+    /// <summary>Returns the events that the user can choose as the next step of the simulated run. Events that have
+    /// been played from this state before come first. During a tutorial's question, the list is alphabetical instead,
+    /// so that the order doesn't reveal the answer.</summary>
     private List<(Move Move, Choice Choice)> Choices()
     {
         if (Player.IsAsked)
@@ -100,8 +100,9 @@ public sealed partial class PlayView : IDisposable
         return choices;
     }
 
-    /// <summary>Returns the hint to show beside an event in the user's list of choices, or null. A hint either
-    /// announces an upcoming invariant violation, or says that the user has already tried the event.</summary>
+    /// <summary>The web page lets the user pick the next event of a simulation from a list. Returns a hint to show
+    /// beside one event in this list, or null. The hint warns of a coming invariant violation, or says that the user
+    /// has picked this event before.</summary>
     private string? Outlook(Move move)
     {
         if (Player.IsAsked) return null;

@@ -9,12 +9,13 @@ namespace Reference.Page.Playing;
 /// <summary>Holds the simulated run that the web page shows, and the user's current step in this run.</summary>
 public sealed class Player
 {
-    /// <summary>The initial state of each simulation that the user has opened. States link to their successors, so this
-    /// dictionary also preserves the user's earlier runs.</summary>
+    /// <summary>The initial state of each simulation that the user has opened. Each state links to the states that
+    /// followed it, so this dictionary also keeps the user's earlier runs in memory.</summary>
     private readonly OrderedDictionary<Scenario, Moment> _starts = [];
 
-    /// <summary>A backup of the run's events. When the user switches a protocol rule on or off, some events may
-    /// disappear from the run. If the user switches back, they are restored from this backup.</summary>
+    /// <summary>The events of the user's simulated run. When the user switches a protocol rule on or off, the page
+    /// replays these events to show what changes. An event stays in this list even if a replay has to skip
+    /// it.</summary>
     private ImmutableArray<Move> _intended = [];
 
     public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.OnHomePage.Bug);
@@ -24,11 +25,11 @@ public sealed class Player
     /// <summary>The web address of the current run, without the parameter <c>step</c>.</summary>
     public string RunAddress { get; private set; } = "";
 
-    /// <summary>The number of the step that the user has selected.</summary>
+    /// <summary>The index of the step that the user has selected in the simulated run.</summary>
     public int At { get; set => field = Math.Clamp(value, 0, Run.Last.Number); }
 
-    /// <summary>The protocol rules that the web page lists first. A rule is included if it is switched off now, or was
-    /// switched off earlier.</summary>
+    /// <summary>The web page has an on/off switch for each protocol rule. This list holds the ids of the rules that are
+    /// off, or were off earlier in the current simulation. The page puts their switches at the top.</summary>
     public IReadOnlyList<string> ShownRules { get; private set; } = [];
 
     /// <summary>The tutorial that is open, or null.</summary>
@@ -77,9 +78,8 @@ public sealed class Player
         (Story, At) = (story, step);
     }
 
-    /// <summary>Carries out the event that the user has chosen as the run's next step. If a tutorial has asked the user
-    /// to choose an event, the tutorial stays open. If it hasn't asked, the tutorial closes when the user deviates from
-    /// its script.</summary>
+    /// <summary>Advances the simulation by the event that the user has picked. If the user is following a tutorial and
+    /// departs from its script, the tutorial closes. Answering a question in the tutorial never closes it.</summary>
     public void Choose(Move move)
     {
         if (IsAsked) Show(new(Now.After(move)!), Story);
@@ -99,9 +99,9 @@ public sealed class Player
         Note = $"{message.Text} now waits, and the other steps of the run come first.";
     }
 
-    /// <summary>Switches a protocol rule on or off, and replays the current run. If the rule is now off and the run
-    /// still passes, returns a URL where the user can look for a failing run. In all other cases, returns
-    /// null.</summary>
+    /// <summary>Switches a protocol rule on or off, and replays the simulated run with this change. Switching a rule
+    /// off may do no harm in this particular run. In that case the method returns a link for finding a run that does
+    /// fail; otherwise it returns null.</summary>
     public string? Switch(string rule)
     {
         var (intended, shown) = (_intended, ShownRules);

@@ -3,7 +3,7 @@ using Reference.Checking.Playing;
 
 namespace Reference.Page.Playing;
 
-/// <summary>A node or a message that the user has tapped.</summary>
+/// <summary>A server, client or message that the user has clicked in the picture of a simulation.</summary>
 /// <param name="Node">The node, or the receiver of the message, counted from 1.</param>
 /// <param name="From">The sender of the message, or 0 for a node.</param>
 public sealed record Thing(int Node, int From = 0)
@@ -33,7 +33,8 @@ public sealed record Thing(int Node, int From = 0)
     public MessageInFlight? MessageIn(Picture picture) =>
         picture.InFlight.FirstOrDefault(message => message.From == From && message.To == Node);
 
-    /// <summary>Returns what the user can do to this node or message now.</summary>
+    /// <summary>Returns the actions that the user can now apply to the selected node or message of a
+    /// simulation.</summary>
     public IEnumerable<(string Key, string Label, Move Move)> Actions(Moment now) => Buttons.SelectMany(button =>
         now.Choices.Where(c => c.Choice.Kind == button.Kind && c.Choice.Node == Node && c.Choice.From == From)
             .Where(c => From > 0 || c.Choice.Kind is not (ChoiceKind.Deliver or ChoiceKind.Drop))

@@ -26,8 +26,9 @@ public static partial class Jobs
         return $"{run}&note={Uri.EscapeDataString(result.Explanation)}";
     }
 
-    /// <summary>Starts estimating how likely each step of a simulated run is to lead to an invariant violation. The
-    /// parameter <c>address</c> identifies the run.</summary>
+    /// <summary>Starts estimating the risk of an invariant violation at selected steps of a simulated run. The estimate
+    /// comes from continuing the run with random events. The run's events are encoded in the URL
+    /// <c>address</c>.</summary>
     [JSExport]
     public static void BeginOdds(string address) => _odds = Reports(Address.Parse(address)).GetEnumerator();
 

@@ -14,7 +14,8 @@ internal sealed class AdminConnections(IConnectionListenerFactory sockets) : ICo
 {
     public const int MaxConnections = 64;
 
-    /// <summary>The connection limit of the admin port when the process has almost no file descriptors left.</summary>
+    /// <summary>When the process has almost no file descriptors left, the admin port keeps at most this many
+    /// connections open.</summary>
     private const int MaxWhenScarce = 2;
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) =>

@@ -8,8 +8,8 @@ namespace Reference.Admin;
 /// <summary>Serves this project's interactive web page to browsers on this machine.</summary>
 public sealed class PageServer : HttpPort
 {
-    /// <summary>The HTTP ETag of all files. It changes only with a new build, so browsers can cache the
-    /// files.</summary>
+    /// <summary>The one HTTP ETag that this server sends with every static file. It changes only with a new build, so
+    /// browsers can cache the files.</summary>
     private static readonly string ETag = $"W/\"{typeof(PageServer).Module.ModuleVersionId:N}\"";
 
     private readonly Func<HttpContext, Task>? _live;

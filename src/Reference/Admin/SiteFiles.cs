@@ -16,7 +16,8 @@ public static class SiteFiles
     public static byte[]? Plain(string name) =>
         Compressed(name) is { } packed ? Decompress(packed) : All.Value.GetValueOrDefault(name);
 
-    /// <summary>Returns a file compressed with Brotli, or null if the site has no compressed form of it.</summary>
+    /// <summary>Returns the Brotli-compressed content of the website's file <c>name</c>, or null if that file has no
+    /// compressed form.</summary>
     public static byte[]? Compressed(string name) => All.Value.GetValueOrDefault(name + Brotli);
 
     /// <summary>Writes all files of the web site into a folder. Large files also get a Brotli-compressed copy, which a

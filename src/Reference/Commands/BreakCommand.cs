@@ -6,8 +6,8 @@ using Reference.Worlds.Breaking;
 
 namespace Reference.Commands;
 
-/// <summary>The command <c>break</c> replaces a rule of the protocols by a wrong one, and shows what goes
-/// wrong.</summary>
+/// <summary>The command <c>break</c> deliberately implements one rule of the specification incorrectly, and shows what
+/// goes wrong as a result.</summary>
 public static class BreakCommand
 {
     public static Command Make()

@@ -40,7 +40,8 @@ public static class ClusterChanges
         foreach (var name in old.Except(current)) yield return $"topic {name} was deleted";
     }
 
-    /// <summary>Describes new leaders and ISRs. Partitions with the same change share one sentence.</summary>
+    /// <summary>Returns messages that tell the user about changes of leaders and ISRs. If several partitions have
+    /// changed in the same way, a single message covers all of them.</summary>
     private static IEnumerable<string> OfPartitions(ClusterSnapshot before, ClusterSnapshot now) =>
         from p in now.Partitions.OrderBy(p => p.Key.Topic.StartsWith('_')).ThenBy(p => p.Key)
         where before.Partitions.ContainsKey(p.Key)

@@ -76,8 +76,8 @@ public static class DemoCommand
 
 public static class DemoInput
 {
-    /// <summary>Returns the lines that the demo sends as records. The lines come from a file, or from the copy of the
-    /// specification in this program.</summary>
+    /// <summary>Returns the lines that the demo sends as records. The lines come from the given file, or else from the
+    /// project's specification, which is embedded in the executable.</summary>
     /// <param name="file">The path of the file, or null for the specification.</param>
     /// <param name="minLines">The smallest number of lines. If the input is shorter, it is repeated.</param>
     /// <exception cref="UserError">The file can't be read, or is empty.</exception>

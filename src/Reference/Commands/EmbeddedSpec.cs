@@ -26,8 +26,8 @@ public static class EmbeddedSpec
         .SelectMany(page => SpecRule.Read(page.File, page.Lines))
         .ToImmutableSortedDictionary(rule => rule.Id, rule => rule, SpecRule.ById);
 
-    /// <summary>Returns the gaps in test coverage: the protocol rules that can be broken without any simulation
-    /// noticing. Each rule comes with an explanation.</summary>
+    /// <summary>Returns the gaps in test coverage: the protocol rules for which no simulation notices a deliberately
+    /// wrong implementation. Each rule comes with an explanation.</summary>
     public static ImmutableSortedDictionary<string, string> Gaps() =>
         Worlds.Breaking.Gaps.Read(Pages().Where(page => page.File == "spec/gaps.md").SelectMany(page => page.Lines));
 }

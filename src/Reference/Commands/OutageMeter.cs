@@ -12,9 +12,9 @@ public sealed class OutageMeter(Func<long> acknowledged)
     /// <summary>The longest unexpected outage so far.</summary>
     public TimeSpan Longest { get; private set; }
 
-    /// <summary>Reads the number of acknowledgements, and updates <see cref="Longest"/>. If
-    /// <paramref name="shouldServe"/> is false, the time until the next acknowledgement doesn't count as an
-    /// outage.</summary>
+    /// <summary>Call this method regularly to measure the longest outage. An outage is a period in which the cluster
+    /// acknowledges no writes. If an outage is expected, pass false for <paramref name="shouldServe"/> to pause the
+    /// measurement until the next acknowledged write.</summary>
     public void Sample(TimeSpan now, bool shouldServe)
     {
         var count = acknowledged();

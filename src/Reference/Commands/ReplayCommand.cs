@@ -4,8 +4,9 @@ using Reference.Checking.Tools;
 
 namespace Reference.Commands;
 
-/// <summary>The command <c>replay</c> repeats a saved simulated run, and draws a diagram of it. For the trace of a real
-/// process, the command checks that the same inputs give the same results again.</summary>
+/// <summary>The command <c>replay</c> repeats a saved simulated run, and draws a diagram of it. The command also
+/// accepts a trace file, in which a real process has recorded its inputs. It then runs those inputs again, and checks
+/// that the results match the recorded ones.</summary>
 public static class ReplayCommand
 {
     public static Command Make()

@@ -46,7 +46,7 @@ public static class Screen
         Columns(headings, rows);
     }
 
-    /// <summary>Writes a table without a frame. Each row is one line, however long it is.</summary>
+    /// <summary>Prints a table without borders to standard output. Each row is one line, however long it is.</summary>
     public static void Columns(IReadOnlyList<string> headings, IReadOnlyList<IReadOnlyList<string>> rows)
     {
         foreach (var line in Aligned(headings, rows)) Console.Out.WriteLine(line);

@@ -23,8 +23,8 @@ public sealed class ZooReport(bool printsRuns, string? folder)
     private readonly List<(ZooBug ZooBug, bool IsDetected)> _canaries = [];
     private readonly List<(ZooBug ZooBug, BugSearchResult Result)> _withoutBug = [];
 
-    /// <summary>Whether the checks found every injected bug, refuted every deliberately false invariant, and reported
-    /// no error in correct code.</summary>
+    /// <summary>Whether all checks passed. They must find every injected bug, report a violation of every deliberately
+    /// false invariant, and report no error in correct code.</summary>
     public bool HasPassed => _searches.All(s => s.IsFound) && _controls.All(c => c.Result.Found is null)
         && _canaries.All(c => c.IsDetected) && _withoutBug.All(w => w.Result.Found is null);
 
@@ -71,8 +71,8 @@ public sealed class ZooReport(bool printsRuns, string? folder)
                 + $"results there mean nothing");
     }
 
-    /// <summary>Checks that no invariant is violated when the given bugs are switched off in their simulations. Each
-    /// check may try ten times as many runs or states as a normal bug search.</summary>
+    /// <summary>Checks that the correct code passes the simulations that expose the given bugs. Each simulation
+    /// searches for an invariant violation with ten times the default number of runs or states.</summary>
     public void CheckWithoutBug(IReadOnlyCollection<ZooBug> bugs)
     {
         foreach (var bug in bugs.Where(b => b.Engine == ZooBug.ByExplorer)) CheckWithoutBug(bug);
@@ -93,8 +93,8 @@ public sealed class ZooReport(bool printsRuns, string? folder)
         }
     }
 
-    /// <summary>Prints one line with the totals of the search for known bugs. On a terminal, a table of the bugs comes
-    /// first.</summary>
+    /// <summary>Prints one line that says how many of the known bugs the search has found, and how quickly. On a
+    /// terminal, a table of the bugs comes first.</summary>
     public void Print()
     {
         if (IsTerminal)

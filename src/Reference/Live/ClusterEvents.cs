@@ -31,7 +31,8 @@ internal sealed class ClusterEvents(ClusterMoment before, ClusterMoment now)
             yield return Event($"broker {controller.Broker} is the controller");
     }
 
-    /// <summary>Describes new leaders and ISRs. Partitions with the same change share one sentence.</summary>
+    /// <summary>Returns notices that tell the user about new leaders and ISRs. If several partitions have the same
+    /// change, one notice covers them all.</summary>
     private IEnumerable<ClusterEvent> OfPartitions()
     {
         var old = before.Partitions.ToDictionary(partition => partition.Name);

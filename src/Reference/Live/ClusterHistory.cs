@@ -8,8 +8,9 @@ internal sealed class ClusterHistory
 {
     private const int RetentionMs = 5 * 60_000, MeasurementMs = 1000;
 
-    /// <summary>To save memory, the stored snapshots of the cluster may describe at most this many partitions and
-    /// sessions in total. The larger the cluster, the fewer snapshots are kept.</summary>
+    /// <summary>Limits the memory for past snapshots of the cluster. The size of a snapshot is the number of partitions
+    /// and client sessions in it. The history estimates the total size from the newest snapshot, and drops the oldest
+    /// snapshots when the estimate exceeds this limit.</summary>
     private const int MaxPartitionsAndSessions = 50_000;
 
     private readonly List<Entry> _entries = [];
@@ -31,8 +32,9 @@ internal sealed class ClusterHistory
         _entries.Add(new(moment, load, events, reading.All.ToDictionary(p => p.View.Name, p => p.Trace)));
     }
 
-    /// <summary>Returns the last snapshot from at or before the given time, or the oldest snapshot if all are newer.
-    /// The most recently selected snapshot stays available even after it has left the history.</summary>
+    /// <summary>Returns the last snapshot of the cluster taken at or before the time <c>ms</c>. If there is none,
+    /// returns the oldest snapshot. Old snapshots are dropped over time, but the one that the user is viewing stays
+    /// available.</summary>
     public Entry At(long ms)
     {
         if (ms >= NewestMs) return _entries[^1];
@@ -54,8 +56,8 @@ internal sealed class ClusterHistory
             [.. newEntries.SelectMany(entry => entry.Events)]);
     }
 
-    /// <summary>One snapshot of the cluster. <c>Traces</c> has the length of each process's trace file at the time of
-    /// the snapshot.</summary>
+    /// <summary>One snapshot of the cluster. Each process logs its steps to a trace file, and <c>Traces</c> holds the
+    /// size of each file at the time of the snapshot.</summary>
     public sealed record Entry(ClusterMoment Moment, LoadPoint? Load, ClusterEvent[] Events,
         Dictionary<string, TracePrefix?> Traces);
 }

@@ -24,11 +24,11 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
     private readonly long _startMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
-    /// <summary>The URL fragment that opens the view of the cluster. If the view lets users kill processes, the
-    /// fragment contains the secret token required to do so.</summary>
+    /// <summary>The URL fragment that makes the web page show the running cluster. If the page lets users kill
+    /// processes, the fragment contains the secret token required to do so.</summary>
     public string Fragment => _token is null ? "#live" : $"#live?token={_token}";
 
-    /// <summary>Whether a browser has ever asked for the state of the cluster.</summary>
+    /// <summary>Whether the web page that shows the cluster has ever requested the cluster's state.</summary>
     public bool WasWatched { get; private set; }
 
     /// <summary>The milliseconds since 1970. This time never goes back, even if the system's clock does.</summary>

@@ -3,14 +3,16 @@ using Reference.Worlds.Live;
 
 namespace Reference.Live;
 
-/// <summary>The part of a trace file that a process had written at some moment.</summary>
+/// <summary>Refers to the first <c>Length</c> bytes of a trace file. A running process keeps appending to its trace, so
+/// these bytes record what the process did up to a certain moment.</summary>
 internal sealed record TracePrefix(string Path, long Length)
 {
     public static TracePrefix? Of(string? path) =>
         path is not null && new FileInfo(path) is { Exists: true } file ? new(path, file.Length) : null;
 
-    /// <summary>Replays a server's trace to reconstruct that server's copy of the named log. Returns null if the replay
-    /// fails or the trace doesn't contain the log.</summary>
+    /// <summary>Reconstructs a server's copy of a log by replaying the server's trace. The argument <c>log</c> is a
+    /// partition's name, or "ensemble" for ZooKeeper's transaction log. Returns null if the replay fails or the trace
+    /// doesn't contain the log.</summary>
     public LogCopy? ReplayCopy(string log, int id)
     {
         try

@@ -2,7 +2,8 @@ using static Reference.Planning.ByteSize;
 
 namespace Reference.Planning;
 
-/// <summary>How many bytes per second clients have written to a topic, and then read from it.</summary>
+/// <summary>Two measured rates for a topic, in bytes per second: how fast clients wrote records, and how fast they read
+/// the records afterwards.</summary>
 public sealed record Throughput(int Partitions, double Written, double Read)
 {
     public double EndToEnd => Math.Min(Written, Read);
@@ -13,7 +14,7 @@ public sealed record Throughput(int Partitions, double Written, double Read)
 /// <param name="Trials">One measurement for each number of partitions tried, starting with one partition.</param>
 public sealed record PartitionPlan(double Wanted, ImmutableArray<Throughput> Trials)
 {
-    /// <summary>More partitions count as an improvement only if they multiply the throughput by at least this factor.
+    /// <summary>Adding partitions is an improvement only if it multiplies the throughput by at least this factor.
     /// Smaller gains may be noise.</summary>
     private const double MinGain = 1.1;
 
@@ -30,9 +31,9 @@ public sealed record PartitionPlan(double Wanted, ImmutableArray<Throughput> Tri
     /// wants.</summary>
     public bool IsReached => Best.EndToEnd >= Wanted;
 
-    /// <summary>Measures a topic's throughput with an increasing number of partitions. Stops when the throughput
-    /// exceeds <c>wanted</c> by 10 %, or when two trials in a row each gain less than 10 %. Tries at most 32 partitions
-    /// per broker.</summary>
+    /// <summary>Finds out how many partitions a topic needs to reach the <c>wanted</c> throughput with a margin of
+    /// 10 %. The search measures the throughput with more and more partitions, up to 32 per broker. It gives up early
+    /// if two measurements in a row fail to beat the best result by 10 %.</summary>
     /// <remarks>The throughput of one partition gives the first estimate, <see cref="MinPartitions"/>. The estimate can
     /// be too low, because partitions share processors, disks and networks.</remarks>
     public static async Task<PartitionPlan> FindAsync(double wanted, int brokers, Func<int, Task<Throughput>> measure)

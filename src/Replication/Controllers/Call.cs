@@ -37,8 +37,8 @@ public sealed partial record TopicsCall(
     public TopicsCall WithResult(TopicResult result) =>
         this with { Done = Done.SetItem(result.Topic, result), Waiting = Waiting.Remove(result.Topic) };
 
-    /// <summary>Marks one topic of a client's request as unfinished. The client gets its response when all topics are
-    /// finished.</summary>
+    /// <summary>Marks one topic of a client's request as still in progress. The client gets its response when every
+    /// topic in the request has a result.</summary>
     public TopicsCall Await(string topic, int partitions) => this with { Waiting = Waiting.SetItem(topic, partitions) };
 }
 

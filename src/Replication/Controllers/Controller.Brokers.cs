@@ -77,8 +77,8 @@ public partial class Controller
             new ConnectBroker(broker));
     }
 
-    /// <summary>Returns whether a broker's registration reports that the broker may have lost acknowledged records.
-    /// Such a broker gets no command to lead or follow until the controller has corrected the affected ISRs.</summary>
+    /// <summary>Returns whether a broker may have lost acknowledged records, for example in a power failure. The broker
+    /// itself reports this risk when it registers in ZooKeeper.</summary>
     [Rule("CTRL-REBOOT-1")]
     protected virtual bool MayLackRecords(RegisteredBroker broker) => !broker.Registration.ReportsNoLoss;
 
@@ -101,36 +101,38 @@ public partial class Controller
         };
     }
 
-    /// <summary>A broker reports possible data loss in its registration znode. The controller clears this loss report
-    /// once it has corrected the affected ISRs. The broker can then lead and follow partitions again.</summary>
+    /// <summary>Lets brokers lead and follow partitions again after a possible data loss. Each such broker has put a
+    /// loss report into its registration znode. This method deletes the report once the controller has removed the
+    /// broker from the affected ISRs.</summary>
     [Rule("CTRL-REBOOT-2")]
     protected virtual Step ClearLossReports(ControllerState s) => s.Brokers.Values
         .Where(b => MayLackRecords(b) && CanClearReport(s, b.Id))
         .Aggregate(Done(s), (step, b) =>
             step.Then(s => Commit(s, new ClearLossReport(b.Id, b.Epoch), [ClearReport(b)])));
 
-    /// <summary>Returns the ZooKeeper operation that removes the report of possible data loss from a broker's
-    /// registration.</summary>
+    /// <summary>A broker reports in its registration znode that it may have lost data. This method returns the
+    /// ZooKeeper operation that removes that report.</summary>
     [Rule("CTRL-REBOOT-4")]
     protected virtual SetEntry ClearReport(RegisteredBroker broker) =>
         new(MetadataKey.Broker(broker.Id), WithoutLossReport(broker), broker.Version);
 
-    /// <summary>Returns a copy of a broker's registration that reports no data loss. The copy includes the broker
-    /// epoch. If the copy accidentally overwrites a newer registration, the outdated epoch reveals the
-    /// mistake.</summary>
+    /// <summary>Returns a copy of a broker's registration that no longer reports possible data loss. The copy also
+    /// records which broker epoch it is meant for. If a copy for epoch 7 turns up in a znode of epoch 9, the controller
+    /// knows that a late write has overwritten the broker's new registration.</summary>
     protected static BrokerRegistration WithoutLossReport(RegisteredBroker broker) =>
         broker.Registration with { TailKept = true, Lost = LostLogs.None, ClearedFor = broker.Epoch };
 
-    /// <summary>Returns whether the controller can start to clear a broker's report of data loss. All changes to the
-    /// broker's partitions must already be stored in ZooKeeper. Call <see cref="ElectLeaders"/> first, which starts
-    /// writing these changes.</summary>
+    /// <summary>Returns whether the controller can now delete the data-loss report from a broker's registration. The
+    /// controller must wait until ZooKeeper has stored the new leaders and ISRs of the broker's partitions. Call
+    /// <see cref="ElectLeaders"/> first, because that method starts to store them.</summary>
     private static bool CanClearReport(ControllerState s, BrokerId id) =>
         !s.Writes.Any(w => w is ClearLossReport m && m.Broker == id)
         && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.IsLoaded && !v.IsWriting));
 
-    /// <summary>Called after the controller has updated a broker's registration in ZooKeeper. If the broker registered
-    /// again while the update was in flight, the update has overwritten the new registration. In that case, the
-    /// controller treats the broker as unregistered.</summary>
+    /// <summary>Called when ZooKeeper confirms the controller's write that erases a report of data loss from a broker's
+    /// registration. The write contains the whole registration. If the broker registered again before the write
+    /// arrived, the write has put the old registration into the new znode. The controller can't trust that znode, so it
+    /// treats the broker as unregistered.</summary>
     [Rule("CTRL-REBOOT-4")]
     private Step OnReportCleared(ControllerState s, ClearLossReport m)
     {
@@ -147,8 +149,9 @@ public partial class Controller
     protected virtual bool IsLive(ControllerState s, BrokerId broker) =>
         s.Brokers.ContainsKey(broker) && !s.Doubted.Contains(broker);
 
-    /// <summary>A broker refuses connections, so the controller treats it as dead and chooses other leaders for its
-    /// partitions. A standby broker instead checks whether the dead broker is the controller.</summary>
+    /// <summary>Called when another broker refuses a connection, and therefore seems dead. If this broker is the
+    /// controller, it chooses new leaders for the dead broker's partitions. If this broker is on standby, it checks
+    /// whether the dead broker was the controller.</summary>
     [Rule("CTRL-DOUBT-1")]
     protected virtual Step OnConnectionRefused(ControllerState s, ConnectionRefused m)
     {
@@ -187,16 +190,18 @@ public partial class Controller
         return Done(RecheckReplicas(StopFollowing(leaving, m.Broker), m.Broker, view => view));
     }
 
-    /// <summary>Stops the out-of-sync replicas on a broker that is shutting down, so that they can no longer join the
-    /// ISR.</summary>
+    /// <summary>Called for a broker that is shutting down. The controller tells the broker to stop replicating every
+    /// partition for which it isn't in the ISR. This keeps the broker from joining an ISR just before it
+    /// exits.</summary>
     private static ControllerState StopFollowing(ControllerState s, BrokerId id) => s.Partitions
         .Where(p => p.Value.State is { } state && p.Value.Replicas.Contains(id) && !state.Isr.Contains(id)
             && !s.Topics[p.Key.Topic].Deleting)
         .Aggregate(s, (s, p) =>
             Post(s, id, outbox => outbox.WithStop(new(p.Key, p.Value.State!.LeaderEpoch, Delete: false))));
 
-    /// <summary>Applies <c>change</c> to the controller's view of each partition that has a replica on the given
-    /// broker. The controller later checks whether these partitions need a new leader.</summary>
+    /// <summary>For each partition with a replica on the given broker, applies <c>change</c> to the controller's data
+    /// about the partition. Also marks the partition, so that the controller later checks whether it needs a new
+    /// leader.</summary>
     private static ControllerState RecheckReplicas(
         ControllerState s, BrokerId id, Func<PartitionView, PartitionView> change) =>
         RecheckReplicas(s, id, (_, view) => change(view));

@@ -95,9 +95,9 @@ public partial class Controller
     private static Step OnRemoved(ControllerState s, string name) =>
         DropTopic(s with { Deletions = s.Deletions.Remove(name) }, name);
 
-    /// <summary>Removes a topic from the controller's state after the topic's znode has disappeared. The controller
-    /// still remembers any request to delete this topic, because it must later remove that request from
-    /// ZooKeeper.</summary>
+    /// <summary>Makes the controller forget a topic whose znode has disappeared. ZooKeeper may still have a separate
+    /// znode that requests the topic's deletion. The controller keeps track of that second znode, in order to remove it
+    /// later.</summary>
     private static Step DropTopic(ControllerState s, string name)
     {
         if (!s.Topics.TryGetValue(name, out var topic)) return Done(s);

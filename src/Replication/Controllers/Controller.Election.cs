@@ -26,8 +26,8 @@ public partial class Controller
         new(ControllerState.Initial with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SessionLost) },
             Resignation(s, why));
 
-    /// <summary>Watches and reads the znode <c>/controller</c>. The controller epoch is read before and after it, to
-    /// detect an election between the reads.</summary>
+    /// <summary>Watches the znode <c>/controller</c>. Reads the controller epoch, then that znode, and then the epoch
+    /// again. If the two epochs differ, an election has happened in between.</summary>
     private Step WatchController(ControllerState s) =>
         ReadWatched(s, MetadataKey.ControllerEpoch, MetadataKey.Controller, MetadataKey.ControllerEpoch);
 

@@ -64,9 +64,9 @@ public partial class Controller
     private PartitionState? Decide(ControllerState s, PartitionId id, PartitionView view) =>
         view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
 
-    /// <summary>Chooses the first leader and ISR of a new partition. Returns null if no replica is live. The live
-    /// replicas normally form the ISR, because there are no records to copy yet. A broker that reports possible data
-    /// loss joins the ISR only if no other broker can lead.</summary>
+    /// <summary>Chooses the first leader and ISR of a new partition, or returns null if no replica is live. The live
+    /// replicas normally form the ISR, because there are no records to copy yet. A broker that may have lost data joins
+    /// the ISR only if no other broker can lead.</summary>
     [Rule("CTRL-LEAD-2")]
     protected virtual PartitionState? FirstState(ControllerState s, PartitionView view)
     {
@@ -99,8 +99,9 @@ public partial class Controller
     private static bool HasNoCandidate(PartitionState state) =>
         state.Leader == BrokerId.None && state.Isr.IsEmpty && state.Elr.IsEmpty && state.LastKnown.IsEmpty;
 
-    /// <summary>Removes the replicas that may lack acknowledged records from the ISR and from the eligible leader
-    /// replicas (ELR). A removed replica joins <c>LastKnown</c>, unless its log is damaged.</summary>
+    /// <summary>Takes replicas that may have lost acknowledged records out of the ISR, and off the list of eligible
+    /// leader replicas (ELR). These replicas go on the list <c>LastKnown</c> instead, unless their logs are damaged.
+    /// The controller elects a leader from <c>LastKnown</c> only as a last resort.</summary>
     [Rule("CTRL-REBOOT-1"), Rule("CTRL-DISK-1")]
     protected virtual (BrokerSet Isr, BrokerSet Elr, BrokerSet LastKnown) WithoutSuspects(
         PartitionView view, PartitionState current)
@@ -152,8 +153,9 @@ public partial class Controller
         return null;
     }
 
-    /// <summary>Returns a partition's next ISR, without followers that are dead or about to stop. A leader from outside
-    /// the old ISR becomes the only member. If the partition gets no leader, its ISR doesn't change.</summary>
+    /// <summary>Returns a partition's next ISR, without followers that are dead or about to stop. If the new leader
+    /// wasn't in the old ISR, the next ISR contains only that leader. If the partition gets no leader, its ISR doesn't
+    /// change.</summary>
     [Rule("CTRL-LEAD-5")]
     protected virtual BrokerSet NextIsr(ControllerState s, BrokerId leader, BrokerSet isr)
     {
@@ -162,9 +164,9 @@ public partial class Controller
         return BrokerSet.Of(isr.Where(r => r == leader || (IsLive(s, r) && !s.ShuttingDown.Contains(r))));
     }
 
-    /// <summary>Returns the replicas outside a partition's new ISR that are still eligible to become leader. Removed
-    /// replicas stay eligible while the ISR is smaller than <c>min.insync.replicas</c>. After an unclean election, none
-    /// of them is eligible.</summary>
+    /// <summary>Computes a partition's new list of eligible leader replicas (ELR). These replicas have left the ISR,
+    /// but can safely become leader because they have every committed record. The list is cleared when the ISR has at
+    /// least <c>min.insync.replicas</c> members. An unclean election clears the list too.</summary>
     [Rule("CTRL-ELR-1")]
     protected virtual BrokerSet NextElr(ControllerState s, PartitionId id, BrokerId leader, BrokerSet isr,
         BrokerSet elr, BrokerSet nextIsr)
@@ -201,9 +203,9 @@ public partial class Controller
             return Done(Announce(next, change.Partition));
         }));
 
-    /// <summary>The controller tried to write several partition states, but the write failed because one of them had
-    /// changed in ZooKeeper. The controller reads the changed state, and then chooses the partitions' leaders
-    /// again.</summary>
+    /// <summary>Called when ZooKeeper refuses a batch of leader changes, because the controller's state for one
+    /// partition was stale. The controller reads that partition's state again, and reconsiders every change in the
+    /// batch.</summary>
     private static Step OnLeadersRefused(ControllerState s, ChangeLeaders m, int failedIndex)
     {
         var partitions = s.Partitions.ToBuilder();
@@ -227,9 +229,9 @@ public partial class Controller
         return Read(again, m.Changes.Skip(failedIndex).Take(1).Select(c => MetadataKey.Partition(c.Partition)));
     }
 
-    /// <summary>Returns whether a change replaces a partition's leader. The old leader may miss commands while such a
-    /// change is being written to ZooKeeper. So the controller must start a new leader epoch even if the write
-    /// fails.</summary>
+    /// <summary>Returns whether a change replaces a partition's leader. The controller needs to know this if it fails
+    /// to write the change to ZooKeeper. After a failed replacement, the partition must get a new leader epoch even if
+    /// the old leader stays.</summary>
     [Rule("CTRL-BROKER-4")]
     private static bool ReplacesLeader(PartitionChange change, PartitionView view) =>
         view.State is { } old && old.Leader != change.State.Leader;
@@ -266,8 +268,8 @@ public partial class Controller
         return Done(RequestPreferred(s, partitions.IsEmpty ? s.Partitions.Keys : partitions));
     }
 
-    /// <summary>The controller balances leadership among the brokers. Each partition has a preferred leader. A broker
-    /// gets its preferred partitions back if other brokers lead too many of them.</summary>
+    /// <summary>Periodically moves partitions back to their preferred leaders. The controller does this only for
+    /// brokers whose leader imbalance exceeds the setting <c>leader.imbalance.per.broker.percentage</c>.</summary>
     [Rule("CTRL-LEAD-8")]
     protected virtual Step OnRebalance(ControllerState s)
     {

@@ -29,8 +29,9 @@ public partial class Controller
             : step;
     }
 
-    /// <summary>Determines whether a partition's leader has restarted, and which replicas may lack records. To find
-    /// out, the controller compares the partition's state with the brokers' registrations in ZooKeeper.</summary>
+    /// <summary>Called for each partition when a new controller takes over. Notes whether the partition's leader may
+    /// have restarted, and which replicas may have lost records. The controller learns this from the brokers'
+    /// registrations in ZooKeeper.</summary>
     private PartitionView AsLoaded(ControllerState s, PartitionId id, PartitionView view)
     {
         if (view.State is not { } state) return view;
@@ -45,8 +46,8 @@ public partial class Controller
         view.Replicas.Aggregate(view, (view, replica) =>
             s.Brokers.TryGetValue(replica, out var broker) ? MarkIfSuspect(id, view, broker) : view);
 
-    /// <summary>Returns whether the leader's broker registration in ZooKeeper is newer than the partition state. If so,
-    /// the leader may have restarted, and the partition needs a new leader epoch.</summary>
+    /// <summary>Returns whether the leader's broker registration is newer than the partition's state in ZooKeeper. If
+    /// so, the leader may have restarted, and the partition needs a new leader epoch.</summary>
     [Rule("CTRL-LOAD-3")]
     protected virtual bool HasReregistered(RegisteredBroker leader, PartitionView view) =>
         leader.Epoch.Value > view.Mzxid;
@@ -68,8 +69,9 @@ public partial class Controller
         return outbox;
     }
 
-    /// <summary>Returns whether the broker leads the partition in a leader epoch that is about to end. If so, the
-    /// controller sends the broker no command for this partition until the next epoch begins.</summary>
+    /// <summary>Returns true if the broker is the partition's leader and the leader epoch is about to change. A
+    /// restarted broker must not lead in its old epoch. So the controller waits for the new epoch before it sends the
+    /// broker a command for this partition.</summary>
     [Rule("CTRL-BROKER-4")]
     protected virtual bool LeadsInEndingEpoch(RegisteredBroker broker, PartitionView view) =>
         view.State!.Leader == broker.Id && (view.NeedsNewEpoch || view.IsWriting);
@@ -104,8 +106,8 @@ public partial class Controller
     private static ControllerState Post(ControllerState s, BrokerId to, Func<Outbox, Outbox> change) =>
         s.Outboxes.TryGetValue(to, out var outbox) ? s with { Outboxes = s.Outboxes.SetItem(to, change(outbox)) } : s;
 
-    /// <summary>Sends each broker its next queued request. The controller skips a broker while it waits for that
-    /// broker's response, or pauses after a failed request.</summary>
+    /// <summary>Sends each broker its next queued request. A broker is skipped if it hasn't answered the previous
+    /// request yet, or if the retry delay after a failed request isn't over.</summary>
     private Step SendRequests(ControllerState s)
     {
         var step = Done(s);
@@ -154,19 +156,20 @@ public partial class Controller
             new UpdateMetadata(settings.Me, s.Epoch, to.Epoch, [.. outbox.Metadata.Values], [.. s.Brokers.Values]),
     };
 
-    /// <summary>Returns whether a broker must get the cluster's metadata before any command. This holds until the
-    /// broker acknowledges its first UpdateMetadata request. Commands don't wait, however, while
-    /// <see cref="MaySendMetadata"/> is false.</summary>
+    /// <summary>The controller queues requests for each broker. This method returns whether metadata goes ahead of the
+    /// other requests in the queue. Metadata goes first until the broker has acknowledged one UpdateMetadata
+    /// request.</summary>
     [Rule("CTRL-META-2")]
     protected virtual bool SendsMetadataFirst(Outbox outbox) => outbox.NeedsFirstMetadata;
 
-    /// <summary>Returns whether the controller's own broker is registered. Without this registration, the controller
-    /// sends no metadata, because clients would see a cluster without a controller.</summary>
+    /// <summary>Returns whether the controller is allowed to send metadata, which requires its own broker to be
+    /// registered. Metadata lists only registered brokers, and clients must be able to find the controller in
+    /// it.</summary>
     [Rule("CTRL-META-3")]
     protected virtual bool MaySendMetadata(ControllerState s) => s.Brokers.ContainsKey(settings.Me);
 
-    /// <summary>Returns whether the controller may tell a broker to lead or follow partitions. If the broker reports
-    /// possible data loss, the controller must first correct the affected ISRs.</summary>
+    /// <summary>Returns whether the controller is allowed to send LeaderAndIsr requests to a broker. A broker that may
+    /// have lost data gets no such requests until the controller has removed it from the affected ISRs.</summary>
     [Rule("CTRL-REBOOT-2")]
     protected virtual bool MayServe(RegisteredBroker broker) => !MayLackRecords(broker);
 
@@ -209,8 +212,9 @@ public partial class Controller
     private static Step OnRetryBroker(ControllerState s, BrokerId broker) =>
         Done(Post(s, broker, outbox => outbox with { IsBackingOff = false }));
 
-    /// <summary>Handles a broker's response to LeaderAndIsr. A replica that reports a storage error must leave the ISR
-    /// and the eligible leader replicas, unless both sets would become empty.</summary>
+    /// <summary>Handles a broker's response to LeaderAndIsr. If a replica reports a storage error, the controller stops
+    /// counting it as in sync or as eligible to lead. The controller makes an exception if no other replica is in sync
+    /// or eligible.</summary>
     [Rule("CTRL-REBOOT-3")]
     protected virtual ControllerState AfterLeaderAndIsr(ControllerState s, Answered m)
     {

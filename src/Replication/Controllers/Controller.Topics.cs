@@ -128,8 +128,9 @@ public partial class Controller
             : new CreateEntry(MetadataKey.TopicSettings(topic.Topic), topic.Settings),
     ]);
 
-    /// <summary>Handles a failed attempt to create a topic in ZooKeeper. If the attempt failed because ZooKeeper still
-    /// had old settings under the topic's name, the controller retries and overwrites those settings.</summary>
+    /// <summary>Handles a failed attempt to create a topic's znodes. One possible cause is that the znode for the
+    /// topic's settings is left over from earlier. In that case, the controller retries and overwrites the old
+    /// settings.</summary>
     private Step OnTopicRefused(ControllerState s, CreateTopic m, Wrote answer)
     {
         var aboutSettings = answer.FailedIndex == Fence(s).Length + 1;

@@ -38,8 +38,9 @@ public sealed record ControllerSettings(BrokerId Me)
     /// partitions (<c>leader.imbalance.check.interval.seconds</c>).</summary>
     public int LeaderImbalanceCheckMs { get; init; } = 300_000;
 
-    /// <summary>The leader imbalance that the controller tolerates (<c>leader.imbalance.per.broker.percentage</c>). A
-    /// broker gets its preferred partitions back if other brokers lead more than this percentage of them.</summary>
+    /// <summary>The setting <c>leader.imbalance.per.broker.percentage</c>. Suppose that the value is 10, and broker 1
+    /// is the preferred leader of 100 partitions. If more than 10 of these partitions have other leaders, the
+    /// controller moves them back to broker 1.</summary>
     public int LeaderImbalancePercent { get; init; } = 10;
 
     /// <summary>How long the controller waits before it sends a failed request again, in milliseconds.</summary>

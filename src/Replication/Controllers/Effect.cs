@@ -5,8 +5,8 @@ namespace Reference.Replication.Controllers;
 /// requested.</summary>
 public abstract partial record Effect : IFingerprinted;
 
-/// <summary>The broker sets a watch on each of the given znodes, even if the znode doesn't exist yet. When the znode
-/// next changes, the state machine receives <see cref="Changed"/>.</summary>
+/// <summary>Asks the broker to set a ZooKeeper watch on each given znode, even if the znode doesn't exist yet. When a
+/// watch fires, the broker replies with a <see cref="Changed"/> message.</summary>
 /// <remarks>A watch on a folder reports new and deleted children. The host may set watches together with the next read
 /// or list.</remarks>
 public sealed partial record Watch(ImmutableArray<MetadataKey> Keys) : Effect
@@ -15,15 +15,16 @@ public sealed partial record Watch(ImmutableArray<MetadataKey> Keys) : Effect
     public override string ToString() => $"watch {string.Join(' ', Keys)}";
 }
 
-/// <summary>The broker reads znodes from the ensemble, and passes their contents to the state machine in a
-/// <see cref="Found"/> input.</summary>
+/// <summary>Asks the broker to read the given znodes from ZooKeeper. The broker returns their contents in a reply of
+/// the type <see cref="Found"/>.</summary>
 public sealed partial record Read(ImmutableArray<MetadataKey> Keys) : Effect
 {
     /// <inheritdoc/>
     public override string ToString() => $"read {string.Join(' ', Keys)}";
 }
 
-/// <summary>The broker lists the children of a znode. Their names arrive as the input <see cref="Listed"/>.</summary>
+/// <summary>Asks the broker to list the children of a znode. The broker returns their names in a reply of the type
+/// <see cref="Listed"/>.</summary>
 public sealed partial record List(MetadataKey Folder) : Effect
 {
     /// <inheritdoc/>
@@ -89,8 +90,8 @@ public sealed partial record AnswerShutdown(CallId Call, ErrorCode Error, Immuta
     public override string ToString() => $"{Call} answered: {Error}, remaining {string.Join(' ', Remaining)}";
 }
 
-/// <summary>A partition has no leader, because every replica may lack acknowledged records. The broker logs a message
-/// that tells an operator what to do.</summary>
+/// <summary>A partition has no leader, because none of its replicas is known to have all acknowledged records. The
+/// broker logs a message that tells an operator what to do.</summary>
 /// <param name="Partition">The partition without a leader.</param>
 /// <param name="Replicas">The brokers in its assignment.</param>
 public sealed partial record ReportNoCandidate(PartitionId Partition, ImmutableArray<BrokerId> Replicas) : Effect
@@ -107,7 +108,8 @@ public sealed partial record CannotElect : Effect
     public override string ToString() => "no broker can raise the controller epoch";
 }
 
-/// <summary>Makes the broker log that it has become the controller and has read all metadata.</summary>
+/// <summary>Tells the broker to log a message saying that it has become the controller and has read all
+/// metadata.</summary>
 public sealed partial record Activate(int ControllerEpoch) : Effect
 {
     /// <inheritdoc/>
@@ -145,8 +147,8 @@ public sealed partial record Refuse(string Why) : Effect
     public override string ToString() => $"can't register: {Why}";
 }
 
-/// <summary>The broker writes the cluster id to the file <c>meta.properties</c>, which ties its data folder to that
-/// cluster. The broker waits until the file is on disk.</summary>
+/// <summary>Asks the broker to save the cluster id in the file <c>meta.properties</c>, and to wait until the file is on
+/// disk. From then on, the broker's data folder belongs to this cluster.</summary>
 public sealed partial record JoinCluster(string Id) : Effect
 {
     /// <inheritdoc/>

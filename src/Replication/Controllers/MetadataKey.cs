@@ -41,7 +41,8 @@ public enum MetadataKind
     /// <summary>The znode that requests the deletion of a topic. This znode has no content.</summary>
     Deletion,
 
-    /// <summary>The parent of the znodes with which leaders notify the controller of changed ISRs.</summary>
+    /// <summary>The znode <c>/isr_change_notification</c>. A partition's leader creates a child of this znode to tell
+    /// the controller that an ISR has changed.</summary>
     IsrChanges,
 
     /// <summary>The znode with which a leader notifies the controller that the ISRs of some partitions have

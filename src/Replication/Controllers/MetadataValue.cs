@@ -58,13 +58,14 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores the list in the extra key <c>lost</c>.</remarks>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
-    /// <summary>The broker epoch of the registration whose report of data loss the controller meant to clear. The value
-    /// is <see cref="BrokerEpoch.Unknown"/> if the broker itself wrote the registration.</summary>
+    /// <summary>When the controller updates a broker's registration, it stores the broker's epoch here. An outdated
+    /// epoch shows that the update arrived too late, after the broker had registered again. The value is
+    /// <see cref="BrokerEpoch.Unknown"/> if the controller hasn't updated this registration.</summary>
     /// <remarks>The znode stores this epoch in the extra key <c>cleared_for</c>.</remarks>
     public BrokerEpoch ClearedFor { get; init; } = BrokerEpoch.Unknown;
 
-    /// <summary>Whether this registration reports no possible data loss. A broker that reports a loss can't lead or
-    /// follow until the controller has corrected the affected ISRs.</summary>
+    /// <summary>True if this registration contains no report of data loss. A broker that reports a possible loss must
+    /// leave the affected ISRs before it can lead or follow again.</summary>
     public bool ReportsNoLoss => TailKept && Lost.IsNone;
 
     /// <inheritdoc/>
@@ -129,8 +130,8 @@ public sealed partial record EmptyEntry : MetadataValue
 public sealed partial record MetadataNode(MetadataValue Value, int Version, long Czxid, long Owner, long Mzxid = 0)
     : IFingerprinted
 {
-    /// <summary>Returns whether the controller has overwritten this broker registration by mistake. A delayed write
-    /// meant for a broker's old registration can hit its new one.</summary>
+    /// <summary>Returns whether the controller has overwritten this broker registration by mistake. This can happen if
+    /// the broker registers again while the controller's update of the old registration is still in flight.</summary>
     [Rule("CTRL-REBOOT-4")]
     public bool IsOverwrittenRegistration() =>
         Value is BrokerRegistration { ClearedFor: var epoch } && epoch != BrokerEpoch.Unknown && epoch.Value != Czxid;

@@ -16,7 +16,7 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public ImmutableSortedDictionary<PartitionId, PartitionOrder> Orders { get; init; } =
         ImmutableSortedDictionary<PartitionId, PartitionOrder>.Empty;
 
-    /// <summary>The metadata of partitions that the controller must still send to the broker.</summary>
+    /// <summary>The unsent partition metadata for the broker that this outbox belongs to.</summary>
     [NotInFingerprint("each key is its order's partition", Part = "Key")]
     public ImmutableSortedDictionary<PartitionId, PartitionOrder> Metadata { get; init; } =
         ImmutableSortedDictionary<PartitionId, PartitionOrder>.Empty;
@@ -47,7 +47,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public Outbox WithMetadata(PartitionOrder order) =>
         this with { Metadata = Metadata.SetItem(order.Partition, order) };
 
-    /// <summary>Removes the request to which the broker has responded.</summary>
+    /// <summary>Returns a copy of this outbox with no request in flight. Called when the broker has
+    /// responded.</summary>
     public Outbox Acknowledged() =>
         this with { InFlight = null, NeedsFirstMetadata = NeedsFirstMetadata && InFlight is not UpdateMetadata };
 
@@ -93,8 +94,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
             _ => false,
         };
 
-    /// <summary>Prepares a command that will replace any unsent command for the same partition. If the unsent command
-    /// has the flag <c>IsNew</c>, the returned command has this flag too.</summary>
+    /// <summary>The controller queues only the latest command for each partition. When a new command replaces a queued
+    /// one, this method carries over the flag <c>IsNew</c>, which marks a newly created partition.</summary>
     private PartitionOrder KeepingIsNew(PartitionOrder order) =>
         Orders.TryGetValue(order.Partition, out var older) && older.IsNew ? order with { IsNew = true } : order;
 }

@@ -11,8 +11,9 @@ public sealed partial record BecomeController(int Epoch, int EpochVersion) : Pen
 /// dead broker or to an earlier session of this broker.</summary>
 public sealed partial record RemoveController : PendingWrite;
 
-/// <summary>A new partition state that the controller writes to ZooKeeper, together with the reasons for the change.
-/// The reasons are kept so that the controller can recompute the state if the write fails.</summary>
+/// <summary>A change of one partition's state, such as a new leader or ISR. The controller writes only <c>State</c> to
+/// ZooKeeper. The flags and broker sets record why the change is needed, so that the controller can compute it again if
+/// the write fails.</summary>
 public readonly partial record struct PartitionChange(PartitionId Partition, PartitionState State, bool NeedsNewEpoch,
     bool WantsPreferred, BrokerSet Suspects, BrokerSet Lost) : IFingerprinted;
 
@@ -36,14 +37,15 @@ public sealed partial record RequestDeletion(CallId Call, string Topic) : Pendin
 /// <param name="Entries">The topic's znodes, in the order of the write's operations.</param>
 public sealed partial record RemoveTopic(string Topic, ImmutableArray<MetadataKey> Entries) : PendingWrite;
 
-/// <summary>A write to ZooKeeper that deletes processed notifications, such as the znodes that announce ISR changes. If
-/// the write fails, the controller reads the notifications again.</summary>
+/// <summary>A pending write that deletes notification znodes from ZooKeeper. For example, the controller deletes the
+/// notification of an ISR change after handling it. If the write fails, the controller reads the notifications
+/// again.</summary>
 public sealed partial record RemoveNotifications(MetadataKey From) : PendingWrite;
 
-/// <summary>A write to ZooKeeper that removes the report of possible data loss from a broker's registration. The
-/// controller sends this write once it has corrected the affected ISRs.</summary>
+/// <summary>A broker that may have lost data says so in its registration znode. This pending write deletes that report
+/// from the znode. The controller sends the write after it has removed the broker from the affected ISRs.</summary>
 public sealed partial record ClearLossReport(BrokerId Broker, BrokerEpoch Epoch) : PendingWrite;
 
-/// <summary>Marks a pending ZooKeeper write from the time when this broker was still the controller. The broker ignores
-/// the write's result.</summary>
+/// <summary>A ZooKeeper write that was still in flight when this broker stopped being the controller. The broker
+/// ignores the write's result.</summary>
 public sealed partial record StaleWrite : PendingWrite;

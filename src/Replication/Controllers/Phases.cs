@@ -55,7 +55,8 @@ public static class ControllerPhases
 {
     private static readonly ControllerPhase?[,] Table = BuildTable();
 
-    /// <summary>Returns the next phase of a broker, given its current phase and an event.</summary>
+    /// <summary>Returns the <see cref="ControllerPhase"/> that follows <c>phase</c> when the event <c>trigger</c>
+    /// happens.</summary>
     /// <exception cref="InvalidOperationException">The table doesn't allow this change.</exception>
     [Rule("CTRL-PHASE-1")]
     public static ControllerPhase After(ControllerPhase phase, ControllerTrigger trigger) =>

@@ -110,8 +110,8 @@ public class Registrar(RegistrarSettings settings)
     protected virtual bool IsFromOldSession(BrokerRegistration registration) =>
         settings.Directory.Length > 0 && registration.Directory == settings.Directory;
 
-    /// <summary>Deletes an outdated registration of this broker, so that the broker can register again. A registration
-    /// is outdated if it belongs to an earlier session, or if the controller has overwritten it by mistake.</summary>
+    /// <summary>Deletes a stale registration of this broker, so that the broker can register again. A registration is
+    /// stale if it is left over from an earlier session, or if the controller has overwritten it by mistake.</summary>
     [Rule("CTRL-REG-3")]
     protected virtual Step RemoveStale(RegistrarState s, MetadataNode node) =>
         new(s with { Phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.StaleFound) },
@@ -150,8 +150,8 @@ public class Registrar(RegistrarSettings settings)
             .Then(new Write([new CreateEntry(OwnKey, registration, Ephemeral: true)]));
     }
 
-    /// <summary>Returns the partitions whose logs lack acknowledged records. The broker lists these partitions in its
-    /// registration.</summary>
+    /// <summary>Returns the partitions whose logs have lost acknowledged records. The broker lists these partitions in
+    /// its registration.</summary>
     [Rule("CTRL-DISK-1")]
     protected virtual LostLogs LostOf(RegistrarState s) => s.Lost;
 

@@ -8,8 +8,8 @@ public enum RegistrarPhase
     /// <summary>The broker isn't connected to the ensemble, but its earlier session may still be alive.</summary>
     Unconnected,
 
-    /// <summary>The broker reads the cluster id from ZooKeeper, and checks whether a registration with its broker id
-    /// exists.</summary>
+    /// <summary>The broker reads the cluster id from ZooKeeper, and checks whether its own broker id is already
+    /// registered.</summary>
     Looking,
 
     /// <summary>The broker creates the cluster id.</summary>
@@ -51,11 +51,10 @@ public enum RegistrarTrigger
     /// <summary>The broker has found another broker's registration with the same broker id.</summary>
     IdTaken,
 
-    /// <summary>The broker has looked up its own broker id in ZooKeeper, and found that no broker is registered under
-    /// it.</summary>
+    /// <summary>The broker has found that its broker id isn't registered in ZooKeeper yet.</summary>
     NothingFound,
 
-    /// <summary>The broker has found its own registration from the current session.</summary>
+    /// <summary>The broker has found a registration that it created in its current ZooKeeper session.</summary>
     OwnFound,
 
     /// <summary>This broker must read its registration znode again, because the znode may have changed.</summary>

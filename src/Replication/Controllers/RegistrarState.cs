@@ -37,8 +37,8 @@ public sealed partial record RegistrarState(RegistrarPhase Phase, long Session, 
             Lost = lost ?? LostLogs.None,
         };
 
-    /// <summary>The partitions for which this broker has lost acknowledged records. The list is cleared after the
-    /// broker has left the ISRs of these partitions (CTRL-DISK-1).</summary>
+    /// <summary>The partitions for which this broker has lost acknowledged records. The list is cleared once the
+    /// controller has removed this broker from the ISRs of these partitions (CTRL-DISK-1).</summary>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
     /// <inheritdoc/>

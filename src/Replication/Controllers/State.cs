@@ -71,8 +71,8 @@ public sealed partial record ControllerState : IFingerprinted
     /// <summary>The number of reads to which the ensemble hasn't responded yet.</summary>
     public int PendingReads { get; init; }
 
-    /// <summary>The number of unanswered reads that this broker sent before it stopped being the controller. The broker
-    /// ignores the responses.</summary>
+    /// <summary>The number of unanswered ZooKeeper reads that this broker sent before it stopped being the controller.
+    /// The broker ignores their responses when they arrive.</summary>
     public int StaleReads { get; init; }
 
     /// <summary>The controller's pending writes to ZooKeeper, oldest first. Each entry says why the write was
@@ -86,8 +86,8 @@ public sealed partial record ControllerState : IFingerprinted
     /// <summary>The brokers that are about to stop.</summary>
     public BrokerSet ShuttingDown { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The registered brokers that refuse connections from this broker. The controller tracks refusals from
-    /// all brokers. An ordinary broker tracks only refusals from the controller.</summary>
+    /// <summary>The brokers that this broker suspects to be dead, because they have refused a connection. The
+    /// controller watches all registered brokers, but any other broker watches only the controller.</summary>
     public BrokerSet Doubted { get; init; } = BrokerSet.Empty;
 
     public ImmutableSortedDictionary<string, TopicView> Topics { get; init; } =

@@ -95,8 +95,8 @@ public static class TopicRules
             + $"stores at most {MaxAssignmentBytes} for a topic. Use fewer partitions or fewer replicas.");
     }
 
-    /// <summary>Returns an error if a broker that gets a new replica would store too many replicas. Otherwise, returns
-    /// null.</summary>
+    /// <summary>Returns an error if the new partitions would add replicas to a broker beyond the limit
+    /// <c>MaxReplicasPerBroker</c>. Otherwise, returns null.</summary>
     /// <param name="topic">The topic that needs the replicas.</param>
     /// <param name="before">The number of replicas that each broker holds without the new partitions.</param>
     /// <param name="after">The number of replicas that each broker would hold with the new partitions.</param>

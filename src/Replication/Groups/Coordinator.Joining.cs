@@ -89,9 +89,9 @@ public partial class Coordinator
             : ApplyReplacement(s, group, former, i, i.NowMs)
                 .Then(after => PrepareRebalance(after, after.Groups[group.Name], i.NowMs));
 
-    /// <summary>Builds the log record that stores a group after a static member has restarted with a new member id.
-    /// Earlier restarts may still be waiting for their log writes. The new record supersedes those writes, so it
-    /// includes their member ids too.</summary>
+    /// <summary>Builds the record that stores a group's members, with a new member id for a static member that has
+    /// restarted. Several static members can restart at almost the same time. So the record also includes all other new
+    /// ids that are still waiting to be stored.</summary>
     private static GenerationRecord WithNewIds(CoordinatorState s, Group group, JoinRequested i)
     {
         var earlier = s.Appends.Values.OfType<StoreReplacement>().Where(p => p.Group == i.Group).Select(p => p.Join);
@@ -133,9 +133,9 @@ public partial class Coordinator
             new SetSessionAlarm(group.Name, i.NewMember, nowMs + i.SessionTimeoutMs),
         ]);
 
-    /// <summary>The coordinator has stored a new id for a restarted static member, and now answers the member's
-    /// JoinGroup request. If the group has changed in the meantime, the coordinator processes the request
-    /// again.</summary>
+    /// <summary>Called when the coordinator has stored a new member id for a static member that restarted. Normally,
+    /// the coordinator now answers the member's JoinGroup request. But if the group has changed in the meantime, the
+    /// coordinator handles the request again from the start.</summary>
     [Rule("GROUP-STATIC-1")]
     protected virtual Step OnReplacementStored(CoordinatorState s, Group? group, StoreReplacement p, long nowMs) =>
         group is { Phase: GroupPhase.Stable }

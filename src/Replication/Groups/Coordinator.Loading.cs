@@ -6,8 +6,8 @@ namespace Reference.Replication.Groups;
 
 public partial class Coordinator
 {
-    /// <summary>Handles this broker's election as a group coordinator. The coordinator discards its in-memory state,
-    /// and starts to load its consumer groups from its log.</summary>
+    /// <summary>Called when this broker becomes a group coordinator. The coordinator discards any state in memory, and
+    /// starts to load the consumer groups from the topic <c>__consumer_offsets</c>.</summary>
     [Rule("GROUP-LOAD-2")]
     protected virtual Step OnElected(CoordinatorState s, Elected i)
     {

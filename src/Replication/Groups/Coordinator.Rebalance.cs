@@ -35,8 +35,9 @@ public partial class Coordinator
             .Then(after => TryComplete(after, group.Name, nowMs));
     }
 
-    /// <summary>Returns whether all members have joined, including new members that have only received their id so far.
-    /// The result is false while a previously empty group still waits for more members.</summary>
+    /// <summary>Returns whether a rebalance can stop waiting for members to join. The rebalance waits for all current
+    /// members, and for each newcomer that has been given a member id. If the group was empty, the rebalance also waits
+    /// for an initial delay (<c>group.initial.rebalance.delay.ms</c>).</summary>
     [Rule("GROUP-REBALANCE-2")]
     protected virtual bool HasAllJoined(Group group) =>
         group.InitialUntilMs is null && group.Pending.IsEmpty && group.Members.Values.All(m => m.JoinToken is not null);
@@ -108,8 +109,8 @@ public partial class Coordinator
         return SaveEmpty(s, empty);
     }
 
-    /// <summary>Retries writing the log record that marks a group as empty. The retry is postponed while the group is
-    /// being deleted, since writing the record would bring the group back.</summary>
+    /// <summary>Retries a failed write of the log record that marks a group as empty. While the group is being deleted,
+    /// the retry is postponed, because a record written after the deletion would bring the group back.</summary>
     private Step SaveEmptyAgain(CoordinatorState s, Group empty, long nowMs) => empty.Deleting
         ? new(s, [new SetRebalanceAlarm(empty.Name, nowMs + settings.StoreRetryMs)])
         : SaveEmpty(s, empty);

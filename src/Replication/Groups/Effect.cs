@@ -4,8 +4,8 @@ namespace Reference.Replication.Groups;
 /// in the given order.</summary>
 public abstract record GroupEffect;
 
-/// <summary>The broker reads the coordinator's log from the start, and passes the records to the coordinator in
-/// <see cref="RecordsRead"/> inputs. At the end of the log, the coordinator receives <see cref="LogRead"/>.</summary>
+/// <summary>Asks the broker to read the coordinator's log from the start. The broker sends the coordinator the records
+/// in <see cref="RecordsRead"/> inputs, and then sends <see cref="LogRead"/> at the end of the log.</summary>
 public sealed record Load(int Epoch) : GroupEffect;
 
 /// <summary>The coordinator appends records to its log as one batch with acks=all. The result arrives as the input

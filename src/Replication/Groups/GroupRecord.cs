@@ -25,7 +25,8 @@ public sealed record GenerationRecord(string Group, StoredGeneration? Value) : G
 public sealed record StoredGeneration(string? ProtocolType, int Generation, string? Protocol, string? Leader,
     long SinceMs, ImmutableArray<StoredMember> Members);
 
-/// <summary>A member of a consumer group, as stored in the coordinator's log. Of the member's subscriptions, the log
-/// keeps only the one for the group's current assignment strategy.</summary>
+/// <summary>A member of a consumer group, as stored in the coordinator's log. A member sends one subscription for each
+/// assignment strategy that it supports. The log keeps only the subscription for the group's current
+/// strategy.</summary>
 public sealed record StoredMember(string Id, string? Instance, string ClientId, string ClientHost, int SessionTimeoutMs,
     int RebalanceTimeoutMs, Opaque Subscription, Opaque Assignment);

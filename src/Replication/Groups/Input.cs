@@ -7,8 +7,8 @@ public abstract record GroupInput;
 /// groups stored in that partition.</summary>
 public sealed record Elected(int Epoch) : GroupInput;
 
-/// <summary>This broker no longer leads the partition with the coordinator's log, so it stops being the
-/// coordinator.</summary>
+/// <summary>This broker stops being the coordinator, because it no longer leads the partition that stores the
+/// coordinator's log.</summary>
 public sealed record Resigned(int Epoch) : GroupInput;
 
 /// <summary>The coordinator has read some records from its log.</summary>
@@ -35,8 +35,8 @@ public sealed record RebalanceDue(string Group, long NowMs) : GroupInput;
 /// <summary>The coordinator must now look for expired offsets. This input arrives at regular intervals.</summary>
 public sealed record ExpiryDue(long NowMs) : GroupInput;
 
-/// <summary>A client's request about one group. The coordinator responds exactly once, with the effect
-/// <see cref="Answer"/>.</summary>
+/// <summary>A client's request about one group. The coordinator produces exactly one <see cref="Answer"/> for each
+/// request.</summary>
 public abstract record GroupRequest(long Token, string Group, long NowMs) : GroupInput;
 
 /// <summary>A member has sent a JoinGroup request.</summary>
@@ -59,8 +59,8 @@ public sealed record SyncRequested(long Token, string Group, int Generation, str
 public sealed record HeartbeatReceived(long Token, string Group, int Generation, string Member, string? Instance,
     long NowMs) : GroupRequest(Token, Group, NowMs);
 
-/// <summary>A client has sent a LeaveGroup request. The request names each leaving member by its id, or by its
-/// group.instance.id if the id is empty.</summary>
+/// <summary>A client has sent a LeaveGroup request. Each leaving member is identified by its member id. If the member
+/// id is empty, the member's <c>group.instance.id</c> is used instead.</summary>
 public sealed record LeaveRequested(long Token, string Group, ImmutableArray<(string Member, string? Instance)> Members,
     long NowMs) : GroupRequest(Token, Group, NowMs);
 

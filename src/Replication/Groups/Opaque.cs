@@ -15,8 +15,8 @@ public readonly struct Opaque(ImmutableArray<byte> bytes) : IEquatable<Opaque>, 
     /// <inheritdoc/>
     public override int GetHashCode() => Fingerprint.Of(this).GetHashCode();
 
-    /// <summary>Adds the bytes to the fingerprint. A missing array counts as an empty array, because
-    /// <see cref="Equals(Opaque)"/> treats both alike.</summary>
+    /// <summary>Adds this value's bytes to the hash <c>fingerprint</c>. A null array is hashed like an empty array,
+    /// because the two count as equal.</summary>
     public void AddTo(ref Fingerprint fingerprint) => fingerprint.Add(Bytes.AsSpan());
 
     public static bool operator ==(Opaque a, Opaque b) => a.Equals(b);

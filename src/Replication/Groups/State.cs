@@ -93,18 +93,18 @@ public sealed partial record StoreReplacement(string Group, int Generation, stri
 /// <summary>A pending write to the coordinator's log, which records that a group's last member has left.</summary>
 public sealed partial record StoreEmpty(string Group) : PendingAppend(Group);
 
-/// <summary>The coordinator is writing offsets to its log. The client that committed these offsets waits for the
-/// response.</summary>
+/// <summary>A pending write of offsets to the coordinator's log. The client that committed these offsets is waiting for
+/// the response.</summary>
 public sealed partial record StoreOffsets(
     string Group, long Token, ImmutableSortedDictionary<TopicPartition, CommittedOffset> Offsets)
     : PendingAppend(Group);
 
-/// <summary>A pending write to the coordinator's log, which deletes a group. A client is waiting for the
+/// <summary>A pending write that records a group's deletion in the coordinator's log. A client is waiting for the
 /// result.</summary>
 public sealed partial record StoreDeletion(string Group, long Token) : PendingAppend(Group);
 
-/// <summary>A pending write to the coordinator's log, which removes a group's expired offsets. If no offsets remain,
-/// the group is deleted too.</summary>
+/// <summary>A pending write that records the removal of a group's expired offsets in the coordinator's log. If no
+/// offsets remain, the group is deleted too.</summary>
 public sealed partial record StoreExpiry(string Group, ImmutableArray<TopicPartition> Offsets) : PendingAppend(Group);
 
 /// <summary>The phases of a coordinator.</summary>

@@ -82,8 +82,9 @@ public sealed partial record CheckpointHighWatermark(long Offset) : ReplicaEffec
     public override string ToString() => $"checkpoint hw {Offset}";
 }
 
-/// <summary>Asks the broker to read the state of idempotent producers from the leader's log. The broker replies with
-/// the input <see cref="ProducersRead"/>. The replica never returns this effect together with other effects.</summary>
+/// <summary>Asks the broker to search the leader's log for the sequence numbers of idempotent producers. The leader
+/// needs these numbers to check the produce request <c>Waiting</c>. The leader asks for nothing else until the broker
+/// has replied with a <see cref="ProducersRead"/> message.</summary>
 /// <param name="Waiting">The produce request whose sequence numbers the leader can't check yet.</param>
 /// <remarks>The replica gets no other input until the broker replies. Otherwise, a later batch could overtake the
 /// waiting batch.</remarks>
@@ -152,8 +153,8 @@ public sealed partial record AskEpochEnd(BrokerId Leader, LeaderEpoch LeaderEpoc
     public override string ToString() => $"→{Leader} EPOCHEND of {Epoch} in epoch {LeaderEpoch}";
 }
 
-/// <summary>The leader writes a changed ISR to the metadata store. The write must fail if the version of the stored
-/// partition state isn't <paramref name="ExpectedVersion"/>.</summary>
+/// <summary>The leader writes a changed ISR to the metadata store (ZooKeeper). The write is allowed to succeed only if
+/// the stored partition state has the version <paramref name="ExpectedVersion"/>.</summary>
 /// <param name="LeaderEpoch">The leader epoch of the replica that writes.</param>
 /// <param name="Isr">The new ISR.</param>
 /// <param name="Elr">The new eligible leader replicas.</param>

@@ -3,7 +3,7 @@ namespace Reference.Replication.Replicas;
 /// <summary>Calculates a partition's high watermark. Every record below the high watermark is committed.</summary>
 public static class HighWatermark
 {
-    /// <summary>Returns the lowest end offset among the logs of the leader and of all replicas that may be in the
+    /// <summary>Returns the lowest log end offset among the leader and all replicas that are, or might be, in the
     /// ISR.</summary>
     /// <param name="leaderEnd">The offset up to which the leader reports its own records as stored.</param>
     /// <param name="leader">The broker that leads. Its log end always counts, even if the ISR doesn't contain this

@@ -46,8 +46,8 @@ public sealed partial record ProduceReceived(long Token, int Records, Acks Acks,
         $"PRODUCE #{Token} {Records} records acks {Acks}{(Idempotent is { } batch ? $" of {batch}" : "")}";
 }
 
-/// <summary>The result of a <see cref="ReadProducers"/> effect: the broker has read information about idempotent
-/// producers from the leader's log.</summary>
+/// <summary>Gives a partition's leader the sequence numbers of idempotent producers, as found in the leader's own log.
+/// The leader has asked for these numbers in order to check a waiting produce request.</summary>
 /// <param name="Producers">The result of <see cref="Replica.ProducersIn"/> for all batches in the log.</param>
 /// <param name="Waiting">The producer's request that <see cref="ReadProducers"/> named.</param>
 public sealed partial record ProducersRead(Producers Producers, ProduceReceived Waiting) : ReplicaInput
@@ -166,7 +166,7 @@ public sealed partial record StateRead(LeaderEpoch LeaderEpoch, PartitionState? 
     public override string ToString() => $"STATE READ in epoch {LeaderEpoch}: {State?.ToString() ?? "gone"}";
 }
 
-/// <summary>A timer of the replica has fired. The replica may no longer need this timer.</summary>
+/// <summary>A timer of the replica has fired. The reason for setting the timer may have passed by now.</summary>
 /// <param name="Alarm">The purpose of the timer.</param>
 /// <param name="NowMs">The host's clock, in milliseconds.</param>
 public sealed partial record AlarmFired(ReplicaAlarm Alarm, long NowMs) : ReplicaInput

@@ -60,9 +60,9 @@ public sealed partial class LeaderEpochs : IEquatable<LeaderEpochs>, IFingerprin
     public LeaderEpochs Enter(LeaderEpoch epoch, long startOffset) =>
         epoch <= Last ? this : new(TruncateTo(startOffset).Entries.Add(new(epoch, startOffset)));
 
-    /// <summary>Returns the offset at which a leader epoch ends in the log. If the log has skipped this epoch, returns
-    /// the end of the latest earlier epoch. The result is <see cref="EpochEnd.Undefined"/> for an epoch later than all
-    /// epochs in the log.</summary>
+    /// <summary>Returns the offset at which a leader epoch ends in the log. If the log doesn't contain this epoch, the
+    /// method uses the closest epoch before it. The result is <see cref="EpochEnd.Undefined"/> for an epoch later than
+    /// all epochs in the log.</summary>
     [Rule("REPL-EPOCH-2")]
     public EpochEnd EndOffsetFor(LeaderEpoch epoch, long logEnd)
     {

@@ -16,8 +16,8 @@ public enum ReplicaPhase
     /// have.</summary>
     Truncating,
 
-    /// <summary>The leader has every record in the follower's log. The follower now fetches the records that it
-    /// lacks.</summary>
+    /// <summary>The follower has finished truncating its log to match the leader's log. It now fetches the records that
+    /// it lacks.</summary>
     Fetching,
 
     /// <summary>The replica leads the partition.</summary>

@@ -41,7 +41,7 @@ public sealed partial record ProducerState(short Epoch, ImmutableArray<ProducerB
 /// <param name="Duplicate">The batch in the log that has the same sequence numbers, or null if there is none.</param>
 public readonly record struct ProducerVerdict(ReplicaError Error, ProducerBatch? Duplicate)
 {
-    /// <summary>The leader appends the batch to its log.</summary>
+    /// <summary>The verdict that a producer's batch is acceptable, so the leader appends it to the log.</summary>
     public static readonly ProducerVerdict Append = new(ReplicaError.None, null);
 
     /// <summary>Creates the decision to refuse a batch with the given error.</summary>

@@ -29,8 +29,8 @@ public partial class Replica
         return new(s with { AskedEpoch = last }, [new AskEpochEnd(s.Partition!.Leader, s.Partition.LeaderEpoch, last)]);
     }
 
-    /// <summary>The leader has reported where a leader epoch ends in the leader's log. The follower ignores an outdated
-    /// response.</summary>
+    /// <summary>Handles the leader's response to OffsetsForLeaderEpoch, which tells the follower where to truncate its
+    /// log. The follower accepts only the response to its latest request.</summary>
     [Rule("REPL-FENCE-3")]
     protected virtual Step OnEpochEndAnswered(ReplicaState s, EpochEndAnswered i)
     {
@@ -91,8 +91,9 @@ public partial class Replica
         new(s with { Log = new(LeaderEpochs.Empty, start, start, start, start), HighWatermark = start },
             WithCheckpoint(s, start, new TruncateFully(start)));
 
-    /// <summary>Returns the effects of a truncation. If the high watermark on disk is above the new log end, the
-    /// follower lowers it first. Otherwise, new records could wrongly count as committed after a crash.</summary>
+    /// <summary>Returns the disk operations that truncate a follower's log to <c>end</c>. If the high watermark on disk
+    /// is above <c>end</c>, the first operation lowers the high watermark. Otherwise, new records could wrongly count
+    /// as committed after a crash.</summary>
     private static ImmutableArray<ReplicaEffect> WithCheckpoint(ReplicaState s, long end, ReplicaEffect cut) =>
         end < s.Log.CheckpointedHighWatermark ? [new CheckpointHighWatermark(end), cut] : [cut];
 
@@ -130,16 +131,16 @@ public partial class Replica
             .Then(FetchNext);
     }
 
-    /// <summary>Discards the follower's log, and starts a new log where the fetched batch begins. This is needed
-    /// because followers can append only whole batches. After a DeleteRecords request, the leader's start offset may be
-    /// in the middle of a batch.</summary>
+    /// <summary>Called when the follower fetches from the leader's start offset, and that offset is in the middle of a
+    /// batch. This can happen after a DeleteRecords request. A follower can copy only whole batches. So the follower
+    /// discards its log, and starts a new log at the first offset of that batch.</summary>
     [Rule("REPL-TRUNC-4")]
     private Step ResetLogToBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
         ResetLog(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
 
-    /// <summary>Called when a follower's fetch offset is outside the leader's log, or the fetched batches don't
-    /// continue the follower's log. If the follower's log is empty or ends before <c>leaderStart</c>, the follower
-    /// starts a new log at <c>leaderStart</c>.</summary>
+    /// <summary>Called when a fetch shows that the follower's log doesn't line up with the leader's log. The leader's
+    /// log begins at the offset <c>leaderStart</c>. If the follower has no records or hasn't reached that offset yet,
+    /// it starts a new log there.</summary>
     /// <remarks>If the follower's log is neither empty nor too old, the follower compares it with the leader's log
     /// again.</remarks>
     [Rule("REPL-TRUNC-4")]
@@ -167,8 +168,9 @@ public partial class Replica
         return true;
     }
 
-    /// <summary>Appends fetched batches to the follower's log. If a batch has a new leader epoch, that epoch starts
-    /// where the previous batch ends. This holds even if compaction has left a gap between the two batches.</summary>
+    /// <summary>Appends fetched batches to the follower's log, and notes the start offset of each new leader epoch. A
+    /// gap left by compaction belongs to the later epoch. For example, if epoch 4 ends with offset 39, epoch 5 starts
+    /// at offset 40 even if its first batch is at offset 45.</summary>
     private static Step AppendBatches(ReplicaState s, ImmutableArray<Batch> batches)
     {
         if (batches.IsEmpty) return new(s, []);

@@ -70,8 +70,9 @@ public partial class Replica
     protected virtual BrokerSet ElrFor(ReplicaState s, BrokerSet isr) =>
         isr.Count >= EffectiveMinInSync(s) ? BrokerSet.Empty : s.Partition!.Isr.Union(s.Partition.Elr).Except(isr);
 
-    /// <summary>Once the ISR has enough members for <c>min.insync.replicas</c>, the leader clears the list of replicas
-    /// that may be elected from outside the ISR. The leader commits no records until this list is empty.</summary>
+    /// <summary>Clears the list of eligible leader replicas once the ISR is large enough for
+    /// <c>min.insync.replicas</c>. The leader must do this before it commits more records. Otherwise a replica from the
+    /// list could be elected without having those records.</summary>
     [Rule("REPL-ISR-6")]
     protected virtual Step ClearElrIfDue(ReplicaState s) =>
         s.Lead!.Change is null && !ElrFor(s, s.Partition!.Isr).Equals(s.Partition.Elr)

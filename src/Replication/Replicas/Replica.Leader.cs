@@ -117,8 +117,9 @@ public partial class Replica
     protected virtual BrokerSet MaximalIsr(ReplicaState s) =>
         s.Lead!.Change is { } change ? s.Partition!.Isr.Union(change.Isr) : s.Partition!.Isr;
 
-    /// <summary>Returns whether the leader can commit records. The ISR must have its minimum size, and no replica
-    /// outside the ISR may be listed as eligible to become leader.</summary>
+    /// <summary>Returns whether the leader is allowed to commit records. The ISR must have its minimum size. In
+    /// addition, every replica that is eligible to become leader must be in the ISR, or the next leader could lack
+    /// committed records.</summary>
     [Rule("REPL-ACK-2")]
     protected virtual bool HasMinInSync(ReplicaState s) =>
         s.Partition!.Isr.Count >= EffectiveMinInSync(s) && s.Partition.Elr.IsEmpty;

@@ -65,7 +65,7 @@ public partial class Replica
     public virtual long DeletableUpTo(ReplicaState s) => s.HighWatermark;
 
     /// <summary>Returns the end offset of the committed records, for a client's ListOffsets request. A new leader
-    /// returns an error until its high watermark has reached the start of its leader epoch.</summary>
+    /// returns an error until its high watermark has reached the offset at which it began to lead.</summary>
     public OffsetAnswer LatestOffset(ReplicaState s, LeaderEpoch epoch)
     {
         var error = EpochError(s, epoch);
@@ -75,8 +75,8 @@ public partial class Replica
             : new(error, -1, LeaderEpoch.None);
     }
 
-    /// <summary>Returns whether the leader is sure where the committed records end. A new leader is sure as soon as its
-    /// high watermark has reached the start of its leader epoch.</summary>
+    /// <summary>Returns whether the leader knows the end offset of the committed records. A new leader knows it once
+    /// its high watermark has reached the first offset of its leader epoch.</summary>
     [Rule("REPL-READ-2")]
     protected virtual bool EndIsKnown(ReplicaState s) => s.HighWatermark >= s.Lead!.EpochStart;
 

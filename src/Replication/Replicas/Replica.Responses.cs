@@ -8,8 +8,8 @@ namespace Reference.Replication.Replicas;
 /// replicas have stored its records.</summary>
 public partial class Replica
 {
-    /// <summary>Records that a producer is waiting for a response. Does nothing for <c>acks=0</c>, because such
-    /// requests get no response.</summary>
+    /// <summary>Adds a produce request to the leader's queue of unanswered requests. A request with <c>acks=0</c> isn't
+    /// added, because it never gets a response.</summary>
     private static Leadership WithWaiter(Leadership lead, ProduceReceived i, long baseOffset, long lastOffset)
     {
         var waiter = new Waiter(i.Token, baseOffset, lastOffset + 1);
@@ -21,7 +21,8 @@ public partial class Replica
         };
     }
 
-    /// <summary>Responds to each produce request with acks=1 whose records the leader has stored.</summary>
+    /// <summary>Answers waiting <c>acks=1</c> produce requests. A request gets its response as soon as the leader has
+    /// stored the request's records.</summary>
     [Rule("REPL-ACK-4")]
     private Step AcknowledgeStored(Step step)
     {
@@ -82,8 +83,8 @@ public partial class Replica
     private static Step RefuseProduce(ReplicaState s, ProduceReceived i, ReplicaError error) =>
         new(s, i.Acks == Acks.None ? [] : [new AnswerProduce(i.Token, error, -1)], Ignored: $"refused: {error}");
 
-    /// <summary>Responds to the given number of waiting produce requests, oldest first. The parameter <c>rest</c> must
-    /// be the leader's state after those requests have been removed.</summary>
+    /// <summary>Answers the first <c>count</c> produce requests in the queue <c>waiting</c>. The argument <c>rest</c>
+    /// is the leader's new state, from which the caller has already removed these requests.</summary>
     private static Step Respond(Step step, Sequence<Waiter> waiting, int count, ReplicaError error, Leadership rest)
     {
         var before = step.Effects.Length;

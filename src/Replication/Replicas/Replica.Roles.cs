@@ -39,8 +39,8 @@ public partial class Replica
     [Rule("REPL-ROLE-2")]
     protected virtual bool IsStale(ReplicaState s, LeaderEpoch epoch) => epoch < s.EnteredEpoch;
 
-    /// <summary>Returns whether the replica may become the partition's leader. A replica that may have lost records
-    /// must drop out of the ISR before it can be trusted to lead again.</summary>
+    /// <summary>Returns whether the replica is allowed to become the partition's leader. A replica that may have lost
+    /// records normally isn't. It must first leave the ISR, copy all committed records, and rejoin.</summary>
     /// <remarks>As an exception, such a replica may lead if no other replica is in the ISR or eligible. Even then, the
     /// replica needs a new leader epoch. In its old epoch, the replica would give the offsets of lost records to other
     /// records.</remarks>
@@ -67,8 +67,8 @@ public partial class Replica
             .Then(ClearElrIfDue);
     }
 
-    /// <summary>A new leader stores where its leader epoch starts, before it appends any record. The leader doesn't
-    /// know yet which records its followers have.</summary>
+    /// <summary>Makes this replica the partition's leader. The new leader saves the start offset of its leader epoch at
+    /// once, before it appends any record.</summary>
     [Rule("REPL-LEAD-1")]
     protected virtual Step Lead(ReplicaState s, long nowMs, IsrChange? change)
     {
@@ -93,8 +93,8 @@ public partial class Replica
     }
 
     /// <summary>Called when a leader has restarted and its leader epoch hasn't changed. The leader reads the partition
-    /// state from the metadata store. Until the store responds, the leader assumes that every replica may be in the
-    /// ISR.</summary>
+    /// state from ZooKeeper, to learn the current ISR. Until the response arrives, the leader commits only records that
+    /// all replicas have.</summary>
     /// <remarks>Before the restart, the leader may have written a larger ISR than the controller knows.</remarks>
     [Rule("REPL-LEAD-3")]
     protected virtual Step Resume(ReplicaState s, long nowMs) =>

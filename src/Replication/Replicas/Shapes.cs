@@ -25,15 +25,15 @@ public enum Acks
     All = -1,
 }
 
-/// <summary>Says at which moment a replica reports a record as stored.</summary>
+/// <summary>Says at which moment a replica acknowledges a record.</summary>
 public enum AcknowledgementPoint
 {
-    /// <summary>A replica reports a record as stored as soon as it has appended the record, even though a power failure
-    /// could still destroy it. This is Kafka's default.</summary>
+    /// <summary>In this mode, a replica acknowledges a record right after appending it, even though a power failure
+    /// could still destroy the record. This is Kafka's default.</summary>
     Appended,
 
-    /// <summary>A replica reports a record as stored only when the record is on disk. The setting flush.messages=1
-    /// requires this.</summary>
+    /// <summary>In this mode, a replica acknowledges a record only after flushing the record to disk. The setting
+    /// <c>flush.messages=1</c> selects this mode.</summary>
     Flushed,
 }
 

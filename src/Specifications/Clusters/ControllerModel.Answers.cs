@@ -43,8 +43,8 @@ internal sealed partial class ControllerModel
             && _brokers.All(broker => broker.AwaitsRetry || !broker.LacksUpdateOf(part.Topic));
     }
 
-    /// <summary>Sets the result for each topic of a client's request that matches the predicate and has no result
-    /// yet.</summary>
+    /// <summary>Sets the result for some of the topics in a client's request: those that match the predicate and have
+    /// no result yet.</summary>
     private void SetResult(CallId call, Func<TopicChange, bool> matches, ErrorCode result)
     {
         foreach (var part in _calls.GetValueOrDefault(call, []).Where(part => part.Result is null && matches(part)))

@@ -14,8 +14,9 @@ internal sealed partial class ControllerModel
     private ImmutableArray<KnownBroker> _brokers = [];
     private BrokerSet _unreachable = [];
 
-    /// <summary>For each broker, the broker epoch of the last registration from which the controller tried to remove a
-    /// report of lost records.</summary>
+    /// <summary>A broker's registration znode can warn that the broker may have lost data. The controller later sends a
+    /// write to ZooKeeper to erase the warning. For each broker, this map holds the broker epoch that the latest of
+    /// these writes was meant for.</summary>
     private ImmutableDictionary<BrokerId, BrokerEpoch> _clearedIn = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
 
     private KnownBroker? Find(BrokerId id)
@@ -67,8 +68,9 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Requires the controller to connect to a broker, and queues all metadata and the commands for the
-    /// broker's replicas. The broker gets no command to lead in a leader epoch that is about to end.</summary>
+    /// <summary>Specifies what the controller must do when it discovers a broker. It must connect to the broker, and
+    /// queue the cluster's metadata and the broker's role in each partition. If the broker leads a partition that is
+    /// about to get a new leader epoch, the controller leaves out that role.</summary>
     private void ConnectTo(RegisteredBroker broker)
     {
         _required.Add(Connections, new ConnectBroker(broker));

@@ -15,8 +15,8 @@ internal sealed partial class ControllerModel
     /// topics.</summary>
     private ImmutableArray<Request> _topicWrites = [];
 
-    /// <summary>A request from the controller to ZooKeeper. <c>Effect</c> holds the read or write, or null if the
-    /// sender has since resigned as controller.</summary>
+    /// <summary>A read or write (<c>Effect</c>) that the controller has sent to ZooKeeper. <c>Effect</c> is null if the
+    /// controller has resigned since then, and must ignore ZooKeeper's response.</summary>
     private sealed record Request(Effect? Effect, CallId? Client = null, string? RemovedTopic = null);
 
     private bool IsReading => _unanswered.Select(r => r.Effect).Concat(_required.Effects).Any(e => e is Read or List);

@@ -53,8 +53,9 @@ internal sealed partial class ControllerModel
             : election.Next(p.State, p.Reasons, p.Preferred);
     }
 
-    /// <summary>Returns whether the controller under test has left a new partition unchanged, although its ISR consists
-    /// of several brokers that are all shutting down. CTRL-LEAD-2 allows this delay.</summary>
+    /// <summary>A new partition can start with an ISR of several brokers that are all shutting down (CTRL-LEAD-2). The
+    /// controller is allowed to postpone shrinking that ISR. Returns true if partition <c>p</c> is in this situation
+    /// and the controller has chosen to postpone.</summary>
     private bool IsPostponed(KnownPartition p) =>
         p.State is { Version: 0, Isr.Count: > 1 } first && first.Isr.IsSubsetOf(_stopping)
         && !_actual.OfType<Write>().Any(write => write.Operations.Any(o => o.Key == Znodes.State(p.Id)));

@@ -97,8 +97,8 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Handles a report that a replica's log is unusable. The replica loses its right to lead, unless it is
-    /// the last replica known to have all committed records (CTRL-REBOOT-3).</summary>
+    /// <summary>Handles a report that a replica's log is unusable (CTRL-REBOOT-3). The controller must remove the
+    /// replica from the ISR and from the eligible leader replicas, unless that would leave both sets empty.</summary>
     private void LearnOfUnusableLog(KnownPartition p, BrokerId id)
     {
         if (p.State is null) return;

@@ -25,9 +25,10 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Requires a response to a broker's shutdown request once the new states of the broker's partitions are
-    /// stored. The controller may delay the response while it reads the state of a partition that is being created or
-    /// deleted.</summary>
+    /// <summary>Specifies when the controller must answer a broker's request to shut down: as soon as ZooKeeper has
+    /// stored the new states of the broker's partitions. There is one exception, for a partition that is being created
+    /// or deleted. If the controller is still reading that partition's state from ZooKeeper, the answer is allowed to
+    /// wait for the read.</summary>
     private void RequireShutdownAnswers()
     {
         foreach (var request in _shutdowns)

@@ -6,7 +6,8 @@ namespace Reference.Specifications.Clusters;
 /// <summary>Specifies how the controller discovers and deletes topics.</summary>
 internal sealed partial class ControllerModel
 {
-    /// <summary>In Kafka's protocol, this leader id tells a broker to forget a partition.</summary>
+    /// <summary>A special value that Kafka sends in place of a leader's broker id. It means that the partition is being
+    /// deleted.</summary>
     private static readonly BrokerId LeaderOfDeleted = new(-2);
 
     private static readonly Requirement Removal = new("CTRL-DELETE-2",

@@ -56,8 +56,8 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
         }
     }
 
-    /// <summary>Requires the effects that follow from the controller's state rather than from an input, such as leader
-    /// elections and topic deletions.</summary>
+    /// <summary>After each input, the controller must continue its unfinished work, such as leader elections and topic
+    /// deletions. This method adds that work to the list of actions that the test requires.</summary>
     private void RequirePendingWork()
     {
         if (Phase == ControllerPhase.Loading && !IsReading) Activate();

@@ -9,8 +9,8 @@ public sealed partial class ControllerWorld
     private static readonly Requirement ReportsArrive = new("CTRL-REBOOT-4",
         "when the controller first accepts a registration, the broker's report of lost records is unchanged");
 
-    /// <summary>The registrations that brokers have written to ZooKeeper, but that the controller hasn't added to its
-    /// state yet. Later changes in ZooKeeper don't affect these copies.</summary>
+    /// <summary>A copy of each registration that a broker has written to ZooKeeper. When the controller first accepts
+    /// a registration, the test compares that registration with the copy, and then removes the copy.</summary>
     private ImmutableDictionary<BrokerEpoch, BrokerRegistration> _unseen =
         ImmutableDictionary<BrokerEpoch, BrokerRegistration>.Empty;
 
@@ -51,8 +51,9 @@ public sealed partial class ControllerWorld
         Remove(Znodes.Broker(id));
     }
 
-    /// <summary>Registers a broker that has started, restarted or lost its ZooKeeper session. If the broker's previous
-    /// registration still reported lost records, the new registration reports them too.</summary>
+    /// <summary>Registers a broker that has started, restarted or lost its ZooKeeper session. A registration can warn
+    /// the controller that the broker has lost records. A warning that hasn't been cleared carries over to the new
+    /// registration.</summary>
     private void Register(BrokerId id)
     {
         Unregister(id);

@@ -3,8 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Generates random requests to the controller, from clients and from brokers that are shutting
-/// down.</summary>
+/// <summary>Generates random requests to the controller. The simulated senders are clients, and brokers that want to
+/// shut down.</summary>
 public sealed partial class ControllerWorld
 {
     private ImmutableArray<CallId> _waiting = [];
@@ -29,8 +29,9 @@ public sealed partial class ControllerWorld
         if (Dice.OneIn(4)) AskWhetherAllTopicsCanGrow();
     }
 
-    /// <summary>Sends a validate-only request that would give every topic the maximum number of partitions. This often
-    /// exceeds the controller's limit on new partitions per request.</summary>
+    /// <summary>Tests the limit on how many partitions one request may create. The method asks the controller to grow
+    /// every topic to the maximum size, which often exceeds that limit. The request is a dry run
+    /// (<c>ValidateOnly</c>).</summary>
     private void AskWhetherAllTopicsCanGrow()
     {
         var limit = _controller.Settings.MaxPartitions;
@@ -53,8 +54,8 @@ public sealed partial class ControllerWorld
         });
     }
 
-    /// <summary>Gives the controller several inputs while it waits for a response from ZooKeeper. The controller's next
-    /// update of a partition must take all of these inputs into account.</summary>
+    /// <summary>Tests a race in which several inputs reach the controller before ZooKeeper has answered its last
+    /// request. The controller must take all these inputs into account when it next updates a partition.</summary>
     private void RaceWithEnsemble()
     {
         for (var rounds = Dice.AnyOf(0, 0, 3); rounds > 0; rounds--)
@@ -63,8 +64,8 @@ public sealed partial class ControllerWorld
         foreach (var id in Random.Replicas(Dice.Below(3))) Give(new ConnectionRefused(id, EpochOf(id)));
     }
 
-    /// <summary>Tests how a broker handles unexpected input. First, the broker receives requests for the controller,
-    /// even if it isn't the controller. Then it receives a response that matches no pending request.</summary>
+    /// <summary>Sends the broker under test some requests that only a controller can serve, although the broker might
+    /// not be the controller. Then sends it a response that matches no pending request.</summary>
     private void SendUnexpectedInput()
     {
         AskAboutTopics();

@@ -93,8 +93,8 @@ public sealed partial class ControllerWorld
         Give(expires ? new Expired() : new Disconnected());
     }
 
-    /// <summary>Deletes the znode <c>/controller</c>. Sometimes this method also simulates a rival controller, which
-    /// wins the election and sends metadata to some brokers.</summary>
+    /// <summary>Deletes the znode <c>/controller</c>. In about half of the calls, a simulated rival then wins the
+    /// controller election and sends metadata to some brokers.</summary>
     private void ChangeController()
     {
         Remove(Znodes.Controller);

@@ -12,8 +12,8 @@ public sealed partial class ControllerWorld
     /// this number.</summary>
     private const int EmptyPartitionRarity = 20;
 
-    /// <summary>The topics whose znodes an operator has deleted by hand. The simulated admin tools never recreate these
-    /// topics. Brokers may still list the topics in their metadata.</summary>
+    /// <summary>The topics whose znodes a simulated operator has deleted directly in ZooKeeper. The simulated admin
+    /// tools never recreate these topics. Brokers may still list the topics in their metadata.</summary>
     private ImmutableArray<string> _removedByHand = [];
 
     private TopicAssignment? AssignmentOf(string topic) => (TopicAssignment?)_ensemble[Znodes.Topic(topic)]?.Value;

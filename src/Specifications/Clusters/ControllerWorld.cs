@@ -9,8 +9,8 @@ namespace Reference.Specifications.Clusters;
 /// <see cref="ControllerModel"/>.</summary>
 public sealed partial class ControllerWorld(Rules rules) : RandomWorld<ControllerWorld>, IWorld<ControllerWorld>
 {
-    /// <summary>A generated input gets an unusual or invalid value with a probability of 1 divided by this
-    /// number.</summary>
+    /// <summary>Controls how often the simulation gives the controller an unusual or invalid value. 10 means about one
+    /// time in ten.</summary>
     private const int OddValueRarity = 10;
 
     private static readonly BrokerId Me = new(1);

@@ -4,8 +4,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Tests which controller requests a broker obeys. The simulation sends current, late, repeated and forged
-/// requests. It predicts each decision from the requests that the broker has already obeyed.</summary>
+/// <summary>Tests that a broker obeys valid requests from the controller and refuses all others. The simulation sends
+/// the broker current, late, repeated and forged requests. To know the correct response, it keeps a list of the
+/// requests that the broker has obeyed.</summary>
 public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<FenceWorld>
 {
     private const string Replaces = "metadata replaces the cache", Deposed = "an old controller's metadata is refused";

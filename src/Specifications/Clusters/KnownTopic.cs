@@ -21,7 +21,8 @@ internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> R
     /// the partition.</summary>
     public bool NeedsRead { get; init; } = true;
 
-    /// <summary>The mzxid of the partition's state znode at the time when the controller read it.</summary>
+    /// <summary>The zxid of the last change to the partition's state znode, as far as the controller has read it.
+    /// ZooKeeper calls this number the mzxid.</summary>
     public long Mzxid { get; init; }
 
     public ElectionReasons Reasons { get; init; } = ElectionReasons.None;

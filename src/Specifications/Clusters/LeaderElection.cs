@@ -3,14 +3,16 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies how the controller chooses a partition's leader and next state (CTRL-LEAD, CTRL-ELR). The
-/// highest-ranked live replica becomes the leader. Ties go to the replica that comes first in <c>Live</c>.</summary>
+/// <summary>Specifies how the controller chooses a partition's leader and ISR (CTRL-LEAD, CTRL-ELR). The controller
+/// prefers some live replicas to others, for example in-sync replicas to out-of-sync ones. If several replicas are
+/// equally good, it chooses the one that comes first in the partition's assignment.</summary>
 /// <param name="Live">The partition's live replicas, in the order of the assignment.</param>
 /// <param name="Stopping">The brokers that have announced a planned stop.</param>
 internal sealed record LeaderElection(ImmutableArray<BrokerId> Live, BrokerSet Stopping, int ControllerEpoch,
     int MinInSync, bool AllowsUnclean)
 {
-    /// <summary>The reasons why a replica can become the leader, from the best to the worst.</summary>
+    /// <summary>The kinds of candidate for a partition's leadership, in the controller's order of preference. The most
+    /// preferred kind comes first.</summary>
     private enum Rank
     {
         RequestedLeader,

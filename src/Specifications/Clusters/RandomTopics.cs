@@ -3,14 +3,14 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Generates random topics and random requests about topics. On average, one in <c>oddValueRarity</c> values
-/// in a request is unusual or invalid.</summary>
+/// <summary>Generates random topics and random requests about topics. About one in <c>oddValueRarity</c> values in a
+/// request is unusual or invalid.</summary>
 internal sealed class RandomTopics(Dice dice, int oddValueRarity)
 {
     /// <summary>The ids of all simulated brokers.</summary>
     public static readonly ImmutableArray<BrokerId> Brokers = [new(0), new(1), new(2), new(3)];
 
-    /// <summary>The names of the topics that most requests use.</summary>
+    /// <summary>The topic names that appear in most of the randomly generated requests.</summary>
     public static readonly ImmutableArray<string> Names = ["a.b", "t", "u"];
 
     private const int Unspecified = TopicAdmission.Unspecified;

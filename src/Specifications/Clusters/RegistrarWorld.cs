@@ -4,8 +4,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Runs the code that registers a broker, while other programs change the broker's znode. Each step is
-/// compared with <see cref="RegistrarModel"/>.</summary>
+/// <summary>Tests the code that registers a broker in ZooKeeper. The simulation disturbs this code, for example by
+/// deleting the broker's znode. After every input, it compares the code's reaction with the specification
+/// (<see cref="RegistrarModel"/>).</summary>
 public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, IWorld<RegistrarWorld>
 {
     private const string Registers = "the broker registers", Waits = "the broker's id is taken",
@@ -125,8 +126,9 @@ public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, I
         Give(new AlarmFired(new RegistrationDue()));
     }
 
-    /// <summary>Changes the broker's registration znode at random. Either the znode is deleted, a second broker takes
-    /// the id, or the controller clears the broker's report of lost records.</summary>
+    /// <summary>Changes the broker's znode at random, without the broker's knowledge. If the znode exists, the method
+    /// deletes it, or imitates the controller and resets the fields that report data loss. If the znode is missing, the
+    /// method sometimes registers another broker under the same id.</summary>
     private void ChangeRegistration()
     {
         if (_ensemble[OwnKey] is { Value: BrokerRegistration old, Czxid: var epoch })

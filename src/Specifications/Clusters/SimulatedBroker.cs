@@ -15,11 +15,13 @@ internal sealed record SimulatedBroker
     /// <summary>The brokers that the metadata cache lists.</summary>
     public BrokerSet Brokers { get; private init; } = [];
 
-    /// <summary>For each replica, the leader epoch of the last command to lead, follow or stop.</summary>
+    /// <summary>For each partition, the leader epoch of the last command (lead, follow or stop) that this broker got
+    /// from the controller.</summary>
     public ImmutableDictionary<PartitionId, LeaderEpoch> Commands { get; private init; } =
         ImmutableDictionary<PartitionId, LeaderEpoch>.Empty;
 
-    /// <summary>Whether the broker has failed to stop a replica, so that an operator must restart the broker.</summary>
+    /// <summary>Whether an operator must restart this broker, because the broker couldn't carry out a StopReplica
+    /// request from the controller.</summary>
     public bool NeedsRestart { get; init; }
 
     public SimulatedBroker Obey(ControllerRequest request, ControllerFence fence)

@@ -23,8 +23,8 @@ internal sealed record SimulatedEnsemble
 
     private ImmutableArray<MetadataKey> Watches { get; init; } = [];
 
-    /// <summary>The partial result of the client's oldest pending request: the znodes that the ensemble has read so
-    /// far.</summary>
+    /// <summary>The results so far of the read request that is being served. A request can name several znodes, and the
+    /// simulated ensemble reads one znode in each step.</summary>
     private ImmutableArray<MetadataEntry> PartlyRead { get; init; } = [];
 
     public MetadataNode? this[MetadataKey key] => Store.Read(key).Node;
@@ -73,7 +73,8 @@ internal sealed record SimulatedEnsemble
     public SimulatedEnsemble Put(MetadataKey key, MetadataValue value) =>
         Apply([this[key] is { } node ? new SetEntry(key, value, node.Version) : new CreateEntry(key, value)], out _);
 
-    /// <summary>Deletes a znode, if it exists, on behalf of a program other than the simulated client.</summary>
+    /// <summary>Simulates another ZooKeeper client, such as an admin tool, that deletes a znode. Does nothing if the
+    /// znode doesn't exist.</summary>
     public SimulatedEnsemble Remove(MetadataKey key) => Apply([Znodes.Remove(key)], out _);
 
     private SimulatedEnsemble Apply(ImmutableArray<MetadataOperation> operations, out Wrote result)

@@ -17,8 +17,8 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
     /// <summary>The names of the existing topics.</summary>
     public List<string> Names { get; init; } = [];
 
-    /// <summary>For each partition, the brokers that store its replicas. A new partition is added to this list as soon
-    /// as its creation is approved.</summary>
+    /// <summary>The replica assignments of all partitions in the cluster, including new partitions that have been
+    /// approved but not yet created.</summary>
     public List<ImmutableArray<BrokerId>> Partitions { get; init; } = [];
 
     /// <summary>The number of new partitions approved so far for the current client request, across all its
@@ -91,9 +91,8 @@ internal sealed class TopicAdmission(ControllerSettings settings, ImmutableArray
         return ErrorCode.None;
     }
 
-    /// <summary>Assigns replicas to brokers in round-robin order. The first replicas of consecutive partitions go to
-    /// consecutive brokers. After each pass through the broker list, the gap between a partition's first replica and
-    /// its other replicas grows by one broker.</summary>
+    /// <summary>Assigns the replicas of new partitions to brokers in round-robin order. For example, take three brokers
+    /// A, B and C, and six partitions with two replicas each. One possible result is AB, BC, CA, AC, BA, CB.</summary>
     private IEnumerable<ImmutableArray<BrokerId>> RoundRobin(int from, int to, int size, Spread spread)
     {
         for (var number = from; number < to; number++)

@@ -2,8 +2,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Checks the controller's default settings, and the results of random requests to change the settings of a
-/// topic or broker.</summary>
+/// <summary>This part of the simulation tests configuration. It sends random requests that change the configuration of
+/// a topic or broker. It also checks the default values in <c>ControllerSettings</c>.</summary>
 public sealed partial class TopicRequestWorld
 {
     private static readonly Requirement Defaults = new("CTRL", "the controller's settings have the specified defaults");

@@ -3,7 +3,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Checks the size limit of a topic's znode, and the order in which znodes are sorted.</summary>
+/// <summary>This part of the simulation has two separate checks. First, the controller must refuse a topic that is too
+/// large to store in one znode. Second, the keys that identify znodes (<see cref="MetadataKey"/>) must sort by the kind
+/// of znode, then by topic name, then by partition number or broker id.</summary>
 public sealed partial class TopicRequestWorld
 {
     private const int MaxZnodeBytes = 1_000_000;
@@ -15,8 +17,8 @@ public sealed partial class TopicRequestWorld
     /// once.</summary>
     private bool _canTryHugeTopic;
 
-    /// <summary>Tests the size limit for znodes by trying to create a huge topic. The size of the topic's replica
-    /// assignment, as JSON, is within one byte of the limit.</summary>
+    /// <summary>Tests the size limit for znodes by trying to create a huge topic. As JSON, the topic's replica
+    /// assignment is one byte below the limit, exactly at it, or one byte above it.</summary>
     private void CreateHugeTopic()
     {
         _canTryHugeTopic = false;

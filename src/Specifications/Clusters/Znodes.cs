@@ -3,8 +3,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Creates the keys of Kafka's znodes for the executable specifications. This class duplicates the
-/// controller's helper methods on purpose, so that tests can detect bugs in them.</summary>
+/// <summary>Creates the keys that identify Kafka's znodes in tests. The controller has its own methods for this
+/// purpose, but tests that reused those methods couldn't detect bugs in them.</summary>
 internal static class Znodes
 {
     public const int AnyVersion = -1;
@@ -36,8 +36,9 @@ internal static class Znodes
     public static BrokerRegistration WithoutLoss(this BrokerRegistration registration) =>
         registration with { TailKept = true, Lost = new([]) };
 
-    /// <summary>Returns a copy of a broker's registration without the warning that the broker may have lost records.
-    /// The copy stores the given broker epoch in <c>ClearedFor</c>.</summary>
+    /// <summary>Returns a copy of a broker's registration that no longer reports possible data loss. The copy also
+    /// records which broker epoch it is meant for. If a copy for epoch 7 turns up in a znode of epoch 9, the controller
+    /// knows that a late write has overwritten the broker's new registration.</summary>
     public static BrokerRegistration ClearedIn(this BrokerRegistration registration, BrokerEpoch epoch) =>
         registration.WithoutLoss() with { ClearedFor = epoch };
 

@@ -15,8 +15,8 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
 
     public TakenStep LastStep { get; private init; }
 
-    /// <summary>The input that finishes the snapshot in progress, or asks for a new snapshot if none is in
-    /// progress.</summary>
+    /// <summary>The next snapshot event to give to the server. While the server is writing a snapshot, this is
+    /// <c>SnapshotTaken</c>. At all other times, it is <c>SnapshotWanted</c>.</summary>
     public Input NextSnapshotInput => Snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
     /// <summary>Creates a server from the data on a disk. The server's first input must be <see
@@ -28,7 +28,8 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
     public DiskModel DiskAfterCrash(Dice dice) =>
         Model.Disk.After(Model.PendingWrites.Take(dice.Below(Model.PendingWrites.Length + 1)));
 
-    /// <summary>Returns an input that tells the server that its disk has completed a random number of writes.</summary>
+    /// <summary>Chooses at random how many pending disk writes finish now. Returns the notification that the server
+    /// gets about them.</summary>
     public Persisted FinishSomeWrites(Dice dice) => new(1 + dice.Below(Model.PendingWrites.Length));
 
     public CheckedServer After(Input input, long nowMs = 0)

@@ -31,8 +31,8 @@ internal sealed partial class DataWorld
     private Zxid ExtremeZxid() =>
         new(Zxids.Of(Dice.AnyOf(0, 1, 2, int.MaxValue - 1), Dice.AnyOf(0u, 1u, 2u, uint.MaxValue - 1, uint.MaxValue)));
 
-    /// <summary>Tests the <c>Equals</c> methods of ZAB's data types on pairs of values that differ in at most one
-    /// part.</summary>
+    /// <summary>Tests the <c>Equals</c> methods of ZAB's data types on pairs of values that are equal or differ in just
+    /// one detail.</summary>
     private void CheckEquality()
     {
         ImmutableArray<byte> parts = [Bit(), Bit(), Bit(), Bit(), Bit()];
@@ -47,8 +47,9 @@ internal sealed partial class DataWorld
         byte Bit() => (byte)Dice.Below(2);
     }
 
-    /// <summary>Builds one test object for each type that has a handwritten <c>Equals</c> method. Changing any byte of
-    /// <c>parts</c> changes all the objects.</summary>
+    /// <summary>Builds sample objects for testing our handwritten <c>Equals</c> methods, one object per type.
+    /// <c>parts</c> is a list of zeros and ones. Every object uses all of these numbers for its field values, so
+    /// different lists produce unequal objects.</summary>
     private static object[] ValuesOf(ImmutableArray<byte> parts) =>
     [
         new Payload(parts.ToArray()),

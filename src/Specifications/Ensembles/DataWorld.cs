@@ -3,8 +3,9 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that ZAB's data types behave like a simple model made of lists and numbers. The simulation makes
-/// random writes to a disk, and then searches the stored history for zxids.</summary>
+/// <summary>Tests ZAB's data types, such as the transaction history, against a simple reimplementation with plain lists
+/// and numbers. The simulation applies the same random writes and lookups to both implementations, and compares the
+/// results.</summary>
 internal sealed partial class DataWorld : RandomWorld<DataWorld>, IWorld<DataWorld>
 {
     private const string SnapshotIsAhead = "a snapshot is ahead of the log", ManyEpochs = "a log has several epochs";

@@ -31,8 +31,8 @@ internal static class RandomData
     /// transactions.</summary>
     public static Zxid ZxidIn(this Dice dice, LogModel log) => new(dice.AnyIn(log.AllZxids));
 
-    /// <summary>Returns a random zxid that has the same epoch as the given zxid, and differs from it by at most
-    /// 1.</summary>
+    /// <summary>Returns a random zxid in the same epoch as the given zxid. The counters of the two zxids differ by at
+    /// most 1.</summary>
     public static Zxid ZxidNear(this Dice dice, long zxid) =>
         new(zxid == 0 ? 0 : Zxids.Of(Zxids.EpochOf(zxid), Math.Max(1, dice.Near(Zxids.CounterOf(zxid)))));
 

@@ -16,8 +16,8 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
     /// current role.</summary>
     public Message Any() => dice.AnyOf<Func<Message>>(Ballot, FromLeader, FromFollower, Heartbeat)();
 
-    /// <summary>Returns a random message that should cause the given reaction in the receiving server. Returns a
-    /// heartbeat if a few attempts produce no suitable message.</summary>
+    /// <summary>Generates random messages until it finds one to which the receiving server should react in the given
+    /// way, for example by ignoring it. Gives up after a few attempts, and returns a heartbeat.</summary>
     public Message Causing(Reaction reaction) => Enumerable.Range(0, Attempts).Select(_ => ForRole())
         .FirstOrDefault(message => receiver.ReactionTo(sender, message) == reaction) ?? Heartbeat();
 
@@ -38,7 +38,7 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
 
     private Message Heartbeat() => dice.OneIn(2) ? new Ping() : new Pong();
 
-    /// <summary>Returns an election message whose vote matches the receiver's current vote.</summary>
+    /// <summary>Returns an election message with the same vote that the receiving server currently holds.</summary>
     private Notification MatchingBallot() => Ballot(receiver.Vote, receiver.Round,
         receiver.Vote.Candidate.Value == sender ? Standing.Leading : Standing.Looking);
 

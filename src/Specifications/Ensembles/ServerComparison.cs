@@ -15,8 +15,8 @@ internal static class ServerComparison
         Ignoring = new("ZAB", "an input that a server logs as ignored changes nothing"),
         Bookkeeping = new("ZAB", "a server's state has the documented form, and contains no outdated data");
 
-    /// <summary>Compares a server's effects with the specified effects, but ignores the wording of log
-    /// messages.</summary>
+    /// <summary>Compares the actions that a server took (<c>actual</c>) with the actions that the specification
+    /// requires (<c>specified</c>). The wording of log messages is ignored.</summary>
     public static Broken? OfEffects(ImmutableArray<Effect> specified, ImmutableArray<Effect> actual) =>
         Effects.SameItems(specified, actual.Select(WithoutReason));
 
@@ -33,8 +33,8 @@ internal static class ServerComparison
         ?? Links.SameItems(model.Links, state.Connected.Select(peer => peer.Value))
         ?? Followers.SameItems(FollowerStatus.AllOf(model), FollowerStatus.AllOf(state));
 
-    /// <summary>Checks the internal fields of a server's state for stale or unsorted data. With such data, an
-    /// exhaustive search wouldn't recognize that two states are equivalent.</summary>
+    /// <summary>Checks the internal fields of a server's state for stale or unsorted data. Such data would make
+    /// equivalent states look different, so an exhaustive search would visit each of them.</summary>
     public static Broken? OfBookkeeping(ServerModel model, NodeState state) =>
         Bookkeeping.SameItems(model.Ballots, state.Ballots.Select(b => KeyValuePair.Create(b.Key.Value, b.Value)))
         ?? Bookkeeping.Check(model.WaitsForVotes == state.Settling, () => $"Settling is {state.Settling}")

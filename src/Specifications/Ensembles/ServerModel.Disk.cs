@@ -5,8 +5,8 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Specifies which data a server has in memory and on disk, and which transactions it has applied.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>The number of pending disk writes that this server started before it last began to lead or
-    /// follow.</summary>
+    /// <summary>When this server becomes a leader or follower, some of its earlier disk writes may still be in
+    /// progress. This field counts how many of them haven't finished yet.</summary>
     private int _olderWrites;
 
     /// <summary>The data that is certainly on disk.</summary>

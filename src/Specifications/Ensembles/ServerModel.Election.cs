@@ -48,16 +48,17 @@ internal sealed partial class ServerModel
     private bool IsEligible(int server) =>
         server == self || (Links.Contains(server) && Ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
 
-    /// <summary>Returns whether a received vote for this server claims a more recent history than this server has
-    /// (ZAB-ELECT-7). Votes from earlier election rounds don't count.</summary>
+    /// <summary>Returns whether a received vote proposes this server as leader, but credits it with a more recent
+    /// history than it really has (ZAB-ELECT-7). Votes from earlier election rounds don't count.</summary>
     private bool OverstatesHistory(Notification ballot) =>
         ballot.Round >= Round && ballot.Vote.Candidate.Value == self && Rank(ballot.Vote).CompareTo(Rank(OwnVote)) > 0;
 
     private IEnumerable<int> SendersOf(Func<Notification, bool> matches) =>
         Ballots.Where(ballot => matches(ballot.Value)).Select(ballot => ballot.Key);
 
-    /// <summary>Decides whether a received vote makes this server stop leading or following (ZAB-ELECT-8,
-    /// ZAB-ELECT-9).</summary>
+    /// <summary>Decides how this server must react to a received vote (ZAB-ELECT-8, ZAB-ELECT-9). A follower stops
+    /// following if the vote shows that its leader no longer leads. A leader steps down if it no longer has a
+    /// quorum.</summary>
     private Reaction ReactionToVote(int from, Notification ballot)
     {
         if (from == Term.Leader) return ballot.Standing == Standing.Leading ? Reaction.Ignore : Reaction.EndTerm;
@@ -75,8 +76,9 @@ internal sealed partial class ServerModel
         else if (Standing == Standing.Looking && ballot.Standing == Standing.Looking) CompareVotes(from, ballot);
     }
 
-    /// <summary>Updates this server's vote after it receives another server's vote (ZAB-ELECT-4). A later election
-    /// round wins. Within a round, the better vote wins if its candidate is eligible.</summary>
+    /// <summary>Handles another server's vote in a leader election, and switches to that vote if it is better
+    /// (ZAB-ELECT-4). Votes are compared by election round, then epoch, then zxid, then server id, and the higher value
+    /// wins. The method skips ineligible candidates, such as one that this server has no connection to.</summary>
     private void CompareVotes(int from, Notification ballot)
     {
         (int Round, Vote Vote) received = (ballot.Round, ballot.Vote);
@@ -124,8 +126,8 @@ internal sealed partial class ServerModel
         if (HasEnoughVotes) BeginTerm(self);
     }
 
-    /// <summary>Discards the votes that this server received in an election. As an exception, the winner keeps its
-    /// supporters' votes until the new epoch is chosen (ZAB-ELECT-9).</summary>
+    /// <summary>Discards the votes that this server received in an election. If this server has won but hasn't chosen
+    /// its new epoch yet, it keeps its supporters' votes (ZAB-ELECT-9).</summary>
     private void ForgetVotes() => Ballots = Leads && Term.Epoch == 0
         ? Ballots.RemoveRange(SendersOf(ballot => !ElectsThisServer(ballot)))
         : Ballots.Clear();

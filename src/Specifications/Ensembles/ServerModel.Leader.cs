@@ -5,13 +5,14 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Specifies which messages a leader accepts from its followers, and when the leader steps down.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>Returns the last zxid that a follower has acknowledged. Returns 0 if there is none, or if the follower
-    /// doesn't count towards a quorum.</summary>
+    /// <summary>Returns the last zxid that a follower has acknowledged, or 0 if it has acknowledged nothing. The result
+    /// is also 0 while the follower is barred from voting because it has lost its data.</summary>
     public static long Acknowledged(Transcript dialog) =>
         MayVote(dialog) ? dialog.Latest<Ack>()?.Zxid.Value ?? dialog.Latest<AckNewLeader>()?.LastZxid.Value ?? 0 : 0;
 
-    /// <summary>Returns whether a leader may count a follower towards a quorum. If the follower has lost its data, it
-    /// must first send an ACK to this leader (ZAB-VOTE-4).</summary>
+    /// <summary>Returns whether the leader counts a follower towards a quorum. Normally it does. But if the follower
+    /// has lost its data, the leader doesn't count it until the follower has sent an ACK message
+    /// (ZAB-VOTE-4).</summary>
     public static bool MayVote(Transcript dialog) => dialog.Latest<CEpoch>()!.HasVote || dialog.Has<Ack>();
 
     private IEnumerable<int> Followers(Func<Transcript, bool> matches) =>
@@ -53,9 +54,9 @@ internal sealed partial class ServerModel
         if (message is AckEpoch && IsEpochRefused()) EndTerm();
     }
 
-    /// <summary>Returns whether the leader must give up its proposed epoch (ZAB-DISC-9). The result is true if a quorum
-    /// has responded to NEWEPOCH, and the epoch would lack a majority even if all remaining followers accepted
-    /// it.</summary>
+    /// <summary>Returns whether the leader must give up because less than a quorum supports its new epoch (ZAB-DISC-9).
+    /// The leader decides this only after a quorum has answered its NEWEPOCH message. If a connected voter hasn't
+    /// answered yet, the leader counts it as a supporter.</summary>
     private bool IsEpochRefused()
     {
         var voters = Followers(MayVote).ToLookup(follower => DialogWith(follower).Has<AckEpoch>());

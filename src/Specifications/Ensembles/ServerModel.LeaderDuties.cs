@@ -5,8 +5,8 @@ namespace Reference.Specifications.Ensembles;
 /// <summary>Specifies how a leader chooses its epoch, synchronizes its followers and commits transactions.</summary>
 internal sealed partial class ServerModel
 {
-    /// <summary>Performs all actions that the leader can take now in discovery, synchronization and
-    /// broadcast.</summary>
+    /// <summary>Moves the leader forward as far as it can go now. The leader first chooses an epoch, then synchronizes
+    /// its followers, and finally commits transactions.</summary>
     private void DoLeaderDuties()
     {
         if (Term.Epoch == 0 && IsQuorum([self, .. Followers(MayVote)])) ChooseEpoch();

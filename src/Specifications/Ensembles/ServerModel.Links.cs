@@ -53,8 +53,9 @@ internal sealed partial class ServerModel
         Require(new Send(new(to), message));
     }
 
-    /// <summary>Records a message between a leader and its follower. The recording starts with the follower's CEPOCH
-    /// message, and earlier messages are left out.</summary>
+    /// <summary>Adds a message to the recorded conversation between a leader and one follower. A conversation begins
+    /// when the follower reports its epoch to the leader (the message CEPOCH). Earlier messages aren't
+    /// recorded.</summary>
     private void Record(int peer, Message message)
     {
         if (message is CEpoch || Term.Dialogs.ContainsKey(peer))

@@ -7,8 +7,8 @@ namespace Reference.Specifications.Ensembles;
 /// <see cref="After"/> returns a changed copy, so callers can treat a model as immutable.</remarks>
 internal sealed partial class ServerModel(int self, EnsembleSetup setup, DiskModel disk)
 {
-    /// <summary>Replaces the reason in a <c>Disconnect</c> or <c>Depose</c> effect, because the specification doesn't
-    /// prescribe the wording of reasons.</summary>
+    /// <summary>The text that replaces the reason (<c>Why</c>) in <c>Disconnect</c> and <c>Depose</c> effects before
+    /// the test compares them. The test thus accepts any wording of the reason.</summary>
     public const string AnyReason = "(any reason)";
 
     public int Self => self;

@@ -62,8 +62,9 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         if ((Kind)move.Kind is Kind.ValidMessage or Kind.Disk) TryFatalMessage();
     }
 
-    /// <summary>Tests a copy of the server with a message that should make it stop leading or following. If the copy
-    /// reacts wrongly, the original gets the message too, so that the run reports the failure.</summary>
+    /// <summary>Tests a message that must make the server stop leading or following. The method tries the message on a
+    /// clone of the server, so that the run can go on. If the clone reacts wrongly, the method sends the message to the
+    /// real server, to make the run fail.</summary>
     private void TryFatalMessage()
     {
         if (Broken is not null || Model.Links.IsEmpty || Model.Phase is Phase.Election or Phase.Broadcast) return;

@@ -6,7 +6,7 @@ namespace Reference.Specifications.Ensembles;
 /// or starts to follow a leader.</summary>
 internal sealed record Term
 {
-    /// <summary>The empty <c>Term</c>, used while a server is neither a leader nor a follower.</summary>
+    /// <summary>The value for a server that is neither a leader nor a follower, and so has no current term.</summary>
     public static Term None { get; } = new();
 
     public int? Leader { get; init; }
@@ -25,7 +25,8 @@ internal sealed record Term
 
     public Transcript FinishedWrites { get; init; } = Transcript.Empty;
 
-    /// <summary>The accepted epochs that followers have reported to the leader.</summary>
+    /// <summary>The epochs that followers have reported to the leader in CEPOCH messages. Each is the latest epoch that
+    /// its sender had accepted.</summary>
     public ImmutableArray<int> ReportedEpochs { get; init; } = [];
 
     /// <summary>The voting followers that have accepted the leader's epoch with an ACKEPOCH message. A follower is

@@ -1,6 +1,7 @@
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Remembers the latest event of each type, such as the latest ACK message on a link.</summary>
+/// <summary>Remembers the latest event of each type. For example, the transcript of one connection holds the latest ACK
+/// message on that connection.</summary>
 internal sealed class Transcript(ImmutableArray<object> events)
 {
     public static Transcript Empty { get; } = new([]);

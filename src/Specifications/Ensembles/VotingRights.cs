@@ -3,7 +3,7 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that a follower never misleads its leader about having the right to vote.</summary>
+/// <summary>Checks that a follower's messages never mislead its leader about whether the follower may vote.</summary>
 internal static class VotingRights
 {
     private static readonly Requirement

@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Checks that the follower code always ends up with a copy of the leader's log. This must hold even if
-/// leaders delete old records, or if outdated replicas become leaders.</summary>
+/// <summary>Checks that a follower always ends up with a copy of the leader's log. This must hold even if leaders
+/// delete old records, or if outdated replicas become leaders.</summary>
 internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>, IWorld<CatchUpWorld>
 {
     /// <summary>To catch up, a follower may send one request for each leader epoch in its log, plus this many extra
@@ -108,8 +108,8 @@ internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>,
         if (request is AskEpochEnd question) Give(AtBatchStart(_leader.Answer(question)));
     }
 
-    /// <summary>Returns the leader's response with the epoch's end offset rounded down to the start of a batch. A
-    /// follower can truncate only whole batches (REPL-TRUNC-2).</summary>
+    /// <summary>Takes a leader's answer about where an epoch ends, and rounds the offset in the answer down to the
+    /// start of a batch. A follower can truncate only whole batches (REPL-TRUNC-2).</summary>
     private EpochEndAnswered AtBatchStart(EpochEndAnswered answer)
     {
         var offset = answer.End.EndOffset;

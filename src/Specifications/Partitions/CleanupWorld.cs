@@ -8,8 +8,8 @@ namespace Reference.Specifications.Partitions;
 /// Each step of the simulation generates a new log.</summary>
 internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWorld>
 {
-    /// <summary>The upper bound for most randomly generated sizes, times and settings. A small bound makes boundary
-    /// cases common, such as a size that exactly equals its limit.</summary>
+    /// <summary>The upper bound for most random numbers in this simulation. Small numbers often coincide, which makes
+    /// boundary cases common, such as a log whose size exactly equals the configured maximum.</summary>
     private const int Small = 6;
 
     private const string Deleted = "a segment is deleted", Compacted = "a segment is compacted",

@@ -3,7 +3,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>All fetches that a leader has accepted from one follower in the current leader epoch.</summary>
+/// <summary>The test's model of what a leader should know about one follower. It lists the follower's fetch requests
+/// that the leader has accepted in the current leader epoch.</summary>
 /// <param name="Broker">The follower's broker.</param>
 /// <param name="InIsrAtMs">The time at which the leader first heard of the follower, or null if the follower wasn't
 /// in the ISR at that time.</param>
@@ -17,12 +18,14 @@ internal sealed record FollowerModel(BrokerId Broker, long? InIsrAtMs,
     /// <summary>The broker epoch in the follower's last fetch, or 0 before the first fetch.</summary>
     public BrokerEpoch Registration => Fetches.IsEmpty ? new(0) : Fetches[^1].Request.BrokerEpoch;
 
-    /// <summary>Returns whether the follower has been caught up at the given time or later (REPL-ISR-4).</summary>
+    /// <summary>Returns whether the follower was caught up at any moment from the given time onwards
+    /// (REPL-ISR-4).</summary>
     public bool WasCaughtUpSince(long timeMs) => InIsrAtMs >= timeMs
         || Enumerable.Range(0, Fetches.Length).Any(at => Fetches[at].Request.NowMs >= timeMs && WasCaughtUpAt(at));
 
-    /// <summary>Returns whether the follower counts as caught up at the time of the given fetch. By its next fetch at
-    /// the latest, the follower must have all records that the leader had at that time.</summary>
+    /// <summary>Returns whether the follower was caught up when the leader received the fetch with index <c>at</c>.
+    /// Suppose that the leader's log ended at offset 40 at that moment. The follower was caught up if this fetch or its
+    /// next fetch asks for offset 40 or higher.</summary>
     private bool WasCaughtUpAt(int at) =>
         Fetches.Skip(at).Take(2).Any(fetch => fetch.Request.Offset >= Fetches[at].LeaderEnd);
 }

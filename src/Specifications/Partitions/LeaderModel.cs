@@ -3,7 +3,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>A model of a correct leader that commits each batch immediately, and always sends whole batches.</summary>
+/// <summary>A model of a correct leader that commits each batch immediately, and never splits a batch when it answers a
+/// fetch.</summary>
 internal sealed record LeaderModel(LogModel Log, ImmutableArray<Batch> Batches)
 {
     public LeaderEpoch Epoch => Log.LastEpoch;

@@ -23,8 +23,8 @@ internal sealed record LogModel(long Start, ImmutableArray<LeaderEpoch> Records,
 
     public LogModel Enter(LeaderEpoch epoch) => epoch == LastEpoch ? this : this with { EmptyEpoch = epoch };
 
-    /// <summary>Appends a batch. If compaction has left a gap before the batch, the offsets in the gap get the batch's
-    /// leader epoch.</summary>
+    /// <summary>Appends a batch of records to the log. Compaction can leave unused offsets before the batch. This class
+    /// stores a leader epoch for every offset, so it labels the unused offsets with the batch's epoch too.</summary>
     public LogModel Append(Batch batch) =>
         new(Start, Records.AddRange(Enumerable.Repeat(batch.Epoch, (int)(batch.LastOffset + 1 - End))));
 
@@ -33,7 +33,8 @@ internal sealed record LogModel(long Start, ImmutableArray<LeaderEpoch> Records,
     public LogModel DeleteBelow(long offset) =>
         new LogModel(offset, Records[(int)(offset - Start)..]).Enter(LastEpoch);
 
-    /// <summary>Returns the offset after all records of the given leader epoch and of earlier epochs.</summary>
+    /// <summary>Returns the offset at which the given leader epoch ends. The records before this offset are exactly
+    /// those of the given epoch and of earlier epochs.</summary>
     public long EndOf(LeaderEpoch epoch) => Start + Records.Count(record => record <= epoch);
 
     /// <summary>Returns the response to a follower that asks where a leader epoch ends (REPL-EPOCH-2).</summary>

@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Tests that ids, broker sets and leader epoch lists behave like plain numbers and collections. Checking the
-/// replica code against its specification could miss bugs in these types, because both sides use them.</summary>
+/// <summary>Tests that ids, broker sets and leader epoch lists behave like plain numbers and collections. Other tests
+/// could miss a bug in these types, because they use the same types to compute their expected results.</summary>
 internal sealed class MetadataWorld : RandomWorld<MetadataWorld>, IWorld<MetadataWorld>
 {
     private const int Brokers = 5;
@@ -86,8 +86,8 @@ internal sealed class MetadataWorld : RandomWorld<MetadataWorld>, IWorld<Metadat
     private ImmutableArray<EpochStart> AnyEpochFile() =>
         [.. Column().Zip(Column(), (epoch, offset) => new EpochStart(new(epoch), offset))];
 
-    /// <summary>Returns random numbers to use as the epochs or the start offsets in a leader-epoch file. The numbers
-    /// usually increase.</summary>
+    /// <summary>Generates a random list of numbers, to be used as the epochs or the start offsets in a leader-epoch
+    /// file. The list is usually in increasing order, as in a valid file.</summary>
     private IEnumerable<int> Column() => Dice.OneIn(4) ? AnyNumbers() : Dice.SomeOf(Enumerable.Range(0, Brokers));
 
     private void ReadEpochs(ImmutableArray<EpochStart> file)

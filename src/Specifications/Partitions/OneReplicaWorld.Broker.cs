@@ -3,7 +3,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Simulates the replica's broker, with its timers, flushes and restarts.</summary>
+/// <summary>Simulates the broker that hosts the replica under test, including the broker's timers, flushes and
+/// restarts.</summary>
 internal sealed partial class OneReplicaWorld
 {
     private void Give(ReplicaInput input)
@@ -43,8 +44,8 @@ internal sealed partial class OneReplicaWorld
         Give(new AlarmFired(timer, _nowMs));
     }
 
-    /// <summary>Finishes the current flush of the simulated log. If no flush is in progress, starts one, even if the
-    /// replica hasn't asked for it. Real brokers also start flushes on their own, for example when a segment is
+    /// <summary>Simulates the start or the end of a log flush. If a flush is in progress, it ends. Otherwise a new
+    /// flush starts, even if the replica hasn't asked for one. A real broker also flushes on its own when a segment is
     /// full.</summary>
     private void ContinueFlush()
     {

@@ -51,8 +51,9 @@ internal sealed partial class OneReplicaWorld
         if (Broken is null && _model is { Leads: true, StoreRequest: null }) CheckFutureLag();
     }
 
-    /// <summary>Checks which followers the leader would remove from the ISR if no follower fetched for a while. This
-    /// check doesn't change the simulated replica.</summary>
+    /// <summary>Tests which followers the leader would remove from the ISR if all fetches stopped now. The method fires
+    /// the leader's lag timer at a random future time, and compares the reaction with the specification. It works on a
+    /// copy of the leader's state.</summary>
     private void CheckFutureLag()
     {
         var timer = new AlarmFired(ReplicaAlarm.LagCheck, _nowMs + Dice.Below((int)ReplicaModel.MaxLagMs + 2));
@@ -88,8 +89,9 @@ internal sealed partial class OneReplicaWorld
         Report(EpochsAreSpecified.SameItems(history, _model.Log.EmptyEpoch is null ? stored : disk.Epochs));
     }
 
-    /// <summary>Checks that the replica isn't stuck. A replica that needs a flush must have requested one. A follower
-    /// that needs no flush must have sent its next request, and only followers may send requests.</summary>
+    /// <summary>Checks that the replica isn't stuck. If the replica is waiting for a flush, a flush must be requested
+    /// or in progress. A follower that isn't waiting for a flush must have an open request to its leader. Only
+    /// followers are allowed to have an open request to a leader.</summary>
     private void CheckProgress()
     {
         var willFlush = _host.WantsFlush || _host.FlushingTo == _host.Disk.End;

@@ -9,7 +9,7 @@ internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
     public ImmutableArray<ReplicaAlarm> Timers { get; init; } = [];
 
     /// <summary>The follower's current request to its leader, such as a fetch, or null if there is none. The simulated
-    /// broker sends this request repeatedly.</summary>
+    /// broker keeps resending the request until the replica replaces or cancels it.</summary>
     public ReplicaEffect? Request { get; init; }
 
     /// <summary>Whether the replica has sent a fetch since the broker started.</summary>

@@ -31,8 +31,8 @@ internal sealed partial class ReplicaInputs
         return Usually(fetch, fetch with { Registered = new(dice.Near(known.Value)) });
     }
 
-    /// <summary>Returns a batch from an idempotent producer. The batch is the next in sequence, a duplicate, or wrongly
-    /// numbered.</summary>
+    /// <summary>Generates a batch from an idempotent producer. Chance decides whether the batch is the next in
+    /// sequence, a duplicate, or wrongly numbered.</summary>
     private ProducerBatch IdempotentBatch(ReplicaDisk disk, long producerId)
     {
         var producer = new ProducerModel(disk.Idempotent, producerId);

@@ -48,7 +48,8 @@ internal sealed partial class ReplicaInputs(Dice dice, ReplicaModel model, long 
     /// epoch.</summary>
     public LeaderEpoch Epoch() => Usually(model.Epoch, AnyEpoch());
 
-    /// <summary>Picks a random leader epoch from the replica's log, and may add or subtract 1.</summary>
+    /// <summary>Returns a random leader epoch that is in the replica's log, or differs by 1 from an epoch in the
+    /// log.</summary>
     public LeaderEpoch EpochInLog() =>
         Near(Log.Records.IsEmpty || dice.OneIn(4) ? Log.LastEpoch : dice.AnyIn(Log.Records));
 

@@ -3,14 +3,15 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Specifies how a leader changes the ISR in the metadata store (REPL-ISR).</summary>
+/// <summary>Models how a correct leader changes the ISR that is stored in ZooKeeper (REPL-ISR).</summary>
 internal sealed partial record ReplicaModel
 {
-    /// <summary>The brokers that may be in the stored ISR while a request to the metadata store is pending. This is the
-    /// proposed ISR, or all replicas if the leader has resumed its leader epoch after a stop.</summary>
+    /// <summary>The leader doesn't always know which ISR is stored in ZooKeeper, for example while it is writing a new
+    /// ISR. At such times, this field holds the brokers that might be in the stored ISR. Before the leader commits a
+    /// record, it waits for these brokers as well as for the last known ISR.</summary>
     private BrokerSet _possibleIsr = [];
 
-    /// <summary>The leader's request that the metadata store hasn't answered yet, or null.</summary>
+    /// <summary>The leader's unanswered request to ZooKeeper, or null if there is none.</summary>
     public ReplicaEffect? StoreRequest { get; private set; }
 
     private BrokerSet Isr => Partition!.Isr;
@@ -41,8 +42,8 @@ internal sealed partial record ReplicaModel
 
     private bool IsLargeEnough(BrokerSet isr) => isr.Count >= Settings.MinInSync || isr.Count >= Replicas.Count;
 
-    /// <summary>Expects the leader to write the given ISR to ZooKeeper. No write is expected if it would change
-    /// nothing, or if the leader's previous request is still unanswered.</summary>
+    /// <summary>Specifies when the leader must write a new ISR to ZooKeeper. The write is required unless it would
+    /// change nothing, or ZooKeeper hasn't answered the leader's previous request yet.</summary>
     private void ProposeIsr(BrokerSet isr, FetchReceived? joiner = null)
     {
         var known = Partition!;

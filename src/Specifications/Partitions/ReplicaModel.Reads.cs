@@ -3,7 +3,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Specifies what consumers and followers can read from a replica (REPL-READ, REPL-FENCE).</summary>
+/// <summary>Specifies how a replica answers read requests from consumers and followers. The specification has the rules
+/// for this under the ids REPL-READ and REPL-FENCE.</summary>
 internal sealed partial record ReplicaModel
 {
     public Fetchable ForConsumer(LeaderEpoch epoch, long offset) => Read(offset, Committed, ErrorOf(epoch, Leads));

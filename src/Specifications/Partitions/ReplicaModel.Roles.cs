@@ -3,7 +3,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Specifies how a replica obeys the controller (REPL-ROLE, REPL-LEAD).</summary>
+/// <summary>Models how a correct replica handles the controller's commands, such as the commands to lead or follow
+/// (REPL-ROLE, REPL-LEAD).</summary>
 internal sealed partial record ReplicaModel
 {
     public ReplicaPhase Phase { get; private set; } = ReplicaPhase.Offline;

@@ -38,29 +38,33 @@ internal sealed partial record ReplicaModel
     /// <summary>Whether a disk failure has destroyed records of the log.</summary>
     public bool IsIncomplete { get; private set; }
 
-    /// <summary>Whether the replica may have lost acknowledged records. The value becomes false when the replica learns
-    /// that it is neither in sync nor eligible to lead, or is elected as a last resort.</summary>
+    /// <summary>Whether the replica may have lost acknowledged records, for example in a crash. While this flag is set,
+    /// the replica refuses to become the leader, except as a last resort. The flag is cleared when the replica becomes
+    /// the leader, or learns that it is no longer a candidate for leadership.</summary>
     public bool MayLackRecords { get; private set; }
 
     public ReplicaSettings Settings { get; private set; }
 
-    /// <summary>The effects that the replica under test must return for its latest input, in any order. Some effects,
-    /// such as truncations, aren't listed, because the simulation checks their results instead.</summary>
+    /// <summary>The actions that a correct replica requests from its broker after the latest input. Their order doesn't
+    /// matter. The list omits some actions, such as truncating the log, because the test checks those by inspecting the
+    /// broker and its files.</summary>
     public ImmutableArray<ReplicaEffect> Expected { get; private set; } = [];
 
     /// <summary>Whether the replica can't go on until its log is flushed to disk.</summary>
     public bool NeedsFlush => Phase is ReplicaPhase.Leading or ReplicaPhase.Fetching && AckLimit < Log.End;
 
-    /// <summary>The replica may acknowledge the records below this offset (REPL-ACK-4).</summary>
+    /// <summary>The offset below which records count as stored on this replica, so that they may be acknowledged
+    /// (REPL-ACK-4).</summary>
     private long AckLimit => Settings.Acknowledges == AcknowledgementPoint.Flushed ? Flushed : Log.End;
 
-    /// <summary>Returns whether the simulation checks this effect only by inspecting the broker and its files
-    /// afterwards. The replica's model doesn't predict effects of this kind, for example truncations.</summary>
+    /// <summary>Returns whether the given effect, such as a truncation, is exempt from the comparison of a replica's
+    /// actual and expected effects. The simulation checks an exempt effect by inspecting the broker and its files
+    /// afterwards.</summary>
     public static bool IsCheckedByResult(ReplicaEffect effect) =>
         effect is WriteEpoch or AppendFetched or Truncate or TruncateFully or MoveLogStart or Flush or StopFetching;
 
-    /// <summary>Applies an input to a copy of this model, and returns the copy. The model uses <c>disk</c> only to look
-    /// up the batches of idempotent producers.</summary>
+    /// <summary>Applies an input, such as a fetch, to a copy of this replica model, and returns the copy. The parameter
+    /// <c>disk</c> serves only to look up the batches of idempotent producers.</summary>
     public ReplicaModel After(ReplicaInput input, ReplicaDisk disk)
     {
         var next = this with { Expected = [], RefusesBatch = false };

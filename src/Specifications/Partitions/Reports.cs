@@ -3,14 +3,15 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Describes logs, effects and wrong values for the report of a failed run.</summary>
+/// <summary>Formats text for the report of a failed run: a replica's log, its actions, and values that differ from the
+/// expected ones.</summary>
 internal static class Reports
 {
     public const string Notation = "notation: 5..6@2 is a batch with the offsets 5 to 6 in leader epoch 2; "
         + "hw = high watermark; elr = eligible leader replicas; v = version; -1 = none";
 
-    /// <summary>Compares an actual value with the specified value. Returns null if they are equal, and otherwise a
-    /// failure labelled with the text <c>what</c>.</summary>
+    /// <summary>Compares an actual value with the value that the specification demands. Returns null if they are equal,
+    /// and otherwise a failure labelled with the text <c>what</c>.</summary>
     public static Broken? Same<T>(this Requirement requirement, string what, T specified, T actual) =>
         requirement.Same(specified, actual) is { } broken ? broken with { Facts = $"{what}: {broken.Facts}" } : null;
 

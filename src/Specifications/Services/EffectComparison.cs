@@ -5,7 +5,7 @@ using Barrier = Reference.Coordination.Barrier;
 namespace Reference.Specifications.Services;
 
 /// <summary>Compares the effects that a server returns with the effects that its specification predicts. The order of
-/// two effects matters only if they have the same receiver.</summary>
+/// two effects matters only if they have the same target: the same client, server or timer, or the ZAB layer.</summary>
 internal static class EffectComparison
 {
     private static readonly Requirement ToClients = new("COORD-ORDER",
@@ -16,9 +16,9 @@ internal static class EffectComparison
 
     private enum Receiver { Client, Server, Timer, Zab }
 
-    /// <summary>Creates a simplified proposal for a client's write. The proposal contains the error if the write was
-    /// refused, and otherwise the no-op <c>Barrier</c>. The write's changes to znodes are left out, because they are
-    /// checked separately.</summary>
+    /// <summary>Builds a simplified proposal, so that the test can compare proposals without looking at their znode
+    /// changes. The result has the given header. If the leader refused the write, the result contains the error.
+    /// Otherwise it contains an empty placeholder operation (<c>Barrier</c>).</summary>
     public static Propose Proposal(Header header, Fail? refusal) =>
         new(new(header, (Operation?)refusal ?? new Barrier()));
 

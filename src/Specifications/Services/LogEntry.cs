@@ -32,8 +32,8 @@ internal sealed record LogEntry(long Zxid, Header Header, Specification.Written 
     /// <summary>Whether this is a no-op transaction, which ZAB has added to the log on its own.</summary>
     public bool IsEmpty => Zxid > 0 && Header == default;
 
-    /// <summary>The <c>Fail</c> operation that the leader must propose instead of a refused write. Null if the write
-    /// succeeds.</summary>
+    /// <summary>The error that this log entry must contain, or null if the client's write is valid. Even a refused
+    /// write gets a log entry, in which the leader stores the error as a <c>Fail</c> operation.</summary>
     public Fail? Refusal => Written.Result switch
     {
         ErrorResult r => new(r.Error, NotInMulti),

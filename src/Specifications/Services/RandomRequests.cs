@@ -90,7 +90,9 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         };
     }
 
-    /// <summary>Returns a multi request in which later operations often depend on earlier ones.</summary>
+    /// <summary>Generates a random <c>multi</c> request, which is an atomic batch of ZooKeeper operations. Each
+    /// operation is chosen as if the earlier ones had already run. For example, an operation can delete a znode that
+    /// the same batch has created.</summary>
     private MultiRequest Multi()
     {
         var (after, mayFail, operations) = (data, dice.OneIn(3), new List<WriteRequest>());
@@ -109,7 +111,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
         : new GetChildrenRequest(Path(), !dice.OneIn(3), dice.OneIn(2));
 
     /// <summary>Creates a random SetWatches request, which a client sends after reconnecting. To test boundary cases,
-    /// the zxid in the request is within 1 of the zxid at which a random znode last changed.</summary>
+    /// the method takes the zxid of a random znode's last change, and puts that zxid or an adjacent one into the
+    /// request.</summary>
     private SetWatchesRequest SetWatches()
     {
         var (path, znode) = dice.AnyIn(data.Znodes);
@@ -131,8 +134,8 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     /// appends a slash.</summary>
     private string Misspelled(string path) => dice.AnyOf(path.ToUpperInvariant(), path.TrimStart('/'), path + "/");
 
-    /// <summary>Returns a prefix for <c>getEphemerals</c>. The prefix often matches or nearly matches one of the
-    /// client's ephemeral znodes.</summary>
+    /// <summary>Generates a random path prefix for a <c>getEphemerals</c> request. To get interesting results, the
+    /// method often takes the path of one of the client's ephemeral znodes, and shortens or misspells it.</summary>
     private string Prefix()
     {
         var path = dice.AnyIn<string>([.. data.OwnedBy(client.Session).DefaultIfEmpty("/a")]);

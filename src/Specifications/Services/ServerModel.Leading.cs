@@ -81,7 +81,8 @@ internal sealed partial class ServerModel
         Expect(new SetAlarm(Alarm.Containers, timing.ContainerCheckMs));
     }
 
-    /// <summary>Returns the header of a transaction that no client has requested.</summary>
+    /// <summary>Returns the header for a transaction that the leader starts on its own, for example to end an expired
+    /// session.</summary>
     private Header OwnHeader(SessionId session, Moment at) => new(session, me, ConnectionId.None, Xid: 0, at.WallMs);
 
     private void Propose(Header header, Specification.Written written, ImmutableDictionary<SessionId, Session> sessions)

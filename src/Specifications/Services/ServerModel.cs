@@ -2,8 +2,8 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Specifies what one server must send to clients and to other servers, and which timers it must
-/// set.</summary>
+/// <summary>A model of one correct ZooKeeper server. The model predicts what the server must send to clients and to
+/// other servers, and which timers it must set.</summary>
 /// <remarks>The models of all servers share one log. Each log entry holds the state of all znodes after one
 /// transaction. Each model knows how much of this log its server has applied.</remarks>
 internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableArray<LogEntry> log, int position)
@@ -11,8 +11,8 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     /// <summary>The sessions whose activity this server hasn't reported to the leader yet.</summary>
     private ImmutableArray<SessionId> _touched = [];
 
-    /// <summary>This model's latest view of the transaction log, including uncommitted proposals. All simulated servers
-    /// share one log.</summary>
+    /// <summary>This server's copy of the ensemble's transaction log, including uncommitted proposals. The simulation
+    /// refreshes the copy whenever this server handles an input.</summary>
     public ImmutableArray<LogEntry> Log { get; private set; } = log;
 
     /// <summary>The index of the last log entry that this server has applied.</summary>
@@ -20,8 +20,8 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
 
     public LogEntry Applied => Log[AppliedIndex];
 
-    /// <summary>The input that told this server its current epoch and leader, or null if the server has no
-    /// leader.</summary>
+    /// <summary>The input that told this server to start serving clients. It names the current epoch and leader. Null
+    /// if the server has no leader.</summary>
     public Activated? Activation { get; private set; }
 
     public bool Leads => Activation?.Leader == me;
@@ -33,8 +33,8 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     /// <summary>The effects that the server under test must produce for its latest input.</summary>
     public ImmutableArray<Effect> Effects { get; private set; } = [];
 
-    /// <summary>Applies an input to a copy of this model, and returns the copy. New session ids and the order of
-    /// session expiries are unpredictable, so the model copies them from the server under test.</summary>
+    /// <summary>Applies an input to a copy of this model, and returns the copy. The model can't predict new session ids
+    /// or the order of session expiries, so it takes both from the server under test.</summary>
     public ServerModel After(Input input, ImmutableArray<LogEntry> sharedLog, Step<ServerState, Effect> real)
     {
         var next = (ServerModel)MemberwiseClone();

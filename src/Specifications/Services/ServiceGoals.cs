@@ -31,8 +31,9 @@ internal static class ServiceGoals
         .. Errors.Select(Name), .. Enum.GetValues<WatchEventType>().Select(Name),
     ];
 
-    /// <summary>Returns the coverage goal that matches a server's input and the resulting effect, or null if no goal
-    /// matches.</summary>
+    /// <summary>The random tests must cover certain situations, such as a session that expires. Given a server's input
+    /// and its reaction, returns the name of the situation that has occurred. Returns null if it isn't one of these
+    /// situations.</summary>
     public static string? ReachedBy(Input input, Effect effect) => (input, effect) switch
     {
         (AlarmFired, Propose { Transaction.Operation: CloseSession }) => Expired,

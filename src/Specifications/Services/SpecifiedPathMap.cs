@@ -4,8 +4,8 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Compares <c>PathMap</c>, which stores a server's znodes, with a plain dictionary. This simulation chooses
-/// paths whose hashes are equal or nearly equal, because such paths are rare with a real hash function.</summary>
+/// <summary>A simulation that compares <c>PathMap</c>, which stores a server's znodes, with a plain dictionary. To test
+/// hash collisions, which are rare with a real hash function, it gives paths equal or nearly equal hashes.</summary>
 internal sealed class SpecifiedPathMap : RandomWorld<SpecifiedPathMap>, IWorld<SpecifiedPathMap>
 {
     private const string Collision = "three paths have the same hash", Emptied = "the last path is removed";

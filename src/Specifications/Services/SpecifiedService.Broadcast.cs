@@ -14,8 +14,8 @@ internal sealed partial class SpecifiedService
 
     private ImmutableArray<LogEntry> _log = [];
 
-    /// <summary>The transaction log that the servers under test apply. The specification keeps a separate log, with one
-    /// entry for each of these transactions.</summary>
+    /// <summary>The transactions for the servers under test to apply, in log order. For each transaction, <c>_log</c>
+    /// holds the expected result.</summary>
     private ImmutableArray<Transaction> _transactions = [Empty];
 
     /// <summary>The index of the last committed entry of the log.</summary>
@@ -33,7 +33,8 @@ internal sealed partial class SpecifiedService
         return new(id, core, state, new(id, _timing, _log, position));
     }
 
-    /// <summary>A server catches up and follows the leader. If there is no leader, the server becomes leader.</summary>
+    /// <summary>Makes the given server catch up and join the ensemble. The server becomes a follower if there is a
+    /// leader, and otherwise becomes the leader.</summary>
     private void Join(int node)
     {
         if (_servers[node].Model.AppliedIndex < _committed && Dice.OneIn(2)) Apply(node);
@@ -78,8 +79,8 @@ internal sealed partial class SpecifiedService
         Give(node, new Delivered(_log[index].Zxid, _transactions[index]));
     }
 
-    /// <summary>Simulates ZAB proposing an empty transaction (ZAB-VOTE-3). The coordination service doesn't see the
-    /// transaction until it is committed.</summary>
+    /// <summary>Simulates a ZAB leader that proposes an empty transaction. A leader does this for a follower that has
+    /// lost its data, because that follower can't vote until it sees a new commit (ZAB-VOTE-3).</summary>
     private void ProposeEmptyTransaction()
     {
         var last = _log[^1];

@@ -29,8 +29,8 @@ internal sealed partial class SpecifiedService
         if (Dice.OneIn(3)) DeliverAll();
     }
 
-    /// <summary>Makes a client ask for a new session. To provoke a collision of session ids, the simulation sometimes
-    /// reuses the random numbers from which the previous id was generated.</summary>
+    /// <summary>Makes a client ask for a new session. The server derives the session id from random numbers. To provoke
+    /// a collision of ids, the simulation sometimes supplies the same numbers as for the previous session.</summary>
     private void OpenSession(int node, ConnectRequested request)
     {
         var random = new Draws((ulong)Dice.Below(int.MaxValue));
@@ -45,9 +45,9 @@ internal sealed partial class SpecifiedService
         (_lastDraws, _lastNewSession) = (draws, id);
     }
 
-    /// <summary>Makes a client try to resume an earlier session, which may have ended. Sometimes the simulation also
-    /// forges the leader's confirmation of a session, by sending the client's server a <c>Revalidated</c>
-    /// message.</summary>
+    /// <summary>Simulates a client that connects to the server <c>node</c> and tries to resume an old session. The
+    /// session may have ended. Normally, the leader confirms whether a session is still valid. Sometimes this method
+    /// forges the leader's confirmation, possibly with a wrong session id.</summary>
     private void ContinueSession(int node, ConnectRequested request, AnswerConnect old)
     {
         var isWrong = Dice.OneIn(4);
@@ -68,8 +68,8 @@ internal sealed partial class SpecifiedService
             Give(node, new Requested(client.Id, ++_requests, draw(new(Dice, _log[^1].Data, client)), Now));
     }
 
-    /// <summary>Picks a random client of a server. The result may be a client whose session isn't confirmed yet, or
-    /// whose connection is already closed.</summary>
+    /// <summary>Picks a random client of the given server. Occasionally, the client's session isn't confirmed yet, or
+    /// its connection is already closed.</summary>
     private ClientModel AnyClient(int node)
     {
         var clients = _servers[node].Model.Clients;

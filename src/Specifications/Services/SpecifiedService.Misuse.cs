@@ -2,8 +2,8 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Tests servers with invalid inputs, which only a bug or a damaged log could produce. A server must throw an
-/// exception instead of continuing with wrong data.</summary>
+/// <summary>Gives servers invalid inputs, which only a bug or a damaged log could produce. Checks that a server throws
+/// an exception instead of continuing with wrong data.</summary>
 internal sealed partial class SpecifiedService
 {
     private const string MissingPath = "/missing";

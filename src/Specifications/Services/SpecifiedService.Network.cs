@@ -26,7 +26,9 @@ internal sealed partial class SpecifiedService
         Give(node, new Received(from, oldest.Message, Now));
     }
 
-    /// <summary>Delivers a copy of a recent message. The copy may have the wrong sender, receiver or session.</summary>
+    /// <summary>Injects a fault by delivering a copy of a recent message to the server <c>node</c>, which may be the
+    /// wrong receiver. The method picks a random sender for the copy, and sometimes changes the message to name another
+    /// session.</summary>
     private void RepeatMessage(int node)
     {
         SessionId? other = _recentSessions.IsEmpty || Dice.OneIn(2) ? null : Dice.AnyIn(_recentSessions).Session;
@@ -47,7 +49,8 @@ internal sealed partial class SpecifiedService
 
     private bool HasWork(SimulatedServer server) => !server.Inbox.IsEmpty || CanApply(server);
 
-    /// <summary>Delivers all messages and transactions, and checks that every client has its responses.</summary>
+    /// <summary>Lets the servers receive all pending messages and apply all pending transactions. Then checks that no
+    /// client is still waiting for a response.</summary>
     private void DeliverAll()
     {
         while (Broken is null && _servers.FirstOrDefault(HasWork) is { } server)

@@ -8,12 +8,12 @@ internal sealed partial class SpecifiedService
     private static readonly Requirement SilentSessionsEnd = new("COORD-LIVE-3",
         "if all clients fall silent, every server that has a leader ends all sessions");
 
-    /// <summary>Whether the simulation has already let all sessions expire together. A run does this at most once, so
-    /// that long-lived sessions are tested too.</summary>
+    /// <summary>Whether the simulation has already let all sessions expire together. A run does this at most once,
+    /// because otherwise few sessions would live long.</summary>
     private bool _hasBeenSilent;
 
     /// <summary>Fires a random timer of a server, whether or not the timer is due. To test session expiry, the method
-    /// sometimes first advances the clock to about the earliest session deadline.</summary>
+    /// sometimes first advances the clock to roughly the time when the next session expires.</summary>
     private void FireAnyTimer(int node)
     {
         var (alarm, deadlines) = (Dice.AnyIn(_servers[node].Timers), _servers[node].Model.Deadlines);

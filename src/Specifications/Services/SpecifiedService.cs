@@ -95,8 +95,8 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
         _ => true,
     };
 
-    /// <summary>Gives an input to a real server and to its model, and compares their results. Then carries out the real
-    /// server's effects.</summary>
+    /// <summary>Gives an input to a server under test and to a model of a correct server, and compares their results.
+    /// Then does what the server under test has asked for, such as sending messages.</summary>
     private void Give(int node, Input input)
     {
         if (Broken is not null) return;

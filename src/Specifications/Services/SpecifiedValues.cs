@@ -60,7 +60,8 @@ internal sealed class SpecifiedValues : RandomWorld<SpecifiedValues>, IWorld<Spe
         Reach(contains ? Inside : Outside, isValid);
     }
 
-    /// <summary>Returns an IP address that usually differs from the given address in at most one bit.</summary>
+    /// <summary>Returns a random IP address. Usually it is the given address, either unchanged or with one bit flipped.
+    /// Occasionally it is unrelated to the given address.</summary>
     private string AddressNear(string address)
     {
         if (Dice.OneIn(8) || !IPAddress.TryParse(address.Split('%')[0], out var parsed)) return Dice.Address();

@@ -45,8 +45,8 @@ internal static class StateComparison
             ?? (actual.Leadership is { } leadership ? CompareLeader(specified, leadership) : null);
     }
 
-    /// <summary>Checks the bookkeeping fields of a server's state, which only the invariant checks read. A wrong value
-    /// in such a field could hide a bug.</summary>
+    /// <summary>A server's state has some fields that exist only so that invariants can be checked. This method
+    /// verifies these fields, because a wrong value could hide a bug.</summary>
     public static Broken? CheckFactsForInvariants(Input input, ServerState before, ServerState after) => input switch
     {
         ConnectRequested i when after.Connections.ContainsKey(i.Connection)

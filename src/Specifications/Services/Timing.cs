@@ -5,8 +5,8 @@ namespace Reference.Specifications.Services;
 /// <summary>The timeouts and intervals of a simulated ensemble, in milliseconds.</summary>
 internal sealed record Timing(int MinTimeoutMs, int MaxTimeoutMs, int HeartbeatMs, int ContainerCheckMs)
 {
-    /// <summary>ZooKeeper's default timeouts and intervals. A server must use these values unless its settings override
-    /// them.</summary>
+    /// <summary>ZooKeeper's default timeouts and intervals. The simulation expects a server to use these values unless
+    /// the server's settings override them.</summary>
     private static readonly Timing Default = new(4_000, 40_000, 1_000, 60_000);
 
     public static Timing Random(Dice dice) => dice.OneIn(4) ? Default

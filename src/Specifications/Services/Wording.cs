@@ -8,7 +8,8 @@ namespace Reference.Specifications.Services;
 /// <summary>Describes a server's inputs and effects in words, for the report of a failed run.</summary>
 internal static class Wording
 {
-    /// <summary>Adds the name of the compared value to the description of a failure.</summary>
+    /// <summary>Returns a copy of a test failure, with a prefix in the message that says what was being checked. For
+    /// example, if <c>subject</c> is "the stored ACL", the new message starts with "for the stored ACL, ".</summary>
     public static Broken For(this Broken broken, string subject) =>
         broken with { Facts = $"for {subject}, {broken.Facts}" };
 
@@ -43,7 +44,8 @@ internal static class Wording
         _ => $"causes {effect}",
     });
 
-    /// <summary>Describes an effect together with its zxids, times, passwords and data.</summary>
+    /// <summary>Describes an action of a server in words, with extra details. For example, the text includes the zxid
+    /// of a reply, or the password of a new session.</summary>
     public static string InDetail(Effect effect) => Of(effect) + effect switch
     {
         Propose { Transaction.Header: var header } => $" (session {header}, timestamp {header.WallMs})",

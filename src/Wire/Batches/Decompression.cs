@@ -74,7 +74,7 @@ public abstract class Decompression(long maxBytes) : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Returns the largest possible size of the next decompressed piece, in bytes.</summary>
+    /// <summary>Returns the largest number of bytes that the next step of decompression can produce.</summary>
     protected virtual int MaxPieceBytes() => PieceBytes;
 
     /// <summary>Decompresses the next piece of the records into a buffer. Returns the number of bytes, or 0 at the
@@ -90,8 +90,8 @@ public abstract class Decompression(long maxBytes) : IDisposable
     protected static UnreadableRecordsException Malformed(string why) =>
         new(BatchFault.InvalidRecord, -1, $"the records can't be decompressed: {why}");
 
-    /// <summary>Creates the error for records that are too large after decompression. Some producers react to this
-    /// error with smaller batches.</summary>
+    /// <summary>Creates the error for records that are too large after decompression. Some producers send smaller
+    /// batches after they receive this error.</summary>
     protected UnreadableRecordsException TooLarge() =>
         new(BatchFault.MessageTooLarge, -1, $"the records have more than {maxBytes} bytes after decompression");
 

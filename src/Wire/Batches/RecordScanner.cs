@@ -41,7 +41,8 @@ public ref struct RecordScanner : IDisposable
 
     public bool HasKey { get; private set; }
 
-    /// <summary>Checks the next record. Returns false after the last record.</summary>
+    /// <summary>Moves to the next record, and checks that it is well-formed. Returns false if there are no more
+    /// records.</summary>
     /// <exception cref="UnreadableRecordsException">The record is malformed, or other bytes follow the last
     /// record.</exception>
     public bool MoveNext()
@@ -124,7 +125,8 @@ public ref struct RecordScanner : IDisposable
 
     private bool IsAtEnd() => _at == _piece.Length && !TakePiece();
 
-    /// <summary>Decompresses the next piece of the records. Returns false after the last piece.</summary>
+    /// <summary>A compressed record batch is decompressed piece by piece. This method decompresses the next piece, or
+    /// returns false if none is left.</summary>
     private bool TakePiece()
     {
         if (_pieces is null) return false;

@@ -75,7 +75,8 @@ public struct ReplyHeader : IRecord
 /// <summary>The event that a server sends when a watch fires.</summary>
 public struct WatcherEvent : IRecord
 {
-    /// <summary>The state "connected". Every watch event from a server has this state.</summary>
+    /// <summary>The code for "connected" in the field <c>State</c>, which describes the client's connection. A server
+    /// sends this code in every watch event.</summary>
     public const int Connected = 3;
 
     public int Type;

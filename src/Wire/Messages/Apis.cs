@@ -6,8 +6,8 @@ namespace Reference.Wire.Messages;
 /// in part.</summary>
 public static class Apis
 {
-    /// <summary>Brokers support Produce from version 0 on. If they didn't offer version 0, releases of the client
-    /// library librdkafka before 2.12 would send their records uncompressed.</summary>
+    /// <summary>Brokers support Produce from version 0 on. Version 0 is needed for the client library librdkafka:
+    /// before release 2.12, it compresses records only if the broker offers that version.</summary>
     public static readonly Api<ProduceRequest, ProduceResponse> Produce =
         new(ApiKey.Produce, 0, 8, Versions.Parse("9+"));
 

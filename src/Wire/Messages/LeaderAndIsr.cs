@@ -75,8 +75,8 @@ public sealed class LeaderAndIsrPartition
     };
 }
 
-/// <summary>A broker's address in a LeaderAndIsr request. The broker leads or follows one of the request's
-/// partitions.</summary>
+/// <summary>An entry in a LeaderAndIsr request's list of broker addresses. Despite the class name, the list includes
+/// the followers of the request's partitions as well as the leaders.</summary>
 public sealed class LiveLeader
 {
     public int BrokerId;

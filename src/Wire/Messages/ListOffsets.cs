@@ -3,8 +3,8 @@ using static Reference.Wire.Protocol.FieldTypes;
 
 namespace Reference.Wire.Messages;
 
-/// <summary>Asks for the start or the end of a log, or for the first record that isn't older than a
-/// timestamp.</summary>
+/// <summary>Asks for an offset in a log: the start, the end, or the offset of the first record whose timestamp is at or
+/// after a given time.</summary>
 public sealed class ListOffsetsRequest : Message, IMessage<ListOffsetsRequest>
 {
     public int ReplicaId = -1;

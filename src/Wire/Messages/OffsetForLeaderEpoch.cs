@@ -71,8 +71,8 @@ public sealed class OffsetForLeaderTopicResult
     };
 }
 
-/// <summary>The offset at which the requested leader epoch ends. If the leader's log doesn't contain this epoch, the
-/// response describes the latest earlier epoch.</summary>
+/// <summary>One partition's result in an OffsetForLeaderEpoch response: the offset at which the requested leader epoch
+/// ends. If the leader's log doesn't contain this epoch, the result is for the closest epoch before it.</summary>
 public sealed class EpochEndOffset
 {
     public ErrorCode Error;

@@ -64,8 +64,8 @@ public static class OffsetsRecords
         _ => null,
     };
 
-    /// <summary>Reads the records of whole batches. Skips records of unknown types, batches of transactions, and
-    /// batches that can't be decoded.</summary>
+    /// <summary>Decodes record batches from the topic <c>__consumer_offsets</c>. Skips a batch if it belongs to a Kafka
+    /// transaction or can't be decoded. Also skips records of unknown types.</summary>
     /// <param name="batches">One or several whole batches.</param>
     /// <param name="onSkipped">Receives the offset of each skipped record or batch, and the reason.</param>
     /// <exception cref="DamagedRecordException">A record has a known type, but its bytes are malformed.</exception>

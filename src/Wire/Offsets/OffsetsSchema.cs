@@ -48,8 +48,8 @@ public sealed class GroupKey
     public static Layout<GroupKey> Layout { get; } = new() { { Text, m => ref m.Group } };
 }
 
-/// <summary>A generation of a group, with its members. Brokers write version 3 of this format, and can read versions 0
-/// to 3.</summary>
+/// <summary>A consumer group's membership after a rebalance, as stored in the topic <c>__consumer_offsets</c>. Brokers
+/// write this record value with schema version 3, and can read versions 0 to 3.</summary>
 public sealed class GroupValue
 {
     public string ProtocolType = "";

@@ -21,7 +21,8 @@ public sealed record FieldType<V>(
 /// <param name="Nullable">Whether the value may be null.</param>
 public readonly record struct FieldFormat(short Version, bool Flexible, bool Nullable);
 
-/// <summary>The types of values in Kafka's protocol. <see cref="WireReader"/> describes their bytes.</summary>
+/// <summary>The types of values in Kafka's protocol. For the encoding of each type, see
+/// <see cref="WireReader"/>.</summary>
 public static class FieldTypes
 {
     public static readonly FieldType<bool> Bool =
@@ -40,7 +41,7 @@ public static class FieldTypes
     public static readonly FieldType<ErrorCode> Code =
         Fixed(2, static (ref r) => (ErrorCode)r.Int16(), static (w, v) => w.Int16((short)v));
 
-    /// <summary>A string that is never null.</summary>
+    /// <summary>The encoding of a string field that can't be null.</summary>
     public static readonly FieldType<string> Text = new(LengthPrefixBytes(2),
         format => (ref r) => r.String(format.Flexible)
             ?? throw new MalformedRequestException("a string is null where a value is required"),
@@ -106,8 +107,9 @@ public static class FieldTypes
     private static FieldType<V> Fixed<V>(int bytes, ReadValue<V> read, WriteValue<V> write) =>
         new(_ => bytes, _ => read, _ => write);
 
-    /// <summary>Returns the minimum size of a length field, in bytes. The minimum is 1 in Kafka's flexible message
-    /// versions, which encode lengths as varints.</summary>
+    /// <summary>Returns a function that gives the minimum size of a length prefix, in bytes. The size is 1 in Kafka's
+    /// flexible message versions, which encode lengths as varints, and <c>classicBytes</c> in all other
+    /// versions.</summary>
     private static Func<FieldFormat, int> LengthPrefixBytes(int classicBytes) =>
         format => format.Flexible ? 1 : classicBytes;
 

@@ -30,8 +30,8 @@ public abstract class FieldCodec
     public abstract int MinBytes { get; }
 }
 
-/// <summary>Lists the fields of a structure in the order in which they are sent. This list describes all versions of an
-/// API.</summary>
+/// <summary>Lists the fields of a structure in Kafka's protocol, in the order in which they are sent. One list covers
+/// all versions of the structure.</summary>
 /// <remarks>A field that a version doesn't contain keeps its default value.</remarks>
 public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
 {

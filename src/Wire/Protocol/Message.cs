@@ -28,7 +28,8 @@ public abstract class Message : IDisposable
     }
 }
 
-/// <summary>A message of Kafka's protocol whose class provides a list of the message's fields.</summary>
+/// <summary>A Kafka request or response. Each class that implements this interface provides a list of its
+/// fields.</summary>
 public interface IMessage<T> where T : Message, IMessage<T>, new()
 {
     /// <summary>The fields of the message, in the order in which they are sent.</summary>

@@ -2,7 +2,8 @@ using Reference.Hosting;
 
 namespace Reference.Wire.Protocol;
 
-/// <summary>Record batches in a message. The batches stay in memory or in a file until the message is sent.</summary>
+/// <summary>A field of a Kafka message that contains record batches. The field doesn't copy the batches, but only
+/// points to them in memory or in a file.</summary>
 /// <remarks>On the wire, the batches follow their total length. <c>default(Records)</c> stands for a null
 /// field.</remarks>
 public readonly struct Records
@@ -18,8 +19,8 @@ public readonly struct Records
         _present = true;
     }
 
-    /// <summary>Refers to record batches in a file. The file must stay open, and the batches unchanged, until the
-    /// message has been sent.</summary>
+    /// <summary>Refers to record batches in a file. Don't close the file or change the batches until the Kafka message
+    /// that contains them has been sent.</summary>
     public Records(IFile file, long offset, int length)
     {
         File = file;

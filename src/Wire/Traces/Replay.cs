@@ -44,8 +44,8 @@ public sealed class Replay
         }
     }
 
-    /// <summary>Replays one state machine from the first <c>length</c> bytes of a trace, and returns its final state.
-    /// Returns null if that part of the trace doesn't mention the state machine.</summary>
+    /// <summary>Replays the steps of one state machine, using only the first <c>length</c> bytes of a trace. Returns
+    /// the state after those steps, or null if those bytes contain nothing about the state machine.</summary>
     /// <exception cref="InvalidDataException">The stream doesn't contain a trace, or a replayed step differs from the
     /// recorded step.</exception>
     public static TState? StateAt<TState, TInput, TEffect>(Stream trace, long length,

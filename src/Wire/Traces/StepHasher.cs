@@ -4,7 +4,8 @@ namespace Reference.Wire.Traces;
 /// of the full values.</summary>
 internal readonly record struct StepHashes(uint Effects, uint State);
 
-/// <summary>Hashes the successive steps of one state machine, both for recording and for replaying a trace.</summary>
+/// <summary>Computes hashes of a state machine's state and output after each input. Recording a trace and replaying it
+/// both use this class, so that their hashes can be compared.</summary>
 /// <remarks>A small state is hashed completely after every step. The larger a state is, the more steps pass between two
 /// complete hashes, so the average cost of a step stays constant. The steps in between use
 /// <see cref="TracedCore{TState, TInput, TEffect}.QuickHash"/>.</remarks>

@@ -15,7 +15,8 @@ internal static class TraceFormat
 
     public static ReadOnlySpan<byte> Magic => "RFTRACE3"u8;
 
-    /// <summary>Writes a frame's header, and returns the checksum of the trace up to the end of this frame.</summary>
+    /// <summary>Writes the header of one frame of a trace file. Returns the checksum of the content of all frames so
+    /// far, including this one.</summary>
     public static uint WriteHeader(Span<byte> header, ReadOnlySpan<byte> content, uint previousChecksum)
     {
         var checksum = Crc32C.Of(previousChecksum, content);
@@ -41,7 +42,7 @@ internal enum EntryKind
     /// initial state. State machines are numbered from 0, in the order in which they start.</summary>
     Start = 1,
 
-    /// <summary>A trace entry for one step of a state machine. It contains the number that identifies the state
-    /// machine, the input, the <see cref="StepHashes"/>, and the type names of the effects.</summary>
+    /// <summary>A trace entry for one step of a state machine. The entry has four parts: the machine's number, the
+    /// step's input, hashes of the step's results, and the type names of the step's effects.</summary>
     Step = 2,
 }

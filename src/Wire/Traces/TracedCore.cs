@@ -16,12 +16,13 @@ public sealed record TracedCore<TState, TInput, TEffect>(
     where TInput : class
     where TEffect : class
 {
-    /// <summary>Computes a quick hash of a state. The hash may leave out any part of the state that grows without
-    /// limit.</summary>
+    /// <summary>Computes a quick hash of a state. To stay quick, the function is allowed to skip the parts of the state
+    /// that grow without limit.</summary>
     public Func<TState, ulong> QuickHash { get; init; } = state => Fingerprint.Of(state);
 
-    /// <summary>A function that estimates the cost of hashing a whole state. It counts the items, such as transactions
-    /// or znodes, that the cheaper hash function <c>QuickHash</c> skips.</summary>
+    /// <summary>Estimates the size of a state, for example by counting its transactions or znodes. A trace stores a
+    /// hash of the state after every step, but hashing a large state is slow. So a large state gets a full hash only
+    /// now and then, and the cheaper <c>QuickHash</c> in between.</summary>
     public Func<TState, int> CountItems { get; init; } = _ => 0;
 
     /// <inheritdoc/>
@@ -35,7 +36,7 @@ public interface ITracedCore
     /// <summary>The name that identifies this kind of state machine in a trace.</summary>
     string Kind { get; }
 
-    /// <summary>Creates a state machine that can replay a trace. The starting values for the state machine come from
-    /// the trace.</summary>
+    /// <summary>Creates a state machine for replaying the steps recorded in a trace file. The argument <c>header</c>
+    /// has the values that the trace stores for constructing the state machine.</summary>
     internal IReplayedCore Replay(string name, IReadOnlyList<object> header);
 }

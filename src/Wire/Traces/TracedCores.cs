@@ -34,8 +34,9 @@ public static class TracedCores
             + (s.Leadership?.Outstanding.Count ?? 0),
     };
 
-    /// <summary>Describes how to trace and replay the state machine of a partition's replica. The trace stores the
-    /// <see cref="ReplicaIdentity"/> and the initial <see cref="ReplicaState"/>, which a replay needs.</summary>
+    /// <summary>Describes how to record and replay the state machine of a partition's replica. A replay starts from two
+    /// values stored in the trace: the <see cref="ReplicaIdentity"/> and the initial
+    /// <see cref="ReplicaState"/>.</summary>
     public static readonly TracedCore<ReplicaState, ReplicaInput, ReplicaEffect> PartitionReplica = new("replica",
         header => (
             (ReplicaState)header[1],

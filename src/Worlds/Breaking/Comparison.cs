@@ -16,7 +16,8 @@ namespace Reference.Worlds.Breaking;
 public sealed record Comparison(
     string World, string Mutant, Exploration Reduced, Exploration Unreduced, string? Difference)
 {
-    /// <summary>Whether a search stopped too early to show if state-space reductions change its result.</summary>
+    /// <summary>Whether the comparison of two searches, one with state-space reductions and one without, is
+    /// inconclusive because a search stopped before it had visited all states.</summary>
     public bool IsUndecided { get; private init; }
 
     /// <summary>Checks that state-space reductions don't change which invariants an injected bug violates. To do so,
@@ -66,8 +67,8 @@ public sealed record Comparison(
 /// <param name="Explore">Explores the simulation with the injected bug.</param>
 public sealed record ComparedMutant(string World, string Name, ExploreMutant Explore)
 {
-    /// <summary>The known bugs whose simulations can be searched both with and without state-space
-    /// reductions.</summary>
+    /// <summary>The known bugs that are used to compare two kinds of exhaustive search: a full search, and a faster
+    /// search that skips redundant states.</summary>
     public static IEnumerable<ComparedMutant> FromZoo => ZooBugs.All
         .Where(bug => bug.Explore is not null)
         .Select(bug => new ComparedMutant(bug.World, $"{bug.Id} {bug.Name}", bug.Explore!));
@@ -80,8 +81,8 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
         select new ComparedMutant(world.Name, form.Id, (invariants, reduced, bounds) =>
             ExploreGuarded(() => world.Explore(Rules.Correct.With(form.Subclass), invariants, reduced, bounds)));
 
-    /// <summary>Returns whether an injected bug is in ZAB's leader election. Election bugs have no effect in this
-    /// class's simulations, which appoint leaders directly.</summary>
+    /// <summary>Returns whether an injected bug affects ZAB's leader election. Some simulations skip elections and let
+    /// an oracle pick the leader. An election bug has no effect in those simulations.</summary>
     private static bool IsReplacedByOracle(NaiveForm form) =>
         form.Rule.StartsWith("ZAB-ELECT-", StringComparison.Ordinal);
 
@@ -101,8 +102,8 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
     }
 }
 
-/// <summary>A small simulation of a protocol, into which a deliberate bug can be injected. The bug can affect any one
-/// of the protocol's rules.</summary>
+/// <summary>A small simulation of a protocol. Any one of the protocol's rules can be replaced by a deliberately wrong
+/// version.</summary>
 /// <param name="Name">The simulation's name in reports.</param>
 /// <param name="Cores">The types of the state machines that run in the simulation.</param>
 /// <param name="Explore">Explores the simulation with the given rules.</param>

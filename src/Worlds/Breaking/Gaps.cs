@@ -2,8 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace Reference.Worlds.Breaking;
 
-/// <summary>Lists the protocol rules for which the <c>break</c> command finds no failure, even when the rule is
-/// violated on purpose. The page <c>spec/gaps.md</c> explains each case.</summary>
+/// <summary>The command <c>break</c> injects bugs into protocol rules, and expects a simulation to fail for each rule.
+/// For some rules, no simulation fails. This class reads the list of those rules from <c>spec/gaps.md</c>, which
+/// explains each case.</summary>
 public static partial class Gaps
 {
     /// <summary>Parses the table in <c>spec/gaps.md</c>, whose rows have the form <c>| RULE | reason |</c>. Each row

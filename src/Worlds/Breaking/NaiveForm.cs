@@ -23,7 +23,8 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     /// <summary>The state machine class into which this bug is injected.</summary>
     public Type Core => Method.ReflectedType!;
 
-    /// <summary>A generated subclass of the state machine. The subclass contains this deliberate bug.</summary>
+    /// <summary>A generated subclass of the state machine, in which one method is replaced by its faulty
+    /// version.</summary>
     public Type Subclass => SubclassOf(Core);
 
     /// <summary>The name of this generated bug, such as <c>ZAB-SYNC-9/AnswerNewLeader/nothing</c>. Saved runs refer to
@@ -49,12 +50,13 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
             .OrderBy(f => f.Rules).ThenBy(f => Emitted.IsStep(f.Form.Method.ReturnType))
             .Select(f => f.Form)];
 
-    /// <summary>Returns the ids of the protocol rules into which this class can inject a bug. Only rules of the state
-    /// machine <c>core</c> are listed.</summary>
+    /// <summary>Returns the ids of the protocol rules for which a faulty implementation can be generated automatically.
+    /// <c>core</c> is the state machine class that implements the rules.</summary>
     public static IEnumerable<string> RulesOf(Type core) => FormsIn(core).Select(forms => forms.Key);
 
-    /// <summary>Finds a deliberately wrong version of a protocol rule by its name. Returns null if no version has this
-    /// name.</summary>
+    /// <summary>Looks up an automatically generated bug by its id, or returns null if the id is unknown. For example,
+    /// the id <c>ZAB-DISC-7/IsAhead/never</c> names a bug in which the method <c>IsAhead</c> always returns
+    /// false.</summary>
     public static NaiveForm? Find(string id, IEnumerable<Type>? cores = null) =>
         id.Split('/') is [var rule, _, _] ? Of(rule, cores).FirstOrDefault(f => f.Id == id) : null;
 
@@ -149,14 +151,17 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
         return type.CreateType();
     }
 
-    /// <summary>The step of a rule that is switched off: the state is unchanged, and there are no effects.</summary>
+    /// <summary>Returns the given state unchanged, with no effects. A deliberate bug uses this result to make a state
+    /// machine's method do nothing.</summary>
     public static Step<TState, TEffect> Nothing<TState, TEffect>(TState s) => new(s, []);
 
-    /// <summary>Returns the given state unchanged, no effects, and the reason why the input was ignored.</summary>
+    /// <summary>Stands in for an input handler whose protocol rule is switched off. Ignores the input: the state stays
+    /// unchanged, and there are no effects.</summary>
     public static Step<TState, TEffect> Ignored<TState, TEffect>(TState s) =>
         new(s, [], "its rule is switched off");
 
-    /// <summary>Removes all effects from a step of a state machine, but keeps the new state.</summary>
+    /// <summary>Takes the result of a state machine's transition and removes all effects, such as messages to send. The
+    /// new state is kept.</summary>
     public static Step<TState, TEffect> Silent<TState, TEffect>(Step<TState, TEffect> step) =>
         step with { Effects = [] };
 

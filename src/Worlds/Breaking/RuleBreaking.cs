@@ -19,7 +19,7 @@ public sealed record Detection(string Bug, string World, Counterexample? Counter
 /// invariant violation.</summary>
 public static partial class RuleBreaking
 {
-    /// <summary>The numbers of all protocol rules into which a simulation can inject a deliberate bug.</summary>
+    /// <summary>The ids of all protocol rules into which a simulation can inject a deliberate bug.</summary>
     /// <remarks>The rules are grouped by state machine, and then sorted by number.</remarks>
     public static ImmutableArray<string> Breakable { get; } =
         [.. NaiveForm.Cores
@@ -27,7 +27,7 @@ public static partial class RuleBreaking
                 RuleRecorder.RuleMethods(core).SelectMany(m => m.Rules).Distinct().OrderBy(r => r, SpecRule.ById))
             .Distinct()];
 
-    /// <summary>The distinct prefixes of the rule numbers, such as <c>ZAB</c> in ZAB-SYNC-9.</summary>
+    /// <summary>The distinct prefixes of the protocol rules' ids, such as <c>ZAB</c> in ZAB-SYNC-9.</summary>
     public static ImmutableArray<string> Areas { get; } =
         [.. Breakable.Select(r => r[..r.IndexOf('-', StringComparison.Ordinal)]).Distinct()];
 
@@ -63,8 +63,9 @@ public static partial class RuleBreaking
     [GeneratedRegex(@"\b([A-G])(\d+)(?: to [A-G](\d+))?\b")]
     private static partial Regex Named();
 
-    /// <summary>Returns the ids of the protocol rules whose methods a known bug overrides. If the bug consists of
-    /// several classes, only the first class counts.</summary>
+    /// <summary>Returns the ids of the protocol rules that a known bug breaks. A bug is written as a subclass that
+    /// overrides methods, and each method's <c>[Rule]</c> attributes give the ids. If a bug has several subclasses,
+    /// only the first is examined.</summary>
     public static ImmutableArray<string> RulesBrokenBy(ZooBug bug)
     {
         var type = typeof(ZooBugs).Assembly.GetTypes()
@@ -74,8 +75,8 @@ public static partial class RuleBreaking
         return [.. overrides.SelectMany(m => m.Rules).Distinct()];
     }
 
-    /// <summary>Injects one bug after another into a protocol rule, until a simulation violates an invariant. Returns
-    /// how the bug was detected, or null if no bug was detected.</summary>
+    /// <summary>Tries deliberately wrong versions of a protocol rule, one at a time, until a simulation violates an
+    /// invariant. Returns how a wrong version was detected, or null if none was detected.</summary>
     /// <remarks>If no invariant is violated, the result may name a coverage goal that only the correct code
     /// reaches.</remarks>
     /// <param name="rule">The number of the rule.</param>
@@ -134,8 +135,8 @@ public static partial class RuleBreaking
         new(NaiveForm.Find(stage.Mutant!)!.About, stage.World,
             Counterexample.Of(stage, stage.Shrink(found), "break"), null);
 
-    /// <summary>Returns a coverage goal that simulations often reach with the correct code, but never with the injected
-    /// bug. Returns null if there is no such goal.</summary>
+    /// <summary>Returns a goal, such as "a transaction is committed", that simulated runs reach often with the correct
+    /// code but never with the faulty code. Returns null if there is no such goal.</summary>
     private static string? LostGoalOf(SimulationResult broken, SimulationResult baseline) =>
         baseline.Reached.FirstOrDefault(g => g.Value >= 15 && broken.Reached[g.Key] == 0).Key;
 

@@ -13,11 +13,13 @@ using Server = Reference.Coordination.Server;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The main simulations for random runs. <see cref="ProgressChecks.Recoveries"/> lists further ones.</summary>
+/// <summary>The main catalog of simulations that are tested with random runs. Additional simulations of recovery from
+/// faults are in <see cref="ProgressChecks.Recoveries"/>.</summary>
 /// <remarks>Most known bugs run in these simulations, or in smaller forms of them.</remarks>
 public static class WorldCatalog
 {
-    /// <summary>The simulations in this catalog. The command <c>walk</c> can start each of them by name.</summary>
+    /// <summary>All simulations of the main catalog. The command <c>walk</c>, which makes random runs, accepts the name
+    /// of any of them.</summary>
     public static ImmutableArray<WorldEntry> All { get; } =
     [
         Entries.Ensemble("zab", new(3, Crashes: 3, Breaks: 3, Proposals: 5, Snapshots: 2, s => new(s))),

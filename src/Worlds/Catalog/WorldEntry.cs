@@ -18,15 +18,16 @@ public static class Areas
         Producers = "Producers", Controllers = "Controllers", Groups = "Consumer groups";
 }
 
-/// <summary>Says what is proved if an exhaustive search of a simulation finds no invariant violation.</summary>
+/// <summary>The guarantee that an exhaustive search of a simulation gives if the search finds no invariant
+/// violation.</summary>
 public enum Proof
 {
-    /// <summary>The simulation is meant for random runs only. An exhaustive search would prove nothing, because it
-    /// could mistake a new state for one that it has already visited.</summary>
+    /// <summary>Means that an exhaustive search gives no guarantee, because the search can't reliably tell the
+    /// simulation's states apart and may skip some. Such a simulation is meant for random runs only.</summary>
     Nothing,
 
-    /// <summary>An exhaustive search of the simulation proves that no run violates an invariant. The search may skip
-    /// states that are irrelevant to the invariants.</summary>
+    /// <summary>Means that a successful exhaustive search proves the invariants for every possible run of the
+    /// simulation. The search may skip states, but only states that don't matter for the invariants.</summary>
     Invariants,
 
     /// <summary>The search has visited every reachable state of the simulation.</summary>
@@ -50,8 +51,8 @@ public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type>
 
     public Proof Proof { get; init; }
 
-    /// <summary>A function that creates the settings for <see cref="ZabModel"/>, a fast model for exploring small ZAB
-    /// ensembles. The property is null if this simulation can't use that model.</summary>
+    /// <summary>Creates the settings for running this simulation in <see cref="ZabModel"/>, which explores small ZAB
+    /// ensembles quickly. Null if the simulation can't run in <c>ZabModel</c>.</summary>
     public Func<Variant, ZabSetup>? ModelSetup { get; init; }
 
     /// <summary>Creates an entry for the catalog of simulations. <c>nodes</c> is the number of nodes that the

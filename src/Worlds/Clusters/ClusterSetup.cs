@@ -36,7 +36,7 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// connection.</summary>
     public bool HasRefusedConnections { get; init; }
 
-    /// <summary>Whether a leader that changes the ISR also creates a znode to inform the controller.</summary>
+    /// <summary>Whether a leader informs the controller of each ISR change by creating a znode.</summary>
     public bool NotifiesIsrChanges { get; init; }
 
     /// <summary>Whether the simulation splits a controller's read of several znodes into one step per znode. If so,
@@ -68,8 +68,8 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
     public bool Checks(string invariant) => Partition.Checks(invariant);
 
-    /// <summary>Returns a copy of these settings that removes the injected bugs from three components: the controller,
-    /// broker registration and controller fencing.</summary>
+    /// <summary>Returns a copy of these settings with correct, bug-free code for the controllers, for broker
+    /// registration, and for the brokers' check that rejects stale controller requests.</summary>
     internal ClusterSetup WithoutBugs()
     {
         var correct = new ClusterSetup(Rules.Correct, Partition, Controllers);

@@ -28,7 +28,8 @@ internal static class ClusterText
         _ => "nothing",
     };
 
-    /// <summary>Summarizes several requests to the ensemble, such as "asks to watch, then read".</summary>
+    /// <summary>Returns a short description of a controller's requests to the ensemble. For example, a watch followed
+    /// by a read is described as "asks to watch, then read".</summary>
     public static string Summary(IEnumerable<Effect> requests) =>
         requests.OfType<Write>().Any(write => write.Operations.All(o => o.Key != MetadataKey.ControllerEpoch))
             ? "omits the epoch check" : $"asks to {string.Join(", then ", requests.Select(Verb).Distinct())}";

@@ -63,8 +63,9 @@ public sealed partial record ClusterWorld
         return this with { _broken = broken };
     }
 
-    /// <summary>Runs after each simulated event. Copies the partition state and the broker registrations from ZooKeeper
-    /// into the simulation of the replicas, and checks the invariants.</summary>
+    /// <summary>Checks the invariants after a simulated event. ZooKeeper and the replicas are simulated separately. So
+    /// this method first copies the partition state and the broker registrations from the simulated ZooKeeper to the
+    /// simulation of the replicas.</summary>
     private ClusterWorld FinishMove(ClusterWorld before)
     {
         var replicas = _replicas;

@@ -3,8 +3,8 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Lets a user choose the simulation's next event, even an event that exceeds a configured limit such as the
-/// number of faults.</summary>
+/// <summary>This part of the cluster simulation supports interactive use: a user picks each event by hand. The user may
+/// inject more faults than an automatic run would.</summary>
 public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparableWorld<ClusterWorld>
 {
     /// <inheritdoc/>
@@ -57,8 +57,8 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
         };
     }
 
-    /// <summary>Returns a copy of the simulation whose limits allow at least one more fault of each kind. A limit isn't
-    /// raised if the protocol can't tolerate another such fault right now.</summary>
+    /// <summary>Returns a copy of the simulation with raised limits on faults. For example, the copy lets a connection
+    /// break even if the run has already reached its maximum number of broken connections.</summary>
     private ClusterWorld WithRaisedLimits() => this with
     {
         // A session expiry raises the leader epoch. If the topic were then deleted and created again, the epoch would

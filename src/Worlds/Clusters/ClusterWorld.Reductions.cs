@@ -44,8 +44,9 @@ public sealed partial record ClusterWorld
         return null;
     }
 
-    /// <summary>Returns whether a request reads only data that never changes. Such a read has the same result whenever
-    /// it happens.</summary>
+    /// <summary>Returns whether a controller's ZooKeeper request only reads or watches znodes that never change in this
+    /// simulation. If the request is a watch and the next request in the controller's queue (<c>all</c>) is a read, the
+    /// method checks the znodes of both requests.</summary>
     private bool ReadsConstants(Effect request, Sequence<Effect> all) => request switch
     {
         Watch watch => watch.Keys.All(IsConstant)

@@ -80,8 +80,9 @@ public sealed partial record ClusterWorld
             .UpdateStore(Stored.EndSession(session) with { Zxid = Stored.Zxid }, gone);
     }
 
-    /// <summary>Makes the simulated ensemble execute a controller's oldest pending request. If that request sets a
-    /// watch and the next request reads the watched znode, both run in one step.</summary>
+    /// <summary>Lets the simulated ZooKeeper execute the oldest pending request from the controller on broker <c>i</c>.
+    /// If the controller watches a znode and then immediately reads it, ZooKeeper executes both requests in one
+    /// step.</summary>
     private ClusterWorld ServeController(int i)
     {
         var broker = Broker(i);
@@ -246,8 +247,8 @@ public sealed partial record ClusterWorld
         return last + 1;
     }
 
-    /// <summary>Passes an input to the state machine that registers a broker. The ensemble answers the requests of this
-    /// state machine at once.</summary>
+    /// <summary>Passes an input to the registrar of broker <c>i</c>. The registrar is the state machine that registers
+    /// the broker in ZooKeeper. The simulation answers the registrar's ZooKeeper requests immediately.</summary>
     private ClusterWorld StepRegistrar(int i, Input input)
     {
         // An injected bug can cause endless recursion: a broker rewrites its registration whenever the registration
@@ -322,8 +323,8 @@ public sealed partial record ClusterWorld
 
     private const int ForgedControllerEpoch = 0, ForgedBrokerEpoch = 1, ForgedFetch = 2;
 
-    /// <summary>A client sends a forged request in the name of a controller or a follower. The epoch number in this
-    /// request is wrong.</summary>
+    /// <summary>A client pretends to be a controller or a follower, and sends a broker a request that contains a forged
+    /// epoch.</summary>
     /// <remarks>A broker can't detect a forgery that has the correct controller epoch and broker epoch.</remarks>
     private ClusterWorld SendForgery(int i, int other, int form)
     {
@@ -384,8 +385,8 @@ public sealed partial record ClusterWorld
         return (ErrorCode)refused;
     }
 
-    /// <summary>Removes in-flight requests that can have no effect. A request has no effect if its recipient would
-    /// refuse it and no controller is waiting for the response.</summary>
+    /// <summary>Removes the useless requests among those in flight. A request is useless if its recipient is down or
+    /// would refuse it, and no controller is waiting for the response.</summary>
     /// <remarks>The remaining requests get new, small correlation ids.</remarks>
     private ClusterWorld DropUselessRequests()
     {

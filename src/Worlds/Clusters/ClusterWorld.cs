@@ -164,8 +164,9 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         }
     }
 
-    /// <summary>Adds the cluster's pending work to <c>moves</c>: requests to the ensemble, the controllers' requests
-    /// and retries, and sessions that must be replaced or removed.</summary>
+    /// <summary>Finds the routine events that are possible now, and appends them to <c>moves</c>. There are four kinds:
+    /// a request arrives, a controller retries a request, an abandoned ZooKeeper session expires, or a broker notices
+    /// that its session has expired.</summary>
     private void AddRoutineMoves(List<Move> moves)
     {
         for (var i = 0; i < _brokers.Length; i++)
@@ -267,15 +268,16 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     private ImmutableArray<string> TrailWith(string line) => Narrates ? [.. _trail, line] : [];
 }
 
-/// <summary>The znodes of the simulated ensemble. When the znodes are hashed, zxids that can't influence the simulation
-/// are left out.</summary>
+/// <summary>Wraps the simulated ZooKeeper's data to give it a custom hash. The hash ignores the zxids that brokers
+/// never use. States that differ only in those zxids get the same hash, so an exhaustive search visits only one of
+/// them.</summary>
 public sealed record StoreView(
     [NotInFingerprint("only the czxid of a broker's registration becomes an epoch", Part = "Entries.Value.Czxid")]
     [NotInFingerprint("only the mzxid of a partition's state becomes an epoch", Part = "Entries.Value.Mzxid")]
     MetadataStore Store) : IFingerprinted
 {
-    /// <summary>Adds the simulated ensemble's znodes to a hash of the state. A znode's zxid is included only if the
-    /// znode holds a broker registration or a partition state.</summary>
+    /// <summary>Adds the ensemble's znodes to the hash that identifies a state of the simulation. A znode's zxid is
+    /// included only if the znode describes a broker or a partition.</summary>
     public void AddTo(ref Fingerprint f)
     {
         foreach (var (key, node) in Store.Entries)

@@ -37,8 +37,8 @@ public sealed partial record ElectionWorld(
     public static ProgressProperty<ElectionWorld> Ends { get; } =
         Liveness.ElectionsEnd.Of<ElectionWorld>(w => w.Servers.Select(s => s.State).OfType<NodeState>());
 
-    /// <summary>Whether the simulated server 3 fails without closing its connections, like a machine that loses power.
-    /// In that case, only one of the servers that vote for server 3 notices the failure.</summary>
+    /// <summary>If true, server 3 can crash without warning during the simulated election, like a machine that loses
+    /// power. One server that is voting for server 3 notices the crash. The remaining server doesn't.</summary>
     [NotInFingerprint("the same in every state of a run")]
     public bool FailsSilently { get; init; }
 

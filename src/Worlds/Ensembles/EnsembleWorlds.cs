@@ -15,7 +15,8 @@ public static class EnsembleWorlds
             Invariants = invariants.IsDefault ? [] : invariants,
         });
 
-    /// <summary>Returns the settings of a new ensemble in which one server later loses the data on its disk.</summary>
+    /// <summary>Returns the settings for a simulation in which all servers start with empty disks, and one server later
+    /// loses the data on its disk.</summary>
     public static ZabSetup LostDisk(
         Func<PeerSettings, Peer>? rules = null, ImmutableArray<string> invariants = default) =>
         new(3, 1, 1, 3, 0, rules ?? (settings => new Peer(settings)))
@@ -51,8 +52,8 @@ public static class EnsembleWorlds
             Invariants = invariants.IsDefault ? [] : invariants,
         };
 
-    /// <summary>Returns the settings for a simulation that covers only a leader election. By default, the servers' logs
-    /// aren't all the same.</summary>
+    /// <summary>Returns the settings for a simulation of a leader election, without the later phases of ZAB. By
+    /// default, one server starts with a different log than the other two.</summary>
     public static ZabSetup Election(Func<PeerSettings, Peer>? rules = null, int rounds = 1, int crashes = 1,
         int timeOuts = 0, ImmutableArray<Durable> disks = default, ImmutableSortedSet<int>? late = null,
         ImmutableArray<string> invariants = default) =>

@@ -39,8 +39,8 @@ public sealed partial record HealWorld(
     [NotInFingerprint("a search ends when a recovery fails")]
     private (HealResult Recovery, ulong? Seed)? Failure { get; init; }
 
-    /// <summary>The current state of the simulated ensemble. If the servers have failed to recover, the property
-    /// returns the state in which they are stuck.</summary>
+    /// <summary>The ensemble state from which the simulation continues. A recovery test runs on a copy of the ensemble,
+    /// and the copy is normally discarded. If the copy fails to recover, this property returns the copy.</summary>
     private ZabWorld Current => Failure?.Recovery.World ?? Ensemble;
 
     /// <inheritdoc/>

@@ -13,8 +13,8 @@ namespace Reference.Worlds.Ensembles;
 /// <param name="World">The ensemble after the last round.</param>
 public sealed record HealResult(int Rounds, int LongAlarms, Broken? Broken, IReadOnlyList<string> Trail, ZabWorld World)
 {
-    /// <summary>The events that happened while the ensemble recovered. The list is empty unless the caller asked to
-    /// record these events.</summary>
+    /// <summary>The events that happened while the ensemble recovered. The list is empty unless <c>Healing.Heal</c> was
+    /// called with <c>narrates</c> set to true.</summary>
     public IReadOnlyList<HealingStep> Steps { get; init; } = [];
 }
 
@@ -33,8 +33,9 @@ public static class Healing
     /// timeouts.</summary>
     public const int MaxTimeouts = 4;
 
-    /// <summary>The length of an election timeout, in rounds of the simulation. This value is for a server whose clock
-    /// runs neither fast nor slow.</summary>
+    /// <summary>The length of an election timeout, measured in simulation rounds. A round delivers all messages in
+    /// flight. The timeout is one round shorter on a server with a fast clock, and one round longer with a slow
+    /// clock.</summary>
     public const int RoundsPerTimeout = 8;
 
     /// <summary>The ensemble must recover within this number of simulated rounds.</summary>
@@ -104,8 +105,8 @@ public static class Healing
                     _due[i * AlarmCount + a] = seed is null ? RoundsOf(i, a) : RandomRoundsLeft(i, a);
         }
 
-        /// <summary>Returns how many rounds of the simulation pass until an alarm fires. The result depends on the
-        /// speed of the given server's clock.</summary>
+        /// <summary>Returns how many simulated rounds a timer lasts on the given server. The result depends on the
+        /// server, because some servers' clocks run faster than others.</summary>
         private int RoundsOf(int server, int alarm) => Durations[alarm] * _pace[server];
 
         /// <summary>Randomly chooses how much time is left on a server's timer at the moment when the simulation stops

@@ -11,8 +11,8 @@ internal enum Importance
     Medium,
     High,
 
-    /// <summary>An event that diagrams always show: the first event of a simulation step, or a violation of a protocol
-    /// rule.</summary>
+    /// <summary>The highest importance: the diagram of a simulated run always shows the event. An example is an event
+    /// in which a server violates a protocol rule.</summary>
     Essential,
 }
 
@@ -39,8 +39,9 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
             e.Event with { Move = number, Brief = shown.Contains(at) ? e.Event.Brief : null });
     }
 
-    /// <summary>Returns a copy of the list in which every <c>Difference</c> event except the first is removed. A
-    /// <c>Difference</c> event marks a step in which a deliberate bug took effect.</summary>
+    /// <summary>Returns a copy of the list that keeps only the first event of the kind <c>Difference</c>, and all
+    /// events of other kinds. A <c>Difference</c> marks a step in which faulty code behaved differently from correct
+    /// code.</summary>
     public static List<RankedEvent> WithOneDifference(List<RankedEvent> events)
     {
         var first = events.FindIndex(e => e.Event.Kind == RunEventKind.Difference);

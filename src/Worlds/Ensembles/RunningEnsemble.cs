@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>A simulated ensemble in which only a limited number of timers fire, so that the explorer can visit all
-/// states. <see cref="Of"/> also skips the first election.</summary>
+/// <summary>A simulated ensemble that normally starts with a working leader. Timers may fire only a limited number of
+/// times, so that an exhaustive search can visit all states.</summary>
 /// <param name="Ensemble">The servers and their connections.</param>
 /// <param name="TimeOuts">How many more long timeouts, such as <c>initLimit</c>, may expire.</param>
 /// <param name="ShortAlarms">How many more election timers may fire. The leader's heartbeat timer never fires in this
@@ -35,7 +35,8 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
     public IReadOnlyList<string> Trail => Ensemble.Trail;
 
     /// <summary>Creates a simulated ensemble that already has a leader, and in which every server has applied one
-    /// transaction. The parameters limit the number of later crashes, proposals and other events.</summary>
+    /// transaction. The parameters limit how many crashes, proposals and other events can happen from then
+    /// on.</summary>
     public static RunningEnsemble Of(int servers, int crashes, int breaks, int proposals, int timeOuts, int shortAlarms,
         Func<PeerSettings, Peer>? rules = null, ImmutableArray<string> invariants = default)
     {
@@ -52,8 +53,8 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
         return new(limited, timeOuts, shortAlarms);
     }
 
-    /// <summary>Creates a new ensemble whose servers are about to start. No fault happens, and no alarm
-    /// fires.</summary>
+    /// <summary>Creates a simulation that begins just before the servers of a new ensemble start. In the whole
+    /// simulation, no fault happens and no timer fires.</summary>
     public static RunningEnsemble Starting(int servers, Func<PeerSettings, Peer>? rules = null) =>
         new(EnsembleWorlds.Zab(rules, servers, crashes: 0, breaks: 0, proposals: 0, snapshots: 0), 0, 0);
 

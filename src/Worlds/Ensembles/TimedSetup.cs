@@ -2,8 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>The delays and timeouts of a simulated ensemble with clocks. A clock ticks once in each heartbeat interval,
-/// which is half a <c>tickTime</c>.</summary>
+/// <summary>The delays and timeouts for a simulation in which each ZAB server has a clock. Time is measured in clock
+/// ticks. One clock tick is one heartbeat interval, or half of ZooKeeper's <c>tickTime</c> setting.</summary>
 /// <param name="InitLimit">The setting <c>initLimit</c>, in units of <c>tickTime</c>.</param>
 /// <param name="SyncLimit">The setting <c>syncLimit</c>, in units of <c>tickTime</c>.</param>
 /// <param name="MessageTicks">The maximum number of times that the receiver's clock ticks while a message is in
@@ -27,8 +27,8 @@ public sealed record TimedSetup(
     /// <remarks>This includes the tick by which two clocks may differ.</remarks>
     public int RoundTrip => 2 * (MessageTicks + 1) + 1;
 
-    /// <summary>The maximum number of clock ticks that can pass before a leader receives a message from a new
-    /// follower.</summary>
+    /// <summary>The longest time that a leader has to wait for a message from a healthy follower, in clock ticks. This
+    /// is one heartbeat interval plus one round trip.</summary>
     public int ContactTicks => TicksOf(Alarm.Heartbeat) + RoundTrip;
 
     /// <summary>The longest time for which a leader may continue without a quorum, in ticks (ZAB-TIME-2).</summary>
@@ -41,8 +41,8 @@ public sealed record TimedSetup(
     /// <remarks>The limit covers the delay of the leader's last message, and then the follower's timeout.</remarks>
     public int ServingLimit => MessageTicks + 1 + TicksOf(Alarm.LeaderSilent);
 
-    /// <summary>The time limit, in ticks, for a follower to stop following a dead leader (ZAB-TIME-3). This limit
-    /// applies before the follower begins to serve clients.</summary>
+    /// <summary>If a leader dies while a follower is still joining it, the follower must give up within this many clock
+    /// ticks (ZAB-TIME-3). A follower counts as joining until it serves clients.</summary>
     /// <remarks>In the worst case, a server wins the election, sends NEWEPOCH, and dies.</remarks>
     public int JoiningLimit =>
         MessageTicks + 1 + TicksOf(Alarm.ElectionSettles) + TicksOf(Alarm.Discovery)

@@ -3,8 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Checks whether leaders and followers react in time. To do so, the checks read the clocks of all
-/// servers.</summary>
+/// <summary>This part of the simulation checks ZAB's timing rules. For example, a leader that has lost its quorum must
+/// step down within a time limit.</summary>
 public sealed partial record TimedZab
 {
     /// <summary>Returns whether the given leader and follower work together normally. Both servers must be running and

@@ -108,8 +108,8 @@ public sealed partial record TimedZab(
         return Apply(move, static (ensemble, move) => ensemble.After(move));
     }
 
-    /// <summary>Applies an event to the simulated ensemble, and sets a deadline for each timer, disk write and message
-    /// that the event creates.</summary>
+    /// <summary>Applies an event to the simulated ensemble. Also sets a deadline for each timer, disk write and message
+    /// that the event starts.</summary>
     private TimedZab? Apply(Move move, Func<ZabWorld, Move, ZabWorld?> take)
     {
         if (!Allows(move)) return null;

@@ -22,8 +22,9 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// <summary>A state with its fingerprint.</summary>
     public struct State
     {
-        /// <summary>The states of the ensemble's parts, such as servers and connections. Each state is represented by
-        /// its index in a lookup table.</summary>
+        /// <summary>The state of the whole ensemble, stored compactly as an array of integers. For example, one integer
+        /// stands for a server's state, and another for a connection's state. Lookup tables map the integers to the
+        /// full objects.</summary>
         public ZabVector Parts;
 
         /// <summary>The fingerprint of the state.</summary>
@@ -34,8 +35,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         public int Turn;
     }
 
-    /// <summary>A simulated server together with its index in the ensemble. The index lets the explorer tell two
-    /// servers apart even if their states are equal.</summary>
+    /// <summary>A simulated server together with its index in the ensemble. The index gives two servers different
+    /// hashes even if their states are equal.</summary>
     private sealed partial record IndexedServer(ZabServer Server, int Place) : IFingerprinted;
 
     private sealed record CachedStep(
@@ -46,8 +47,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     private sealed class StepView(
         int node, [NotInFingerprint("only the fields that the checker reads count")] LocalStep step) : IFingerprinted
     {
-        /// <summary>Adds a server's step to the fingerprint, but leaves out the fields that the invariant checks don't
-        /// read.</summary>
+        /// <summary>Adds one transition of a server's state machine to the hash <c>f</c>. Leaves out details that don't
+        /// matter for checking invariants.</summary>
         public void AddTo(ref Fingerprint f)
         {
             var (before, input, taken) = step.Core!.Value;
@@ -87,7 +88,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
 
     private sealed record HistoryStep(int Next, Broken? Broken, ulong Reached);
 
-    /// <summary>The cached results of earlier steps. Each thread of the explorer has its own cache.</summary>
+    /// <summary>Caches the results of simulation steps, so that the search through all states doesn't compute them
+    /// again. Each search thread has its own instance.</summary>
     private sealed class Scratch
     {
         public readonly Memo<CachedStep> Locals = new();
@@ -227,8 +229,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             budgets.Round, budgets.Leader, budgets.TimeOuts, budgets.LostDisks);
     }
 
-    /// <summary>Converts a simulated ensemble into a compact form for the exhaustive search. Each part of the state,
-    /// such as a server or a connection, is represented by a number.</summary>
+    /// <summary>Encodes the state of a simulated ensemble as a few integers, which an exhaustive search can store
+    /// cheaply. Each integer identifies the state of one part, such as a server or a connection.</summary>
     public State Of(ZabWorld world)
     {
         var state = new State();

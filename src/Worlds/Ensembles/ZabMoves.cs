@@ -22,8 +22,8 @@ public readonly record struct ZabBudgets(int Crashes, int Breaks, int Proposals,
             (packed >> 26 & 7) - 1, packed >> 22 & 15, packed >> 29 & 3);
 }
 
-/// <summary>Lets a simulated event read and change the state of an ensemble. Random runs and the explorer both
-/// implement this interface, so they can share the code for all events.</summary>
+/// <summary>Provides read and write access to the state of a simulated ensemble. Random simulation and exhaustive
+/// search store this state differently. This interface lets both use the same code to carry out events.</summary>
 public interface IZabFrame
 {
     /// <summary>The limits of the simulation.</summary>
@@ -48,15 +48,15 @@ public interface IZabFrame
     /// <summary>Delivers the next packet from one server to another.</summary>
     void Deliver(int to, int from);
 
-    /// <summary>Returns whether server <c>to</c> will do nothing but write to its disk when it gets the next packet
-    /// from server <c>from</c>. Other servers can't observe such a write.</summary>
+    /// <summary>Predicts how server <c>to</c> will react to the next packet from server <c>from</c>. Returns true if
+    /// the server will start a disk write, and will do nothing that other servers could notice.</summary>
     bool OnlyWrites(int to, int from);
 
     /// <summary>Carries out an event that concerns only one server.</summary>
     void Do(int i, LocalMove move, int number);
 
-    /// <summary>Records whether server <c>i</c> has joined the leader that the simulation appointed most
-    /// recently.</summary>
+    /// <summary>Sets the flag that says whether server <c>i</c> has joined the newest leader. The flag is for
+    /// simulations that appoint leaders instead of electing them.</summary>
     void SetJoined(int i, bool joined);
 
     /// <summary>Carries out an event on the connection between two servers.</summary>
@@ -105,9 +105,8 @@ public static class ZabMoves
 
     private const int LongestQueue = 12;
 
-    /// <summary>Checks whether the simulated run has passed one of its limits and must end. Returns the limit's index
-    /// in <c>Limits</c>, or null if the run continues.</summary>
-    /// <remarks>A run ends when a server has passed the last round or epoch.</remarks>
+    /// <summary>Checks whether a simulated run must end because a server has exceeded the maximum election round or
+    /// epoch. Returns the index of the exceeded limit in <c>Limits</c>, or null if the run continues.</summary>
     public static int? LimitOf<TFrame>(ref TFrame f) where TFrame : struct, IZabFrame
     {
         var setup = f.Setup;
@@ -121,7 +120,8 @@ public static class ZabMoves
         return null;
     }
 
-    /// <summary>Returns whether a step of one server affected other servers.</summary>
+    /// <summary>Returns whether a server's step can matter to other servers, for example because the server sent a
+    /// message or stopped leading.</summary>
     /// <remarks>A finished write without effects affects no other server, because a crash could also have kept the
     /// write. The parameter <paramref name="changedHistory"/> says whether the step changed the checker's
     /// history.</remarks>
@@ -132,8 +132,8 @@ public static class ZabMoves
         return changedHistory && !(input is Persisted && step.Effects.IsEmpty);
     }
 
-    /// <summary>Returns whether a server's step started a disk write and did nothing that other servers could
-    /// notice.</summary>
+    /// <summary>Returns true if a server started a disk write in response to an event, and did nothing that other
+    /// servers could notice.</summary>
     public static bool OnlyWrites(ZabServer before, LocalStep local) =>
         local.Next.Pending.Count > before.Pending.Count && !AffectsOthers(local, changedHistory: false);
 
@@ -174,8 +174,9 @@ public static class ZabMoves
         }
     }
 
-    /// <summary>Returns whether the simulation appoints leaders without elections and also uses state-space reductions.
-    /// Such a simulation never breaks connections, for example, because timeouts have the same effect.</summary>
+    /// <summary>Returns whether the simulation takes two shortcuts together. First, an oracle picks the leaders, so
+    /// there are no elections. Second, the simulation omits redundant events, such as a broken connection that has the
+    /// same effect as a timeout.</summary>
     internal static bool IsReducedOracle(ZabSetup setup) => setup is { Scope: ZabScope.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)
@@ -346,8 +347,8 @@ public static class ZabMoves
         return true;
     }
 
-    /// <summary>Immediately executes all events whose timing can't affect the outcome of a run. This leaves the
-    /// explorer fewer states to visit.</summary>
+    /// <summary>Immediately executes every pending event that has the same result no matter when it happens. An
+    /// exhaustive search then has fewer states to visit.</summary>
     /// <remarks>All disk contents remain reachable (spec/exploration.md). Connections always open immediately. Without
     /// elections, servers also immediately notice closed connections, and receive CEPOCH, acknowledgements and DIFF.
     /// With elections, a server immediately notices only the end of a connection that it has closed itself.</remarks>

@@ -12,11 +12,12 @@ public enum LocalMove
     /// <summary>The server starts, and reads the data on its disk.</summary>
     Start,
 
-    /// <summary>One or more writes of the server reach its disk, the oldest first.</summary>
+    /// <summary>The event in which the disk completes one or more of the server's pending writes, oldest
+    /// first.</summary>
     /// <remarks><c>number</c> is the number of writes.</remarks>
     Persist,
 
-    /// <summary>An alarm of the server fires, for example because of a timeout.</summary>
+    /// <summary>The event in which one of the server's timers fires.</summary>
     /// <remarks><c>number</c> identifies the alarm.</remarks>
     Alarm,
 
@@ -70,8 +71,9 @@ public sealed partial record ZabServer(
     NodeState? State, Durable Disk, Sequence<Entry> DiskSnapshot, Sequence<Write> Pending, int Alarms,
     Sequence<Entry> Applied, (Zxid Zxid, Sequence<Entry> Content)? Snapshot, bool Joined = false) : IFingerprinted
 {
-    /// <summary>The transactions that would survive a power failure. Null unless the server started with unflushed data
-    /// and hasn't flushed it yet.</summary>
+    /// <summary>The transactions that are really on the disk, or null if the server's files are fully flushed. When a
+    /// server's process crashes, its last writes can remain in the page cache. A later power failure would lose those
+    /// writes.</summary>
     /// <remarks>Data that the server read from the page cache may not be on the disk yet.</remarks>
     public History? Synced { get; init; }
 
@@ -127,8 +129,8 @@ public sealed partial record ZabServer(
         }
     }
 
-    /// <summary>Passes an input to this server's state machine, and carries out those resulting effects that are local
-    /// to the server.</summary>
+    /// <summary>Passes an input to this server's state machine. Carries out the resulting local actions, such as
+    /// starting a disk write. Outgoing messages are returned to the caller.</summary>
     public LocalStep Take(ZabSetup setup, int i, Input input)
     {
         var before = State!;
@@ -170,7 +172,8 @@ public sealed partial record ZabServer(
         return new(server, (before, input, step), links.DrainToImmutable());
     }
 
-    /// <summary>The timeout that applies to the server's current ZAB phase, or null if no timeout applies.</summary>
+    /// <summary>The timer that can end the server's current ZAB phase by firing. Null if no such timer is
+    /// running.</summary>
     /// <remarks>This is for simulations that don't record which alarms are set.</remarks>
     public Alarm? TimeOut => State switch
     {
@@ -228,8 +231,8 @@ public sealed partial record ZabServer(
             new(vote, State.Round, from == vote.Candidate ? Standing.Leading : Standing.Looking);
     }
 
-    /// <summary>Returns the state of a non-voting server after it has learned who the leader is. Simulations that skip
-    /// elections use this method.</summary>
+    /// <summary>Lets a simulation skip the election for a server that isn't allowed to vote. The method pretends that
+    /// every other server has already told this server who the leader is. Returns this server's new state.</summary>
     /// <remarks>All other servers say that they have a leader.</remarks>
     private NodeState WithKnownLeader(ZabSetup setup, int i, int leader) => State! with
     {

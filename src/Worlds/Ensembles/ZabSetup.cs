@@ -22,7 +22,8 @@ public enum ZabScope
     /// more.</summary>
     Election,
 
-    /// <summary>The simulation runs all phases of ZAB except the election, and appoints the leaders itself.</summary>
+    /// <summary>The mode in which a simulation skips ZAB's leader election and appoints the leaders itself. All other
+    /// phases of ZAB run normally.</summary>
     Oracle,
 }
 
@@ -46,15 +47,15 @@ public sealed record ZabSetup(
     /// <summary>How many times per run, at most, a server crashes and loses all data on its disk.</summary>
     public int LostDisks { get; init; }
 
-    /// <summary>Whether a restarted server flushes the data that it finds in its files. Without this flush, the next
-    /// power failure may destroy some of that data.</summary>
+    /// <summary>Whether a restarted server flushes its files to disk. Data written before the restart may still be only
+    /// in the page cache, so without this flush a power failure can destroy it.</summary>
     public bool SyncsWhatItReads { get; init; } = true;
 
-    /// <summary>The maximum number of election rounds in one simulated run. In a simulation without elections, this
-    /// limits how often a leader is appointed.</summary>
+    /// <summary>The maximum number of election rounds in one simulated run. If the simulation appoints leaders instead
+    /// of running elections, this is the maximum number of appointments.</summary>
     public int Rounds { get; init; } = int.MaxValue;
 
-    /// <summary>The value of <c>TimeOuts</c> that means "no limit".</summary>
+    /// <summary>Assign this value to <c>TimeOuts</c> to allow any number of timeouts in a simulated run.</summary>
     public const int Unbounded = 15;
 
     /// <summary>Limits how often a timeout may make a server stop leading or following in one simulated run.</summary>
@@ -65,7 +66,7 @@ public sealed record ZabSetup(
     public int Epochs { get; init; } = int.MaxValue;
 
     /// <summary>The contents of the servers' disks at the start of a run. If the list is empty, every server starts
-    /// without transactions, but with the right to vote.</summary>
+    /// with an empty log and may vote in elections.</summary>
     public ImmutableArray<Durable> Disks { get; init; } = [];
 
     /// <summary>The zero-based indexes of the servers that are down when a run begins. They can start at any later
@@ -81,8 +82,8 @@ public sealed record ZabSetup(
     /// an epoch runs out of zxids.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
-    /// <summary>Whether a server may follow an outdated leader that hasn't stepped down yet. Applies only to
-    /// simulations that appoint leaders instead of running elections.</summary>
+    /// <summary>Whether a server may follow an old leader that hasn't stepped down yet. If false, servers follow only
+    /// the newest leader. Applies only to simulations that skip elections and pick the leaders themselves.</summary>
     public bool AnyLeader { get; init; }
 
     /// <summary>Whether server 1 is always the first leader. If all servers start in the same state, trying other first

@@ -43,8 +43,8 @@ internal static class ZabText
 
     public static string Applied(Zxid zxid) => $"applied {zxid}";
 
-    /// <summary>Returns the labels for a server's history: first the snapshot, if there is one, and then each
-    /// transaction.</summary>
+    /// <summary>Returns the texts that show a server's history to the user: one for the snapshot, if there is one, and
+    /// then one for each transaction.</summary>
     public static IEnumerable<string> Entries(History history)
     {
         var entries = history.Entries.Select(e => $"{e.Zxid}");

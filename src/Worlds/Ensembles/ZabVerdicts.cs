@@ -100,7 +100,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
             new($"Yet server {winner} can lead without it.", string.Join(' ', reasons), winner.Value, $"{last}"));
     }
 
-    /// <summary>Says why a server would vote for a candidate that lacks a committed transaction.</summary>
+    /// <summary>Returns a sentence for the report of an invariant violation. The sentence explains why <c>voter</c>
+    /// could help to elect a candidate that lacks the committed transaction <c>zxid</c>.</summary>
     private string WhyItVotes(NodeId voter, Durable candidate, Zxid zxid)
     {
         var disk = seen.Disks[voter];
@@ -202,8 +203,8 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
             $"So far, {holders} saved this data. {Majority}", other.Value, Has(disk, zxid) ? epoch : $"{zxid}");
     }
 
-    /// <summary>Creates one statement for the report of an invariant violation. The statement is about the server on
-    /// which the violation occurred.</summary>
+    /// <summary>Creates one piece of evidence for the report of an invariant violation. The evidence is about the
+    /// server on which the violation occurred.</summary>
     private Evidence AtNode(string text, string detail = "", string? block = null) =>
         new(text, detail, Node.Value, block);
 

@@ -3,12 +3,13 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Lists the events that a user can choose, and describes each of them in a sentence.</summary>
+/// <summary>This part of the ensemble simulation builds the menu from which a user picks the next event, such as a
+/// message delivery or a crash. Each menu item is a sentence that describes one event.</summary>
 public sealed partial record ZabWorld
 {
-    /// <summary>The values of <c>Move.Detail</c> for an event that breaks a connection between two servers. They say
-    /// which server still receives the messages in flight: the one with the lower id, the one with the higher id, or
-    /// both.</summary>
+    /// <summary>These constants say which messages in flight still arrive when the connection between two simulated
+    /// servers breaks. For example, <c>KeepsLower</c> keeps only the messages to the server with the lower
+    /// id.</summary>
     private const int KeepsLower = 1, KeepsHigher = 2, KeepsBoth = 3;
 
     /// <inheritdoc/>
@@ -98,8 +99,8 @@ public sealed partial record ZabWorld
         _ => 3,
     };
 
-    /// <summary>Returns whether a server ignores a timer because the server set that timer in an earlier phase of the
-    /// protocol.</summary>
+    /// <summary>Returns whether a timer is left over from an earlier phase of the protocol. A server ignores such a
+    /// timer.</summary>
     private bool IsStale(Move alarm) => (Alarm)alarm.Detail switch
     {
         Alarm.ElectionResend or Alarm.ElectionSettles => Servers[alarm.Owner].State!.Phase != Phase.Election,
@@ -118,8 +119,9 @@ public sealed partial record ZabWorld
         _ => ChoiceKind.Act,
     };
 
-    /// <summary>Describes in a few words what a server does in the given event. Returns null for an ordinary message
-    /// delivery or a broken connection.</summary>
+    /// <summary>Returns a short phrase for what a server does in a simulated event, such as "crashes" or "begins a
+    /// snapshot". Returns null for events that have no phrase, such as a broken connection and most message
+    /// deliveries.</summary>
     private string? ActionOf(Move move) => move.Kind switch
     {
         ZabMoves.Deliver when move.Detail == UntilPromised => "answers its new leader",

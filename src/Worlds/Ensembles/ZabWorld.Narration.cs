@@ -13,7 +13,8 @@ public sealed partial record ZabWorld
     public IEnumerable<RunEvent> Tell(ZabWorld before, Move move, int number) =>
         RankedEvent.Numbered(EventsOf(before, move), number);
 
-    /// <summary>Lists everything that happened in the step that led to this state.</summary>
+    /// <summary>Lists everything that happened when the simulation executed <c>move</c> in the state
+    /// <c>before</c>.</summary>
     internal List<RankedEvent> EventsOf(ZabWorld before, Move move)
     {
         List<RankedEvent> events = [.. ExternalEvents(before, move)];
@@ -30,8 +31,8 @@ public sealed partial record ZabWorld
         static bool IsShown(RankedEvent e) => e.Importance != Importance.None;
     }
 
-    /// <summary>Prevents a diagram from showing a message twice. If a message is drawn as a protocol violation, this
-    /// method hides the message's normal arrow.</summary>
+    /// <summary>Prevents a diagram from showing a message twice. A message that violates a protocol rule gets a special
+    /// arrow, so this method hides the ordinary arrow for the same message.</summary>
     private static void HideReplacedArrows(List<RankedEvent> events)
     {
         for (var at = 0; at < events.Count; at++)
@@ -118,8 +119,8 @@ public sealed partial record ZabWorld
     private static string LostSuffix(EnsembleHistory seen, NodeState leader) =>
         ZabVerdicts.LostBy(leader, seen).Select(entry => $" without {entry.Zxid}").FirstOrDefault("");
 
-    /// <summary>Creates a diagram event for an input that a server has handled, such as a message. Returns null for a
-    /// routine change of a connection, and for a timeout that is part of appointing a leader.</summary>
+    /// <summary>Creates the diagram entry for an input that a server has handled, such as a message. Returns null if
+    /// the input isn't worth showing, such as a connection that opens without any important effect.</summary>
     private RankedEvent? InputEvent(int at, Move move)
     {
         var (id, state, input, step) = Steps[at].Latest!.Value;
@@ -144,8 +145,9 @@ public sealed partial record ZabWorld
         RankedEvent NoteOf(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
     }
 
-    /// <summary>Creates the diagram entry that shows a server breaking a protocol rule. A premature acknowledgement is
-    /// drawn as an arrow if it was sent and received in the same simulation step.</summary>
+    /// <summary>Shows in the sequence diagram that a server has broken a protocol rule. Usually the diagram gets a text
+    /// note. If the server sent an acknowledgement too early, the diagram can get an arrow for that message
+    /// instead.</summary>
     private RankedEvent DeviationEvent(Deviation deviation, int at)
     {
         var (node, text) = (Steps[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.Describe()}");

@@ -3,17 +3,17 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>Executes the events that a user chooses. The user may exceed the simulation's limits, such as the maximum
-/// number of crashes.</summary>
+/// <summary>This part of the ensemble simulation supports interactive use: a user picks each event by hand. The user
+/// may crash servers more often than an automatic run would.</summary>
 public sealed partial record ZabWorld : IPlayable<ZabWorld>
 {
-    /// <summary>The ways in which a user can crash a simulated server. A crash event stores one of these values in its
-    /// field <c>Other</c>. The server stays down until the user restarts it.</summary>
+    /// <summary>The ways in which a user can crash a simulated server: kill its process, cut its power, or erase its
+    /// disk. The server stays down until the user restarts it.</summary>
     internal const int Killed = 3, PowerCut = 4, Wiped = 5;
 
-    /// <summary>One simulation step can cover several messages and disk writes of a leader and a follower. These
-    /// constants say when such a step ends. <c>UntilIdle</c> ends it when both servers are idle. <c>UntilPromised</c>
-    /// ends it when the follower accepts the leader's epoch.</summary>
+    /// <summary>A user can let a simulated leader and follower run several steps at once. These two constants say when
+    /// to stop. <c>UntilIdle</c> stops when both servers have nothing left to do. <c>UntilPromised</c> stops when the
+    /// follower has accepted the leader's epoch.</summary>
     private const int UntilIdle = 1, UntilPromised = 2;
 
     /// <summary>The maximum number of message deliveries and disk writes that are combined into one step. Without a
@@ -40,8 +40,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// <inheritdoc/>
     public Verdict? Explain() => Broken is null ? null : new ZabVerdicts(BrokenAt!, Servers).Of(Broken.Invariant);
 
-    /// <summary>Returns a copy of the simulation in which the invariants are checked afresh against the current state.
-    /// The copy doesn't report violations from earlier states.</summary>
+    /// <summary>Checks the invariants against the current state only, and returns a copy of the simulation with the
+    /// result. Violations that were found in earlier states are forgotten.</summary>
     internal ZabWorld Recheck()
     {
         var (broken, seen) = StillBroken().FirstOrDefault();
@@ -129,8 +129,9 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// every server that lost its disk earlier must have recovered.</summary>
     private bool SurvivesEmptyDisk => Servers.Length > 2 && Servers.All(server => server.Disk.HasVote);
 
-    /// <summary>Returns how many of a server's pending disk writes survive a crash. If the crash destroys the page
-    /// cache as well as all pending writes, returns the special code <c>Pending.Count + 1</c> instead.</summary>
+    /// <summary>Returns a number that tells the simulation what a crash does to a server's disk. If the server has 3
+    /// pending writes, the numbers 0 to 3 say how many of them reach the disk. The number 4 is then a special code: a
+    /// power failure destroys all 3 writes, and also older data that was only in the page cache.</summary>
     private int KeptWrites(Move crash) => crash.Other switch
     {
         Killed => Servers[crash.Owner].Pending.Count,

@@ -30,8 +30,9 @@ public sealed partial record ZabWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>The ensemble's history as it was after each step that a server took during the latest simulated event.
-    /// Used only to explain that event to the user.</summary>
+    /// <summary>A record of what the servers did during the latest simulated event. There is one item for each input
+    /// that a server handled, such as a message or a timeout. The record is used only to explain the event to the
+    /// user.</summary>
     [NotInFingerprint("it is for people")]
     public ImmutableArray<EnsembleHistory> Steps { get; private init; } = [];
 
@@ -130,8 +131,8 @@ public sealed partial record ZabWorld(
         return null;
     }
 
-    /// <summary>Returns a bit mask of the coverage goals that a simulated run has reached so far. Bit i stands for
-    /// <c>Goals[i]</c>.</summary>
+    /// <summary>Returns a bit mask of the coverage goals, such as "a transaction is committed", that a simulated run
+    /// has reached so far. Bit i stands for <c>Goals[i]</c>.</summary>
     public static ulong GoalsOf(EnsembleHistory observed, ulong reached = 0)
     {
         for (var goal = 0; goal < EnsembleHistory.Goals.Length; goal++)
@@ -260,8 +261,8 @@ public sealed partial record ZabWorld(
             Turn = Turn,
         };
 
-        /// <summary>Sends messages and closes connections as a server has requested in its latest step. Then checks all
-        /// invariants.</summary>
+        /// <summary>Carries out the effects of a server's latest step, by sending its messages and closing connections.
+        /// Then checks all invariants.</summary>
         private void Apply(int i, LocalStep local, Func<string> line)
         {
             _servers[i] = local.Next;

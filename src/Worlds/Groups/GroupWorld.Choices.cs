@@ -69,8 +69,8 @@ public sealed partial record GroupWorld
         : new(ChoiceKind.CutPower, CoordinatorNode,
             $"The coordinator loses power and {Words.Count(lost, "unfinished write")}, and moves to another broker");
 
-    /// <summary>Returns a copy of the simulation with <c>extra</c> added to the limits on offset commits and on each
-    /// kind of fault. No limit drops below 0.</summary>
+    /// <summary>Returns a copy of the simulation that allows <c>extra</c> more offset commits, and <c>extra</c> more
+    /// faults of each kind. A negative <c>extra</c> lowers these limits, but not below 0.</summary>
     private GroupWorld WithLimitsRaisedBy(int extra) => this with
     {
         _commits = Math.Max(0, _commits + extra),

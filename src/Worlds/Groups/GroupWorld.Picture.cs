@@ -39,8 +39,9 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
         return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
     }
 
-    /// <summary>Returns the first action, such as a crash, that a diagram shows for a simulated event. Returns null if
-    /// the diagram shows only how the state machines react to the event.</summary>
+    /// <summary>Returns the label or arrow that represents a simulated event in the sequence diagram. For example, a
+    /// consumer's crash gets the label "stop running". Returns null if the event has no label or arrow of its
+    /// own.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
         Read => NodeAction.Message(move.Owner + 1, CoordinatorNode, "FETCH OFFSETS", High),

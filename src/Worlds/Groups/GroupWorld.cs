@@ -29,7 +29,8 @@ public sealed record GroupSetup(int Members, int Partitions, int Generations, in
     public GroupConsumer EagerConsumer { get; } =
         new(new(["t"], [Assignor.Range], SessionTimeoutMs: SessionMs, HeartbeatMs: 0, MaxPollMs: MaxPollMs));
 
-    /// <summary>The state machine of a member that keeps most of its partitions during a rebalance.</summary>
+    /// <summary>The state machine of a consumer that uses cooperative rebalancing. Unlike an eager consumer, it doesn't
+    /// give up all of its partitions when a rebalance starts.</summary>
     public GroupConsumer CooperativeConsumer { get; } = new(
         new(["t"], [Assignor.CooperativeSticky], SessionTimeoutMs: SessionMs, HeartbeatMs: 0, MaxPollMs: MaxPollMs));
 
@@ -48,8 +49,8 @@ public sealed record GroupWorldMember(
     bool IsUp, int IdCount, ImmutableSortedDictionary<TopicPartition, long> Positions,
     (TopicPartition Partition, long Offset)? PendingCommit) : IFingerprinted
 {
-    /// <summary>Adds the group member's state to a fingerprint. The member's last request id is left out, because it
-    /// can't affect the rest of the simulation.</summary>
+    /// <summary>Adds a group member's state to the hash that identifies a state of the simulation. The member's last
+    /// request id is left out, because it can't affect the rest of the run.</summary>
     public void AddTo(ref Fingerprint f)
     {
         f.Add(State with { Request = 0 });
@@ -66,8 +67,8 @@ public sealed record GroupWorldMember(
     }
 }
 
-/// <summary>A small simulation of a consumer group, whose states the explorer can visit. The coordinator and the
-/// members run the real code.</summary>
+/// <summary>A simulation of a consumer group that is small enough for an exhaustive search of its states. The
+/// coordinator and the members run the real code.</summary>
 /// <remarks>The simulation has no clocks. A dead member's session may expire at any time. Sessions of running members
 /// expire only a limited number of times. Requests and responses arrive at once, because a slow network looks the same
 /// as a slow member. The coordinator's log commits writes in order. When another broker becomes coordinator, any prefix
@@ -253,7 +254,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
     private static string Id(int m, int incarnation) =>
         string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{m + 1}.{incarnation}");
 
-    /// <summary>Returns the index of the running member that has the given id now, or −1 if there is none.</summary>
+    /// <summary>Returns the index of the running consumer whose current member id is <c>id</c>, or −1 if there is
+    /// none.</summary>
     private int HolderOf(string id)
     {
         for (var m = 0; m < _members.Length; m++)
@@ -350,8 +352,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         }
     }
 
-    /// <summary>Clears all timestamps and deadlines in the coordinator's state. This simulation has no clock, so they
-    /// would only increase the number of states to explore.</summary>
+    /// <summary>Clears all timestamps and deadlines in the coordinator's state. Times mean nothing in this simulation,
+    /// which has no clock, and keeping them would only increase the number of states to explore.</summary>
     private static CoordinatorState WithoutTimestamps(CoordinatorState s)
     {
         if (!s.Groups.TryGetValue(Name, out var g)) return s;

@@ -6,8 +6,8 @@ namespace Reference.Worlds.Groups;
 /// <summary>Creates the settings of simulated consumer groups.</summary>
 public static class GroupWorlds
 {
-    /// <summary>Returns the settings for a simulation of a consumer group that doesn't model time. The group's
-    /// coordinator may move from one broker to another.</summary>
+    /// <summary>Returns the settings for a consumer group simulation without a clock. The group's coordinator may move
+    /// from one broker to another.</summary>
     public static GroupSetup Group(Coordinator? rules = null, ImmutableArray<string> checkedIds = default,
         int members = 3, int partitions = 2, int generations = 2, int commits = 2, int crashes = 1, int failovers = 1,
         int stalls = 1) =>

@@ -7,8 +7,8 @@ namespace Reference.Worlds.Groups;
 
 public sealed partial record TimedGroup
 {
-    /// <summary>Simulation events that occur only when a user picks them by hand. <c>Wait</c> advances the clock, which
-    /// triggers any heartbeats and timers that are due.</summary>
+    /// <summary>Two kinds of simulation event that only an interactive user can trigger. <c>Wait</c> lets time pass, so
+    /// that heartbeats are sent and timers fire. <c>Restart</c> restarts a crashed consumer.</summary>
     private const int Wait = CrashPending + 1, Restart = CrashPending + 2;
 
     /// <summary>The maximum number of timers that fire in one clock tick. Without a limit, an injected bug that keeps

@@ -44,8 +44,8 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
         return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
     }
 
-    /// <summary>Returns the first action that a diagram shows for an event, or null if the event only advances the
-    /// clock.</summary>
+    /// <summary>Returns the label that represents a simulated event in the sequence diagram, such as "poll for
+    /// records". Returns null if the event only advances the clock.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
         Fire => new(CoordinatorNode, "check", NextTimer, Fallback),

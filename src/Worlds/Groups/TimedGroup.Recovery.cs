@@ -5,11 +5,12 @@ using Reference.Replication.Groups.Membership;
 
 namespace Reference.Worlds.Groups;
 
-/// <summary>Checks that a consumer group works again after its faults have stopped.</summary>
+/// <summary>Checks that a consumer group works again after the simulation stops injecting faults.</summary>
 public sealed partial record TimedGroup
 {
-    /// <summary>The time limit, in clock ticks, for each stage of a consumer group's recovery from faults. It equals
-    /// two rebalance timeouts plus one session timeout.</summary>
+    /// <summary>The time, in clock ticks, that a simulated consumer group gets for each stage of its recovery from
+    /// faults, such as assigning all partitions. The time equals two rebalance timeouts plus one session
+    /// timeout.</summary>
     private const int RecoveryRounds =
         (2 * TimedGroupSetup.MaxPollMs + TimedGroupSetup.SessionMs) / TimedGroupSetup.TickMs;
 

@@ -17,13 +17,13 @@ namespace Reference.Worlds.Groups;
 public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generations = 3, int Crashes = 1,
     bool IsStatic = false, int SessionTimeoutMs = TimedGroupSetup.SessionMs)
 {
-    /// <summary>Times in milliseconds. <c>TickMs</c> is the length of a clock tick, <c>SessionMs</c> is the usual
-    /// session timeout, and <c>MaxPollMs</c> is the longest time between two polls.</summary>
+    /// <summary>Three durations in milliseconds: <c>TickMs</c> is the length of a clock tick, <c>SessionMs</c> is the
+    /// default session timeout, and <c>MaxPollMs</c> is the longest time allowed between two polls.</summary>
     /// <remarks>A member sends a heartbeat in each tick.</remarks>
     internal const int TickMs = 1_000, SessionMs = 3_000, MaxPollMs = 6_000;
 
-    /// <summary>The oldest timestamp that the simulation stores, as a negative number of milliseconds from now. Older
-    /// timestamps are replaced by this value.</summary>
+    /// <summary>The lower bound to which the simulation clamps old timestamps. Timestamps are in milliseconds relative
+    /// to the current time, so past times are negative.</summary>
     internal const long LongAgoMs = -(2 * MaxPollMs) - (2 * TickMs);
 
     internal static GroupSettings CoordinatorSettings { get; } = new(MinSessionTimeoutMs: 0, InitialDelayMs: 0);

@@ -37,7 +37,7 @@ public sealed class Continuation
     ]);
 
     /// <summary>Returns the URL of a simulation that starts from a real cluster's state. The URL includes a note that
-    /// tells the user how the two differ.</summary>
+    /// tells the user how the simulation differs from the cluster.</summary>
     /// <param name="source">A sentence that tells the user how the state of the real cluster was obtained.</param>
     public string Link(string source) =>
         $"{new Address(Start.Name, "", "")}&note={Uri.EscapeDataString($"{source} {Differences}")}";
@@ -66,8 +66,9 @@ public sealed class Continuation
 
     private LogPosition[] ReportedEntries(LogCopy copy) => [.. _kept.Where(e => copy.Has(e, _committed.Contains(e)))];
 
-    /// <summary>Returns a server's log entries, and fills in missing entries from the other servers' logs. The logs are
-    /// sampled at slightly different times, so a follower could otherwise appear to be ahead of its leader.</summary>
+    /// <summary>Returns the log entries that the server <c>copy</c> probably has. The server's own report may be out of
+    /// date, so the other servers' reports are used to correct it. For example, a leader must have every entry that it
+    /// has sent to a follower.</summary>
     private LogPosition[] InferredEntries(LogCopy copy)
     {
         var longest = _log.Copies.MaxBy(other => other.Last)!;

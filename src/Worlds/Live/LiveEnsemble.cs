@@ -67,8 +67,8 @@ public sealed class LiveEnsemble(ShortLog log)
     private static History HistoryOf(IEnumerable<int> epochs) => new(Zxid.Zero,
         [.. epochs.GroupBy(e => e).SelectMany(same => EnsembleWorlds.Disk(same.Key, same.Count()).History.Entries)]);
 
-    /// <summary>Records which transactions are already committed, so that the invariant checks can detect the loss of
-    /// such a transaction.</summary>
+    /// <summary>Copies the list of committed transactions from the real ensemble into a simulation, and returns the
+    /// updated simulation. The invariant checks use the list to detect the loss of a committed transaction.</summary>
     private ZabWorld WithCommitted(ZabWorld world)
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;
@@ -98,9 +98,9 @@ public sealed class LiveEnsemble(ShortLog log)
         _ => world,
     };
 
-    /// <summary>Returns true if no simulated server has more transactions than the real server that it represents,
-    /// either in memory or on disk. The check skips simulated logs whose last transaction is older than the current
-    /// epoch.</summary>
+    /// <summary>Keeps a simulation from getting ahead of the real ensemble that it imitates. Returns false if a
+    /// simulated server has more transactions than the real server, in memory or on disk. Only logs that have reached
+    /// the current epoch are compared.</summary>
     private bool IsWithinRealLogs(ZabWorld world)
     {
         return _members.All(i => world.Servers[i] is not { State: { } state } server

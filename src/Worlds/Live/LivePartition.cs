@@ -55,8 +55,9 @@ public sealed class LivePartition(ShortLog log)
             copy.IsUp ? [stored] : [], [], [], [], null, null);
     }
 
-    /// <summary>Builds the history with which the simulation starts. The history treats every committed record as
-    /// acknowledged and consumed, so losing such a record violates an invariant.</summary>
+    /// <summary>Returns what clients are assumed to have seen before the simulation starts: every committed record was
+    /// acknowledged to a producer and read by a consumer. Losing a committed record in the simulation therefore
+    /// violates an invariant.</summary>
     private IsrHistory InitialHistory()
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;

@@ -10,12 +10,13 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
 {
     public const string EnsembleName = "ensemble";
 
-    /// <summary>The newest partition state that any replica knows. Null if this log belongs to a ZAB ensemble rather
-    /// than a partition.</summary>
+    /// <summary>Says which broker leads the partition in the current term, and which replicas are in sync. The answer
+    /// comes from the broker with the most recent information. Null for ZooKeeper's transaction log, which isn't a
+    /// partition.</summary>
     [JsonIgnore]
     public PartitionStatus? Term => Copies.Select(copy => copy.Term).Aggregate(PartitionStatus.Newer);
 
-    /// <summary>The latest epoch that any server has entered.</summary>
+    /// <summary>The highest epoch that any replica of this replicated log has entered.</summary>
     [JsonIgnore]
     public int Epoch => Copies.Max(copy => copy.Epoch);
 
@@ -54,12 +55,12 @@ public sealed record LogCopy(int Id, CopyRole Role, int Epoch, LogPosition[] End
     [JsonIgnore]
     public bool Responds => Role < CopyRole.Silent;
 
-    /// <summary>Returns an empty placeholder for a server that hasn't reported the state of its log.</summary>
+    /// <summary>Returns an empty <c>LogCopy</c>, which is used for a server that hasn't reported the state of its
+    /// log.</summary>
     public static LogCopy Unknown(int id) => new(id, CopyRole.Waits, -1, [], LogPosition.None, LogPosition.None);
 
-    /// <summary>Returns whether this copy of the log contains the given entry. Also returns true if the entry is
-    /// committed and is older than every epoch in this copy. In that case, a snapshot or log retention must have
-    /// removed the entry.</summary>
+    /// <summary>Returns whether this server has the given log entry. Snapshots and log retention delete old entries. So
+    /// a committed entry also counts as present if the server's log starts in a later epoch than the entry's.</summary>
     public bool Has(LogPosition entry, bool isCommitted) =>
         Ends.Any(end => end.Epoch == entry.Epoch && end.Number >= entry.Number)
         || (isCommitted && Ends is [var first, ..] && entry.Epoch < first.Epoch);

@@ -45,8 +45,8 @@ public sealed partial record IsrBroker(
     /// <summary>The fetch request that the broker would send to its leader now.</summary>
     public FollowerFetch Fetch => new(State.Partition!.LeaderEpoch, State.Log.End, new(BrokerEpoch));
 
-    /// <summary>Returns whether the broker has the given record at the given offset, or had it there before the last
-    /// loss of power.</summary>
+    /// <summary>Returns true if the broker has the given record at the given offset, or had it there and lost it in its
+    /// last power failure.</summary>
     public bool HasOrLost(long offset, HistoryRecord record) =>
         At(Records, offset) == record || At(Lost, offset - LostFrom) == record;
 
@@ -66,8 +66,8 @@ public sealed partial record IsrBroker(
 public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArray<AnswerProduce> ProduceAnswers,
     WriteIsr? Write, ReplicaError Error, bool IsDeleted, Breach? Breach, string Line)
 {
-    /// <summary>Passes an input to the state machine of a broker's replica, and carries out the effects on this
-    /// broker.</summary>
+    /// <summary>Passes an input to the state machine of a broker's replica. Then applies the resulting effects to the
+    /// simulated broker.</summary>
     public static IsrStep Of(IsrSetup setup, int i, IsrBroker broker, ReplicaInput input,
         Sequence<HistoryRecord>? fetched)
     {
@@ -132,13 +132,14 @@ public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArra
             CheckInvariants(setup, i, before, step.State), line);
     }
 
-    /// <summary>Updates a simulated follower whose leader epoch has ended. Its last fetch request may still reach the
-    /// old leader, but the response will be ignored.</summary>
+    /// <summary>Clears a simulated follower's pending request and response when the follower moves to a new leader
+    /// epoch. Its last fetch request may still reach the old leader, but the response will be ignored.</summary>
     private static IsrBroker LeaveEpoch(IsrSetup setup, IsrBroker before, IsrBroker next) =>
         next with { LateFetches = LateFetchesOf(setup, before), Request = null, Response = null };
 
-    /// <summary>Returns a broker's fetch requests that can still reach a leader after the broker has crashed or moved
-    /// to a new leader epoch.</summary>
+    /// <summary>Returns the fetch requests that a broker has sent and that may still be in the network. Called when the
+    /// broker crashes or enters a new leader epoch, because its old requests can still reach a leader
+    /// afterwards.</summary>
     public static ImmutableArray<LateFetch> LateFetchesOf(IsrSetup setup, IsrBroker broker)
     {
         var fetch = broker.Request as FollowerFetch;

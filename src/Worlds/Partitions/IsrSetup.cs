@@ -63,12 +63,13 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     public BrokerSet AllBrokers { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
 }
 
-/// <summary>Stands in for the controller in simple simulations. When a broker may have lost records in a restart, this
+/// <summary>A stand-in for the controller in simple simulations. When a broker restarts and may have lost records, this
 /// class decides whether the broker stays in the ISR.</summary>
 public class Oracle
 {
-    /// <summary>Returns the ISR and the eligible leader replicas (ELR) without a broker that may have lost records. If
-    /// the two sets contain no other broker, they are returned unchanged.</summary>
+    /// <summary>Returns the new ISR and the new eligible leader replicas (ELR) after a broker may have lost data. The
+    /// broker is removed from both sets. As an exception, the sets stay unchanged if they contain no other
+    /// broker.</summary>
     /// <remarks>This is the rule CTRL-REBOOT-1.</remarks>
     public virtual (BrokerSet Isr, BrokerSet Elr) AfterDataLoss(PartitionState stored, BrokerId broker)
     {

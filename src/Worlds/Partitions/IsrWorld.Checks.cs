@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>What the producers and consumers of a partition have learned so far. Some invariants compare the logs with
-/// this history.</summary>
+/// <summary>Records what a partition has told its clients: acknowledgements to producers, and records and end offsets
+/// to consumers. Some invariants compare this history with the brokers' logs.</summary>
 /// <param name="Acknowledged">The records that were acknowledged with acks=all.</param>
 /// <param name="Consumed">The records that consumers have read, by offset.</param>
 /// <param name="MaxEndOffset">The highest end offset that a consumer was told.</param>
@@ -32,14 +32,15 @@ public sealed class IsrCaches(int brokers, ulong seed)
     /// <summary>The histories of the simulated runs. Equal histories are stored only once, to save memory.</summary>
     public Interned<IsrHistory> Histories { get; } = new(seed);
 
-    /// <summary>Remembers the results of a broker's steps, so that equal steps are computed only once.</summary>
+    /// <summary>Caches the result of passing an input to a broker, so that each combination of broker state and input
+    /// is computed only once.</summary>
     public SharedMemo<(IsrStep Step, Part<IsrBroker> Next)> Steps { get; } = new();
 
     /// <summary>Caches the results of invariant checks that look at one replica or at a pair of replicas.</summary>
     public SharedMemo<Breach?> Checks { get; } = new();
 
-    /// <summary>Caches the results of <c>IsrWorld.ReadAndCheck</c>, which checks what consumers can read. Each result
-    /// holds the updated history of the run, and the violated invariant, if any.</summary>
+    /// <summary>A cache for the results of simulated consumer reads. Each result has two parts: the history of all data
+    /// that clients have received so far, and the invariant that the read violated, if any.</summary>
     public SharedMemo<(Part<IsrHistory> Observed, Breach? Breach)> Reads { get; } = new();
 }
 
@@ -47,8 +48,8 @@ public sealed class IsrCaches(int brokers, ulong seed)
 /// again.</summary>
 public sealed partial record IsrWorld
 {
-    /// <summary>Adds an acknowledged record to the history of the run, if it was sent with acks=all. Such a record must
-    /// never be lost.</summary>
+    /// <summary>Remembers that a leader has acknowledged a record, so that the invariant checks can detect the record's
+    /// loss. Only records sent with acks=all are remembered.</summary>
     private IsrWorld Acknowledge(int i, AnswerProduce answer)
     {
         var broker = Broker(i);
@@ -63,8 +64,8 @@ public sealed partial record IsrWorld
         return this with { _observed = _caches.Histories.Of(observed), Breach = broken, Reached = Reached | Committed };
     }
 
-    /// <summary>A consumer reads all records that are visible to consumers at the given leader. The consumer also asks
-    /// where the leader's log ends.</summary>
+    /// <summary>Simulates a consumer that connects to the leader on broker <c>i</c> and reads all records that
+    /// consumers may see. The consumer also asks where the leader's log ends.</summary>
     /// <remarks>If <see cref="IsrSetup.Reduced"/> is set, the consumer reads after every event instead.</remarks>
     private IsrWorld ConsumeFrom(int i)
     {
@@ -86,9 +87,8 @@ public sealed partial record IsrWorld
         && Setup.Replicas[i].LatestOffset(state, LeaderEpoch.None) is { Error: ReplicaError.None } answer
             ? answer.Offset : -1;
 
-    /// <summary>Runs after an event: drops useless fetch requests, checks the invariants, and records the coverage
-    /// goals. If <see cref="IsrSetup.Reduced"/> is set, it also delivers orders to offline replicas, and lets a
-    /// consumer read.</summary>
+    /// <summary>Runs after a simulated event. Drops delayed fetch requests that no longer matter, checks the
+    /// invariants, and notes which coverage goals the run has reached.</summary>
     private IsrWorld FinishMove(IsrWorld before)
     {
         var world = Setup.Reduced ? DeliverFirstOrders().DropUselessFetches() : DropUselessFetches();
@@ -165,8 +165,9 @@ public sealed partial record IsrWorld
                 f => f.Broker == Id(i) && f.EndOffset == late.Fetch.From && f.BrokerEpoch == late.Fetch.BrokerEpoch);
     }
 
-    /// <summary>Reads all committed records from the leader on broker <c>i</c>. Checks that the records match those
-    /// that consumers read earlier, and that the reported offset <c>end</c> hasn't decreased.</summary>
+    /// <summary>Reads all committed records from the leader on broker <c>i</c>, and checks that they match what
+    /// consumers read earlier. Also checks that <c>end</c>, the end offset that the leader reports to consumers, hasn't
+    /// decreased.</summary>
     private (Part<IsrHistory> Observed, Breach? Breach) ReadAndCheck(int i, IsrHistory observed, long end)
     {
         var state = Broker(i).State;

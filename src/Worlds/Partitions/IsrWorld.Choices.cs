@@ -3,12 +3,13 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Lets a user choose the simulation's next event, even an event that exceeds a configured limit such as the
-/// number of faults.</summary>
+/// <summary>This part of the simulation lets a user choose the next event. The user has more freedom than a random run,
+/// and may for example crash a broker after the run has reached its maximum number of crashes.</summary>
 public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<IsrWorld>
 {
-    /// <summary>A flag for fetch events, stored in <c>Move.Other</c>. It lets the follower join the ISR even if the run
-    /// has reached its limit on ISR expansions.</summary>
+    /// <summary>This constant is a marker that a simulated fetch request can carry in its field <c>Move.Other</c>. A
+    /// simulated run normally limits how often followers join the ISR. The marker exempts the request from that
+    /// limit.</summary>
     private const int MayJoin = 1;
 
     private static readonly ImmutableArray<int> OfferedOrder =
@@ -41,8 +42,9 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
 
     internal IComparableWorld<IsrWorld> Comparable => this;
 
-    /// <summary>Whether the user can make a broker lose records now without exceeding the protocol's fault tolerance.
-    /// Faults that the simulation may inject later count towards this limit too.</summary>
+    /// <summary>Whether the user is now allowed to make one broker lose records, for example by cutting its power. All
+    /// replicas must be in the ISR, and must have recovered from any earlier data loss. If the simulation is set up to
+    /// cause a number of power failures by itself, they must all have happened already.</summary>
     internal bool ToleratesLoss =>
         (CrashesLeft == 0 || Setup.OnlyKills) && _brokers.All(b => b.Value.KeptTail) && History.IsFullyReplicated();
 
@@ -71,8 +73,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
 
     internal IsrWorld WithoutBreach() => this with { Breach = null };
 
-    /// <summary>Returns a copy of the simulation with higher limits on writes, faults and elections, so that the given
-    /// event can happen.</summary>
+    /// <summary>Returns a copy of the simulation in which the given event can happen. A run normally allows only a
+    /// certain number of writes, faults and elections, so the copy has higher limits.</summary>
     internal IsrWorld WithRaisedLimits(Move move)
     {
         var extra = move.Kind == Produce && RecordsLeft == 0 && Setup.Records < PartitionText.MaxRecords ? 1 : 0;
@@ -88,9 +90,9 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         };
     }
 
-    /// <summary>Returns a copy of the simulation with its normal limits on faults and elections.
-    /// <see cref="WithRaisedLimits"/> had raised these limits to allow the user's <c>move</c>. If the state
-    /// <c>before</c> violated an invariant, this method also rechecks all invariants.</summary>
+    /// <summary>A simulation limits the number of faults and elections in a run. It raises these limits temporarily
+    /// when a user picks an event by hand. This method lowers them again after the event, using the earlier state
+    /// <c>before</c>.</summary>
     internal IsrWorld RestoreLimits(IsrWorld before, Move move) => WithEarlierLoss(before, move) with
     {
         Setup = before.Setup with { Records = Setup.Records },
@@ -100,8 +102,9 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         Breach = Breach ?? (before.Breach is null ? null : CheckAll()),
     };
 
-    /// <summary>Makes sure that killing a simulated broker doesn't clear the list of records that it lost in an earlier
-    /// power failure. The partition's leader may still believe that the broker has these records.</summary>
+    /// <summary>The simulation remembers which records each broker has lost, because the invariant checks need to know.
+    /// When a user kills a broker's process, the simulation clears that broker's list as a side effect. This method
+    /// restores the list.</summary>
     private IsrWorld WithEarlierLoss(IsrWorld before, Move move)
     {
         if (move.Kind != Crash || IsPowerLoss(move) || CrashesLeft < before.CrashesLeft) return this;
@@ -127,8 +130,8 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         }
     }
 
-    /// <summary>Returns whether the simulation must block a follower's fetch request to stay within the configured
-    /// limit on ISR expansions.</summary>
+    /// <summary>A simulated run allows only a limited number of ISR expansions. Returns whether a follower's fetch
+    /// request must be held back because it would cause one expansion too many.</summary>
     private bool IsHeldBack(Move move)
     {
         if (move is not { Kind: Fetch or RequestArrival, Other: not MayJoin }) return false;

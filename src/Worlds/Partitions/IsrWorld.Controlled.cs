@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>The methods through which the cluster simulation controls this simulated partition, for example to deliver
-/// a controller's command to a replica.</summary>
+/// <summary>This part of the class lets a simulated partition run inside the larger simulation of a whole cluster. For
+/// example, the cluster simulation calls it to deliver a controller's command to a replica.</summary>
 public sealed partial record IsrWorld
 {
     /// <summary>Passes a command of the controller to a replica. Returns the replica's error, and whether the replica
@@ -31,8 +31,8 @@ public sealed partial record IsrWorld
         return (this with { Trail = [] }).Apply(leader, taken, Setup.Narrates ? $"client→{leader + 1}" : "");
     }
 
-    /// <summary>Removes a broker's oldest request to the ensemble, and puts the given response in flight. If the broker
-    /// is down, the response is lost.</summary>
+    /// <summary>Sends ZooKeeper's response to broker <c>i</c>, and removes the broker's oldest pending ZooKeeper
+    /// request. If the broker is down, the response is lost.</summary>
     internal IsrWorld QueueStoreAnswer(int i, ReplicaInput answer)
     {
         var broker = Broker(i);
@@ -67,8 +67,8 @@ public sealed partial record IsrWorld
         }, "");
     }
 
-    /// <summary>Records that the controller no longer suspects the restarted broker <c>i</c> of having lost
-    /// records.</summary>
+    /// <summary>Returns a copy of the simulation in which the restarted broker <c>i</c> is no longer suspected of
+    /// having lost records.</summary>
     /// <remarks>The broker stays trusted if its process is killed later, because a kill loses no records.</remarks>
     internal IsrWorld WithTailKept(int i) =>
         Broker(i).KeptTail ? this : With(i, Broker(i) with { KeptTail = true }, "");
@@ -89,11 +89,12 @@ public sealed partial record IsrWorld
         return world;
     }
 
-    /// <summary>Checks the invariants, unless this simulation is the same object as <c>before</c>.</summary>
+    /// <summary>Checks the invariants after a simulated event, unless the event changed nothing. The parameter
+    /// <c>before</c> is the previous state of the simulation.</summary>
     internal IsrWorld FinishMoveIfChanged(IsrWorld before) => ReferenceEquals(before, this) ? this : FinishMove(before);
 
-    /// <summary>Returns a copy of this state from which a new run can start. In the copy, no coverage goal is marked as
-    /// reached.</summary>
+    /// <summary>Returns a copy of this state from which a new simulated run can start. The copy has no record of the
+    /// current run's coverage or latest events.</summary>
     internal IsrWorld AsInitialState() => this with { Reached = 0, Trail = [] };
 
     /// <summary>Creates a simulation whose partition doesn't exist yet. No broker has a replica, and no message is in

@@ -4,8 +4,9 @@ namespace Reference.Worlds.Partitions;
 
 public sealed partial record IsrWorld
 {
-    /// <summary>Creates a simulated partition whose brokers already have records. Each running broker immediately takes
-    /// its role as leader or follower.</summary>
+    /// <summary>Creates a simulation of a partition whose brokers already have records in their logs. The parameter
+    /// <c>stored</c> says which broker is the leader. Each running broker immediately takes its role as leader or
+    /// follower.</summary>
     /// <param name="setup">The settings of the simulation. Existing records and past epochs count toward the limits in
     /// these settings.</param>
     /// <param name="stored">The state of the partition that is stored in the ensemble.</param>

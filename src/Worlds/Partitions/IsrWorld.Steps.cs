@@ -39,8 +39,9 @@ public sealed partial record IsrWorld
     private IsrWorld With(int i, IsrBroker broker, string line) =>
         this with { _brokers = _brokers.SetItem(i, _caches.Brokers.Of(broker)), Trail = Setup.Narrates ? [line] : [] };
 
-    /// <summary>Passes an input to a broker's replica. The result is cached, because it depends only on the broker's
-    /// state and on <c>key</c>, which identifies the simulated event.</summary>
+    /// <summary>Passes an input to the replica on broker <c>i</c>, and caches the result. The cache looks only at the
+    /// broker's state and at <c>key</c>, not at the input. So for the same broker state, different inputs need
+    /// different keys.</summary>
     private IsrWorld StepReplica(int i, Move key, Func<IsrBroker, IsrBroker> drop, Func<IsrBroker, ReplicaInput> input,
         string from)
     {
@@ -227,8 +228,9 @@ public sealed partial record IsrWorld
                 Setup.Narrates ? $"producer→{i + 1}" : "");
     }
 
-    /// <summary>Makes a leader check which followers lag. Bit n of <c>lagging</c> is set if the broker with index n has
-    /// lagged for too long.</summary>
+    /// <summary>Simulates the periodic check in which leader <c>i</c> looks for slow followers to remove from the ISR.
+    /// The caller decides which followers are too slow, and passes them as the bit mask <c>lagging</c>. Bit n stands
+    /// for the broker with index n.</summary>
     private IsrWorld RunLagCheck(int i, int lagging)
     {
         var line =
@@ -249,8 +251,8 @@ public sealed partial record IsrWorld
             Enumerable.Range(1, Setup.Brokers).Where(broker => (brokers >> broker - 1 & 1) != 0);
     }
 
-    /// <summary>The ensemble carries out the oldest request of a broker. If the response is lost, the broker doesn't
-    /// know whether its write succeeded.</summary>
+    /// <summary>Makes the simulated ensemble execute a broker's oldest request, such as a write of the ISR. If
+    /// <c>loseAnswer</c> is true, the broker doesn't learn whether the request succeeded.</summary>
     private IsrWorld ServeStoreRequest(int i, IsrBroker broker, bool loseAnswer)
     {
         var stored = Stored;
@@ -325,8 +327,8 @@ public sealed partial record IsrWorld
         return PublishState(new(Id(i), Stored.LeaderEpoch.Next, isr, elr, 1, Stored.Version + 1), "elects");
     }
 
-    /// <summary>Writes the controller's new partition state to the ensemble, and sends the state to every broker that
-    /// is registered and running.</summary>
+    /// <summary>Simulates how the controller publishes a partition's new leader and ISR. The controller stores them in
+    /// ZooKeeper, and sends them to every broker that is registered and running.</summary>
     private IsrWorld PublishState(PartitionState state, string what) => (this with
     {
         _brokers = [.. _brokers.Select(p => p.Value is { IsRegistered: true, IsUp: true } b
@@ -351,8 +353,8 @@ public sealed partial record IsrWorld
         return Setup.Reduced ? started.RegisterBroker(i, started.Broker(i)) : started;
     }
 
-    /// <summary>Registers a restarted broker. If this broker may have lost records, it is first removed from the ISR,
-    /// unless no other broker is eligible to lead.</summary>
+    /// <summary>Registers a restarted broker. A broker that may have lost records is also removed from the ISR,
+    /// provided that another broker is eligible to lead.</summary>
     /// <remarks>A broker that may have lost records also leaves the eligible leader replicas. A new leader epoch begins
     /// if the broker may have lost records or was the leader.</remarks>
     private IsrWorld RegisterBroker(int i, IsrBroker broker)
@@ -376,8 +378,8 @@ public sealed partial record IsrWorld
         return world.PublishState(state, $"takes {i + 1} back{(broker.KeptTail ? "" : ", which may lack records")}");
     }
 
-    /// <summary>Stops a broker. If <c>kept</c> is −1, only the process is killed. Otherwise the broker loses power, and
-    /// keeps only the first <c>kept</c> records.</summary>
+    /// <summary>Crashes a broker. If <c>kept</c> is −1, the broker's process is killed, and no records are lost.
+    /// Otherwise the broker loses power, and keeps only the first <c>kept</c> records of its log.</summary>
     private IsrWorld CrashBroker(int i, IsrBroker broker, long checkpoint, int kept)
     {
         var losesPower = kept >= 0;

@@ -58,10 +58,10 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
     /// <summary>The number of crashes that may still happen.</summary>
     public int CrashesLeft { get; private init; }
 
-    /// <summary>The number of responses from the ensemble that may still be lost.</summary>
+    /// <summary>How many more of the ensemble's responses the simulation is allowed to drop in this run.</summary>
     public int LostAnswersLeft { get; private init; }
 
-    /// <summary>The state of the partition that is stored in the ensemble.</summary>
+    /// <summary>The partition's leader, ISR and related data, as currently stored in ZooKeeper.</summary>
     public PartitionState Stored => _stored.Value;
 
     /// <summary>What producers and consumers have learned in this run so far. Some invariants need this
@@ -126,8 +126,9 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         }
     }
 
-    /// <summary>Finds the possible events in which the leader receives a follower's request, and adds them to
-    /// <c>moves</c>. The leader's response either arrives immediately or is lost.</summary>
+    /// <summary>Finds out what can happen when follower <c>i</c> sends its next request to its leader, and appends each
+    /// possibility to <c>moves</c>. For example, the leader's response to a fetch can arrive immediately, or it can get
+    /// lost.</summary>
     private void AddRequestMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader) || !Broker(leader).IsUp) return;
@@ -289,8 +290,9 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         return lagging;
     }
 
-    /// <summary>Returns whether a delayed fetch request is the oldest one on its connection to the leader. Only the
-    /// oldest request can arrive next, because messages arrive in order.</summary>
+    /// <summary>Returns whether a delayed fetch request can be delivered now. The network keeps a broker's requests to
+    /// each leader in order. So a request must wait until all older requests with the same destination have
+    /// arrived.</summary>
     private static bool IsNextToArrive(IsrBroker broker, int late)
     {
         for (var earlier = 0; earlier < late; earlier++)

@@ -1,6 +1,7 @@
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Predicts the log end and the high watermark of a leader whose only follower is in sync.</summary>
+/// <summary>Computes the expected log end and high watermark of a leader from the sequence of produce and fetch
+/// requests. Assumes that the leader has one follower, which stays in the ISR.</summary>
 /// <param name="Produced">The number of records that the producer has sent. The leader's log must end here.</param>
 /// <param name="Copied">The number of records that the follower has.</param>
 /// <param name="Confirmed">The number of records that the follower had when it sent its latest fetch request. The high

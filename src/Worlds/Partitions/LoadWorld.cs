@@ -100,8 +100,8 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
         return f.Value;
     }
 
-    /// <summary>Whether the simulated clock can advance. The clock stops while the follower's next fetch request is
-    /// overdue.</summary>
+    /// <summary>Whether the simulated clock can advance. The follower must fetch at least twice per
+    /// <c>replica.lag.time.max.ms</c>, so the clock stops whenever a fetch is due.</summary>
     private bool CanTick => _ticksLeft > 0 && _now - _fetchedAt < LagTicks / 2;
 
     private LoadWorld StepLeader(ReplicaInput input)

@@ -7,9 +7,9 @@ namespace Reference.Worlds.Partitions;
 /// <summary>Finds out what a step has done, by comparing the partition before and after the step.</summary>
 internal readonly partial record struct PartitionDiagram
 {
-    /// <summary>Lists the differences between two states of a partition, for a diagram. Pass true for
-    /// <c>alwaysReads</c> if the simulated consumer reads after every step. The consumer's reads are then marked as
-    /// minor.</summary>
+    /// <summary>Compares two states of a partition, and returns one row of a sequence diagram for each change, such as
+    /// an appended record. Set <c>alwaysReads</c> if the simulated consumer reads after every step. The consumer's
+    /// reads are then marked as unimportant.</summary>
     public IEnumerable<DiagramRow> Changes(PartitionHistory before, PartitionHistory after, bool alwaysReads) =>
     [
         .. StoreChanges(before.Stored, after.Stored),

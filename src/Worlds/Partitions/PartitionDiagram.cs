@@ -4,14 +4,13 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Provides the node numbers and common event descriptions for diagrams of a simulated partition. The brokers
-/// are numbered from 1. The next two numbers stand for the ZooKeeper ensemble and the client.</summary>
+/// <summary>Numbers the participants in a diagram of a simulated partition, and describes common events. With n
+/// brokers, the brokers are 1 to n, the ZooKeeper ensemble is n + 1, and the client is n + 2.</summary>
 internal readonly partial record struct PartitionDiagram(int Brokers)
 {
     public int Ensemble => Brokers + 1;
 
-    /// <summary>In diagrams, a single node represents all producers and consumers. This is that node's
-    /// number.</summary>
+    /// <summary>The number of the diagram's client node, which represents all producers and consumers.</summary>
     public int Client => Brokers + 2;
 
     public string Name(int node) =>

@@ -70,8 +70,8 @@ internal static class PartitionText
 /// <param name="Number">The zero-based position of the batch among the batches of its producer.</param>
 internal readonly record struct BatchName(int Epoch, int Number)
 {
-    /// <summary>Returns the name of the batch that contains a record with the given value. The value must come from
-    /// <see cref="SimulatedProducer.ValueOf"/>.</summary>
+    /// <summary>Returns the display name of the batch that a simulated record belongs to. <c>value</c> is the record's
+    /// value, which must come from <see cref="SimulatedProducer.ValueOf"/>.</summary>
     public static BatchName Of(int value)
     {
         var batch = SimulatedProducer.BatchOf(value);

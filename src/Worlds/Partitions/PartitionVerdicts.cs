@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Explains to the user how a partition has violated an invariant. It covers replicas that disagree with each
-/// other, and replicas that contradict an earlier response to a client.</summary>
+/// <summary>Explains to the user how a partition has violated an invariant. The explanations cover replicas that
+/// disagree with each other, and replicas that contradict an earlier response to a client.</summary>
 internal sealed class PartitionVerdicts(PartitionDiagram diagram, PartitionHistory partition)
 {
     /// <summary>The broker id of each replica, in the order of <c>partition.Replicas</c>.</summary>

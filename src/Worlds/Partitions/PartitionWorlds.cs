@@ -26,8 +26,8 @@ public static class PartitionWorlds
             CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
         });
 
-    /// <summary>Returns the settings of a small partition for the explorer. There is no controller, so the simulation
-    /// chooses the leaders itself.</summary>
+    /// <summary>Returns the settings for a simulated partition with so few brokers, records and faults that a search
+    /// can visit all states. There is no controller, so the simulation chooses the leaders itself.</summary>
     public static IsrSetup Isr(Func<BrokerId, Replica>? rules = null, int brokers = 3, int minInSync = 2,
         int epochs = 3, int records = 2, int shrinks = 1, int expands = 1, int crashes = 1,
         ImmutableArray<string> checkedIds = default) =>

@@ -19,7 +19,8 @@ internal sealed class ProducerVerdicts(
         _ => throw new NotSupportedException($"{invariant} has no explanation"),
     };
 
-    /// <summary>Explains that the leader has handled a batch differently from <see cref="VerdictModel"/>.</summary>
+    /// <summary>Explains to the user that a leader has handled a producer's batch wrongly. <c>expected</c> is the
+    /// correct decision, as computed by <see cref="VerdictModel"/>.</summary>
     public Verdict WrongResponse(BatchName batch, ProducerVerdict expected, ProducerVerdict actual) =>
         new("The leader gives a producer the wrong response.",
             new($"The leader must {Action(batch, expected)}.", $"The log had {Words.List(log, "no batches")}.", broker),

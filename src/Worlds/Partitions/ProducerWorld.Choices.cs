@@ -39,8 +39,8 @@ public sealed partial record ProducerWorld : IPlayable<ProducerWorld>, IComparab
             _restarts = Math.Min(_restarts, after._restarts),
         };
 
-    /// <summary>Returns a copy of the simulation with higher limits on the number of events, so that an event of the
-    /// given kind can happen.</summary>
+    /// <summary>Returns a copy of the simulation that allows at least one more fault of each type, even if the run has
+    /// used up its quota. If <c>kind</c> is <c>Send</c>, the copy also allows the producer one more write.</summary>
     private ProducerWorld WithRaisedLimits(int kind) => this with
     {
         _setup = kind == Send ? _setup with { Records = Math.Max(_setup.Records, _next + 1) } : _setup,

@@ -4,8 +4,8 @@ using Reference.Worlds.Ensembles;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>The limits of a simulation with an idempotent producer. They say how many batches and faults may happen in
-/// one run.</summary>
+/// <summary>The limits of a simulation with an idempotent producer: how many batches the producer may send in one run,
+/// and how many faults of each kind may happen.</summary>
 public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Failovers, int Restarts,
     ProducerRules Rules)
 {

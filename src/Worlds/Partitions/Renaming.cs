@@ -40,8 +40,8 @@ public sealed class Renaming(ImmutableArray<int> to)
 
     private BrokerSet Of(BrokerSet set) => BrokerSet.Of(set.Select(Of));
 
-    /// <summary>Converts a broker epoch when the simulated brokers are renumbered. A broker's first epoch equals its
-    /// id, so that epoch must change along with the id.</summary>
+    /// <summary>Translates a broker epoch when the simulated brokers swap ids. A broker's first epoch equals its id, so
+    /// if broker 1 becomes broker 2, epoch 1 becomes epoch 2. Later epochs stay unchanged.</summary>
     private long Of(long epoch) => epoch >= 1 && epoch <= to.Length ? to[(int)epoch - 1] + 1 : epoch;
 
     private ReplicaState Of(ReplicaState s) => s with

@@ -48,8 +48,8 @@ public sealed partial record ReplicaWorld : IPlayable<ReplicaWorld>, IComparable
         };
     }
 
-    /// <summary>Returns a copy of the simulation that allows an event of the given kind. The copy has higher limits,
-    /// for example on the number of crashes.</summary>
+    /// <summary>A simulated run allows only a limited number of writes, crashes and other events. Returns a copy of the
+    /// simulation with higher limits, so that one more event of the given kind can happen.</summary>
     private ReplicaWorld WithRaisedLimits(int kind)
     {
         var extra = kind == Produce && Records == 0 && Setup.Records < PartitionText.MaxRecords ? 1 : 0;

@@ -60,8 +60,9 @@ public sealed partial record ReplicaWorld
         _ => "saves its high watermark",
     };
 
-    /// <summary>Describes a broken connection between brokers <c>a</c> and <c>b</c>. The bit mask <c>kept</c> says
-    /// whose messages are still delivered: bit 0 stands for <c>a</c>, and bit 1 for <c>b</c>.</summary>
+    /// <summary>Describes how a connection between brokers <c>a</c> and <c>b</c> breaks. The bit mask <c>kept</c> says
+    /// which messages already in flight still arrive: bit 0 stands for those sent by <c>a</c>, and bit 1 for those sent
+    /// by <c>b</c>.</summary>
     private Cause BreakBetween(int a, int b, int kept)
     {
         if (kept is 0 or 3)

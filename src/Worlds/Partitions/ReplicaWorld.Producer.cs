@@ -9,8 +9,8 @@ public sealed partial record ReplicaWorld
     private ReplicaWorld WithGoal(int producerGoal) =>
         this with { Reached = Reached | 1ul << (Goals.Count - SimulatedProducer.Goals.Length + producerGoal) };
 
-    /// <summary>Delivers a batch of the idempotent producer to a leader. The leader may already have another copy of
-    /// this batch.</summary>
+    /// <summary>Delivers a batch from the simulation's idempotent producer to a leader. The leader may already have
+    /// another copy of this batch.</summary>
     private ReplicaWorld DeliverBatch(int i, int value)
     {
         var batch = SimulatedProducer.BatchOf(value);
@@ -34,8 +34,9 @@ public sealed partial record ReplicaWorld
         return false;
     }
 
-    /// <summary>Marks a coverage goal as reached if a leader acknowledges a resent batch. A batch counts as resent if
-    /// it was acknowledged before, or if a different leader appended it.</summary>
+    /// <summary>Called when a leader acknowledges a batch. If the batch is a retry, this method notes the retry in the
+    /// test coverage statistics. A batch counts as a retry if it has been acknowledged before, or if the producer
+    /// originally wrote it to a different leader.</summary>
     private ReplicaWorld NoteRepetition(int leader, HistoryRecord record)
     {
         if (!Leaders.GetValueOrDefault(record.Epoch, BrokerSet.Empty).Contains(Id(leader)))
@@ -43,8 +44,8 @@ public sealed partial record ReplicaWorld
         return IsAcknowledged(record.Value) ? WithGoal(SimulatedProducer.Repeated) : this;
     }
 
-    /// <summary>Marks a coverage goal as reached if the partition's leader changes while some log contains an
-    /// unacknowledged batch.</summary>
+    /// <summary>Updates the test coverage statistics when a broker becomes leader. The case of interest is a change of
+    /// leader while some broker's log holds a batch that isn't acknowledged yet.</summary>
     private ReplicaWorld NoteFailover(int leader) =>
         !Leaders.IsEmpty && !Leaders.Values.Last().Contains(Id(leader))
             && Brokers.SelectMany(b => SimulatedProducer.BatchesIn(b.Records))
@@ -70,8 +71,9 @@ public sealed partial record ReplicaWorld
         return null;
     }
 
-    /// <summary>Returns the batches that a broker's log must contain. For a leader, these are all batches acknowledged
-    /// up to and including its leader epoch. For a follower, the result is empty.</summary>
+    /// <summary>Returns the batches that a broker's log must contain. A leader must have every batch that was
+    /// acknowledged in its own leader epoch or an earlier one. Nothing is required of a follower, which may lag
+    /// behind.</summary>
     private ImmutableArray<(short Epoch, int FirstSequence)> RequiredIn(ReplicaBroker broker)
     {
         if (!broker.IsUp || broker.State.Lead is null) return [];

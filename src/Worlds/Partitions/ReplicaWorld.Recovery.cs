@@ -7,8 +7,8 @@ namespace Reference.Worlds.Partitions;
 /// <summary>Checks that a partition works again after its faults have stopped.</summary>
 public sealed partial record ReplicaWorld
 {
-    /// <summary>The time limit for each stage of a partition's recovery from faults, in time steps. One time step is a
-    /// tenth of <c>replica.lag.time.max.ms</c>.</summary>
+    /// <summary>The number of time steps that a recovery check waits for each expected result, such as all replicas
+    /// catching up. One time step is a tenth of <c>replica.lag.time.max.ms</c>.</summary>
     private const int RecoveryRounds = 80;
 
     /// <summary>The number of time steps for which a producer keeps the leader busy.</summary>
@@ -21,13 +21,13 @@ public sealed partial record ReplicaWorld
     private ReplicaState? CurrentLeader => Brokers.FirstOrDefault(
         b => b is { IsUp: true, State.Lead: not null } && b.State.Partition!.LeaderEpoch == Stored.LeaderEpoch)?.State;
 
-    /// <summary>Returns a simulation that also checks that the partition recovers after faults. First, all replicas
-    /// must catch up. Then one broker stops permanently, and the other brokers must still acknowledge a
-    /// record.</summary>
+    /// <summary>Returns this simulation with an added check that the partition recovers after faults. First, all
+    /// replicas must catch up. Then one broker stops permanently, and a newly produced record must still be
+    /// acknowledged.</summary>
     public Recovering<ReplicaWorld> WithRecovery() => new(this, Recover, variants: Brokers.Length);
 
-    /// <summary>Returns a copy of this simulation with a load test added. The test stops all faults, and waits for the
-    /// replicas to catch up. It then produces one record per time step, and expects each record to be
+    /// <summary>Adds a recovery check to this simulation of a partition. The check stops all faults and waits for the
+    /// replicas to catch up. It then produces one record per time step, and expects every record to be
     /// acknowledged.</summary>
     public Recovering<ReplicaWorld> WithLoadAfterRecovery() => new(this, WriteConstantly, variants: 1);
 
@@ -101,8 +101,8 @@ public sealed partial record ReplicaWorld
         });
     }
 
-    /// <summary>Simulates a timeout of a follower's request to its leader, if neither the request nor a response is
-    /// still in flight.</summary>
+    /// <summary>Simulates a request timeout on follower <c>i</c>. The timeout happens only if the follower is waiting
+    /// for its leader's response, and either the request or the response was lost.</summary>
     private ReplicaWorld WithLostRequestTimedOut(int i) =>
         Brokers[i].Awaiting is var (leader, epoch) && Links.Between(i, leader.Value - 1) is { To0: [], To1: [] }
             ? StopAwaiting(i, epoch).Step(i, new LeaderUnreachable(epoch), $"the request of {i + 1} times out") : this;

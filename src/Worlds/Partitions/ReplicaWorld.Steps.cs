@@ -181,8 +181,9 @@ public sealed partial record ReplicaWorld
         return world with { LastReportedEnd = end, MaxReportedEnd = Math.Max(MaxReportedEnd, end) };
     }
 
-    /// <summary>Returns whether a broker can give a consumer an end offset that differs from the last one reported.
-    /// Returns false unless ZooKeeper lists the broker as the partition's current leader.</summary>
+    /// <summary>Returns whether a consumer would learn something new by asking broker <c>i</c> for the partition's end
+    /// offset. This is true if the answer would differ from the last answer that a consumer got. Always false if the
+    /// broker isn't the current leader according to ZooKeeper.</summary>
     private bool HasNewEndOffset(int i) =>
         Brokers[i].State is { Lead: not null, Partition: { } partition } state
         && partition.LeaderEpoch == Stored.LeaderEpoch

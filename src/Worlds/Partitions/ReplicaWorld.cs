@@ -17,7 +17,7 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
     /// are evaluated.</summary>
     public ImmutableArray<string> CheckedIds { get; init; } = [];
 
-    /// <summary>The idempotent producer at the start of a run.</summary>
+    /// <summary>The initial state of the simulated idempotent producer.</summary>
     public SimulatedProducer Producer { get; init; } = new(Epoch: 0, Arrivals: 30, Renewals: 1);
 
     /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
@@ -38,8 +38,8 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
         [.. replicas.Select(replica => new Replica(replica.Me, replica.LagTimeMaxMs))];
 }
 
-/// <summary>A simulated broker. It includes the broker's replica, and the messages in flight to and from the controller
-/// and the ensemble.</summary>
+/// <summary>The state of a simulated broker that hosts one replica of a partition. The state also holds three queues of
+/// messages in flight: commands from the controller, requests to ZooKeeper, and responses from ZooKeeper.</summary>
 /// <param name="State">The state of the broker's replica. While the broker is down, this is its last state.</param>
 /// <param name="Records">The records in the broker's log.</param>
 /// <param name="IsUp">Whether the broker is running.</param>

@@ -31,12 +31,14 @@ public sealed record SimulatedProducer(short Epoch, int Arrivals, int Renewals)
     /// same value.</summary>
     public static int ValueOf(int epoch, int sequence) => (epoch + 1) * ValuesPerEpoch + 2 * sequence;
 
-    /// <summary>Returns the batch that <c>ValueOf</c> has encoded as the given number. The number contains no offset,
-    /// so the batch's offset is set to −1.</summary>
+    /// <summary>Reconstructs a producer's batch from the integer that represents the batch in a simulated log. The
+    /// integer encodes the producer epoch and the sequence number. It doesn't encode the offset, so the result has
+    /// offset −1.</summary>
     public static ProducerBatch BatchOf(int value) =>
         new(1, (short)(value / ValuesPerEpoch - 1), value % ValuesPerEpoch / 2, 1, -1);
 
-    /// <summary>Finds this producer's batches in the given log. The log must start at offset 0.</summary>
+    /// <summary>Finds the batches that the simulated idempotent producer has written to the given log. The log must
+    /// start at offset 0.</summary>
     public static IEnumerable<ProducerBatch> BatchesIn(IEnumerable<HistoryRecord> log) =>
         log.Select((record, offset) => (record.Value, Offset: offset)).Where(r => r.Value >= ValuesPerEpoch)
             .Select(r => BatchOf(r.Value) with { BaseOffset = r.Offset });

@@ -2,8 +2,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Computes how much data loss the replication protocol tolerates. Interactive simulations use the result to
-/// limit the faults that a user can inject.</summary>
+/// <summary>Decides when a simulated broker may lose records, and which ones, without endangering acknowledged data.
+/// Interactive simulations use these methods to limit the power failures that a user can cause.</summary>
 internal static class ToleratedLosses
 {
     /// <summary>Returns true if all replicas are in the ISR and no replica is still recovering from data

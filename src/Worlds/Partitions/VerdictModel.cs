@@ -2,8 +2,9 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Predicts what a leader does with a batch of an idempotent producer. Unlike the real leader, this model only
-/// counts the batches in the log, and ignores their sequence numbers.</summary>
+/// <summary>Predicts whether a leader appends an idempotent producer's batch, refuses it, or reports a duplicate.
+/// Unlike the real leader, this class finds the next expected batch by counting the batches in the log, not by reading
+/// their sequence numbers.</summary>
 internal static class VerdictModel
 {
     private const int RecentBatches = 5;

@@ -6,8 +6,9 @@ namespace Reference.Worlds.Playground;
 /// simulation should reach.</summary>
 internal static class GoalTexts
 {
-    /// <summary>Returns the display text for a coverage goal, or the goal's name if no text is defined. The text
-    /// follows the words "a run where", as in "a run where a record is committed".</summary>
+    /// <summary>Describes a situation that simulated runs should reach (a coverage goal). The text completes the phrase
+    /// "a run where …", for example with "a record is committed". If no text is defined, returns the goal's
+    /// name.</summary>
     public static string Of(string goal, string area) => goal switch
     {
         "committed" when area == Areas.Zab => "a transaction is committed",

@@ -21,8 +21,8 @@ public static class SavedRuns
     /// no such run.</summary>
     public static Address? OfBug(string id) => All.FirstOrDefault(run => run.Off == id);
 
-    /// <summary>Returns a saved run that violates an invariant when the given protocol rule is switched off, or null if
-    /// there is no such run.</summary>
+    /// <summary>Returns the web address of a saved simulation run in which a bug in the given protocol rule violates an
+    /// invariant. Returns null if there is no such run.</summary>
     public static Address? OfRule(string rule) =>
         Array.Find(Lines, line => line[0] == rule) is { } found ? AddressOf(found) : null;
 
@@ -36,7 +36,8 @@ public static class SavedRuns
         return done.Length == moves.Length ? broken : null;
     }
 
-    /// <summary>Returns the text of a file that contains the given runs.</summary>
+    /// <summary>Formats simulation runs as the text of the file <c>SavedRuns.txt</c>, one run per line. Each
+    /// <c>Address</c> describes one run: its simulation, its injected bug and its events.</summary>
     public static string Write(IEnumerable<Address> runs) => Heading
         + string.Concat(runs.Select(run => $"{WrongVersions.RuleOf(run.Off)} {run.World} {run.Off} {run.Moves}\n"));
 

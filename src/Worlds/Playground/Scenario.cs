@@ -24,8 +24,8 @@ public sealed record Scenario(string World, string Off = "")
     /// <summary>A one-line description of the simulation and its limits, with no period at the end.</summary>
     public string About => Entry.About;
 
-    /// <summary>For each bug injected into this scenario, the id of the protocol rule that the bug violates (see
-    /// <see cref="Off"/>).</summary>
+    /// <summary>The ids of the protocol rules that are switched off in this scenario. Each injected bug switches off
+    /// one rule, so the list has one id for each bug.</summary>
     public IReadOnlyList<string> RulesOff => [.. Versions.Select(WrongVersions.RuleOf)];
 
     /// <summary>The ids of all protocol rules that a user can replace with a deliberately wrong version in this
@@ -42,8 +42,9 @@ public sealed record Scenario(string World, string Off = "")
 
     internal WorldEntry Entry => ZooBugs.Each.FirstOrDefault(bug => bug.World == World)?.Simulation ?? OtherEntry();
 
-    /// <summary>The protocol rules to run and the invariants to check. A scenario for a known bug checks only the
-    /// invariants listed for that bug, so that unrelated violations don't end the run early.</summary>
+    /// <summary>The configuration for this scenario's simulation: the protocol code with any injected bugs, and the
+    /// invariants to check. When a known bug is being reproduced, only that bug's invariants are checked. Otherwise an
+    /// unrelated violation could end the run early.</summary>
     internal Variant Variant => new(WrongVersions.Combine(Versions, Entry), Bug?.Invariants ?? []);
 
     private string[] Versions => Off.Split(',', StringSplitOptions.RemoveEmptyEntries);
@@ -92,9 +93,9 @@ public sealed record Scenario(string World, string Off = "")
     private Scenario? Without(string rule) => WrongVersions.Of(rule, Entry)
         .Select(version => With([.. Versions, version])).FirstOrDefault(scenario => scenario.CanStart());
 
-    /// <summary>Looks up this scenario's simulation by name. Only simulations that don't belong to a known bug need
-    /// this lookup. Inlining is disabled so that the browser doesn't build the simulation catalog until it is
-    /// needed.</summary>
+    /// <summary>Looks up this scenario's simulation by name. The method first tries the simulations that start from a
+    /// real cluster's logs, and then the catalog of all simulations. The attribute <c>NoInlining</c> keeps the runtime
+    /// from building that catalog earlier than necessary.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WorldEntry OtherEntry() => LiveWorlds.Find(World) ?? WorldCatalog.Find(World)
         ?? throw new InvalidDataException($"there is no simulation with the name {World}");

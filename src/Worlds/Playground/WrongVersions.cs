@@ -6,8 +6,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Worlds.Playground;
 
-/// <summary>Looks up and combines deliberate bugs in protocol rules. Known bugs have ids like <c>B2</c>. Automatically
-/// generated bugs (<see cref="NaiveForm"/>) have ids like <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
+/// <summary>Finds deliberate bugs by their ids, and injects one or more of them into the protocol code. Hand-written
+/// bugs have ids like <c>B2</c>. Automatically generated bugs have ids like <c>ZAB-DISC-7/IsAhead/never</c>.</summary>
 internal static class WrongVersions
 {
     public static ZooBug Bug(string id) =>
@@ -26,8 +26,9 @@ internal static class WrongVersions
         return [.. rules.Distinct().Order(SpecRule.ById)];
     }
 
-    /// <summary>Lists the deliberately wrong versions of a protocol rule. The versions that are most likely to violate
-    /// an invariant in the given simulation come first.</summary>
+    /// <summary>Returns the ids of all deliberate bugs that break the given protocol rule and can be injected into the
+    /// given simulation. Hand-written bugs come first, starting with those that were written for this
+    /// simulation.</summary>
     public static IEnumerable<string> Of(string rule, WorldEntry world)
     {
         var bugs = ZooBugs.Each.Where(bug => bug.Rule == rule && bug.Fits(world));
@@ -36,13 +37,14 @@ internal static class WrongVersions
         foreach (var version in Generated(rule, world)) yield return version;
     }
 
-    /// <summary>Returns the name of an automatically generated bug that breaks the same protocol rule as the given bug.
-    /// If there is none, returns the name of the given bug.</summary>
+    /// <summary>The parameter <c>version</c> is the id of a deliberate bug that breaks a protocol rule. If that bug is
+    /// hand-written, this method returns the id of an automatically generated bug that breaks the same rule. If the bug
+    /// isn't hand-written, or the rule has no generated bug, the method returns the original id.</summary>
     public static string AsGenerated(string version, WorldEntry world) =>
         IsGenerated(version) ? version : Generated(RuleOf(version), world).FirstOrDefault(version);
 
-    /// <summary>Returns the protocol rules with all given bugs injected. Each state machine can take any number of
-    /// automatically generated bugs, but at most one hand-written bug.</summary>
+    /// <summary>Returns the protocol code with all the given bugs injected. Two hand-written bugs can't be combined if
+    /// they change the same class. This restriction doesn't apply to automatically generated bugs.</summary>
     public static Rules Combine(string[] versions, WorldEntry world)
     {
         var rules = Rules.Correct;

@@ -35,8 +35,8 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
     /// <summary>Adds a new transaction of the current leader to the log.</summary>
     public Broadcast Propose(Transaction transaction) => this with { Log = Log.Add(new(NextZxid, transaction)) };
 
-    /// <summary>Commits the next transaction of the log. The leader applies this transaction, and informs the given
-    /// followers.</summary>
+    /// <summary>Commits the oldest uncommitted transaction. The leader applies this transaction, and sends a commit
+    /// message to the given followers.</summary>
     public Broadcast Commit(IEnumerable<int> followers)
     {
         var queues = Queues.ToBuilder();

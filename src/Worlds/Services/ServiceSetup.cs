@@ -11,7 +11,7 @@ public sealed record RequestKind(string Name, Func<ServiceClient, Request?> Make
     /// <summary>Creates a persistent znode.</summary>
     public static RequestKind Create { get; } = new("create", _ => Requests.Create("/b"));
 
-    /// <summary>Creates an ephemeral sequential znode, whose name ends with a number.</summary>
+    /// <summary>A request that creates an ephemeral sequential znode, whose name ends with a number.</summary>
     public static RequestKind Ephemeral { get; } =
         new("create ephemeral", _ => Requests.Create("/e-", CreateMode.EphemeralSequential));
 
@@ -32,8 +32,7 @@ public sealed record RequestKind(string Name, Func<ServiceClient, Request?> Make
     /// <summary>Deletes a znode.</summary>
     public static RequestKind Delete { get; } = new("delete", _ => new DeleteRequest("/a", -1));
 
-    /// <summary>Changes the znode <c>/a</c>, but only if the znode <c>/b</c> exists. Both operations are in one
-    /// transaction.</summary>
+    /// <summary>A multi request that changes the znode <c>/a</c>, but only if the znode <c>/b</c> exists.</summary>
     public static RequestKind SetAndCheck { get; } =
         new("multi", _ => Requests.Multi(Requests.Set("/a", "m"), new CheckRequest("/b", -1)));
 
@@ -50,7 +49,8 @@ public sealed record RequestKind(string Name, Func<ServiceClient, Request?> Make
     /// <summary>Reads a znode.</summary>
     public static RequestKind Get { get; } = new("get", _ => new GetDataRequest("/a", false));
 
-    /// <summary>Waits until the client's server has everything that was committed before this request.</summary>
+    /// <summary>A sync request. The server responds once it has applied all transactions that were committed before the
+    /// request.</summary>
     public static RequestKind Sync { get; } = new("sync", _ => new SyncRequest("/a"));
 
     /// <summary>A ping request, which tells the server that the client is still alive.</summary>
@@ -98,8 +98,8 @@ public sealed record ServiceSetup(int Servers, int Clients, ImmutableArray<Reque
     /// <summary>The maximum number of clock ticks in one run.</summary>
     public int Ticks { get; init; }
 
-    /// <summary>Whether the followers' reports about active sessions always reach the leader within one heartbeat
-    /// interval.</summary>
+    /// <summary>If true, the simulation ensures that a follower's report of its active client sessions always reaches
+    /// the leader within one heartbeat interval.</summary>
     public bool ReportsInTime { get; init; }
 
     /// <summary>The ids of the invariants to check, such as COORD-INV-1. If the list is empty, all invariants are

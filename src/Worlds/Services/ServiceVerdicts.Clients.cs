@@ -79,8 +79,9 @@ internal sealed partial class ServiceVerdicts
                 $"The response claims to show the state after transaction {ZxidText(reply.Zxid)}."));
     }
 
-    /// <summary>Describes the response that a client should have received, as a phrase to display after the client's
-    /// name.</summary>
+    /// <summary>Explains what a client expected instead of the wrong response that it got. Returns a sentence without
+    /// its subject, such as "has asked for a sync, and must now see transaction …". The caller puts the client's name
+    /// in front.</summary>
     private static string Expectation(Reply reply, ClientHistory history)
     {
         var key = (reply.Connection, reply.Xid);
@@ -111,8 +112,9 @@ internal sealed partial class ServiceVerdicts
         return (reply, ClientHistoryAfter(index));
     }
 
-    /// <summary>Finds the first invalid response among the outputs of a server's step. The callback
-    /// <c>isBrokenAfter(n)</c> must return whether the first n outputs violate an invariant.</summary>
+    /// <summary>A server can send several responses to clients in one step. Returns the first response that violates an
+    /// invariant, and its index among the step's outputs. The callback <c>isBrokenAfter(n)</c> must say whether the
+    /// first n outputs contain a violation.</summary>
     private (Reply Reply, int Index) FirstWrongReply(Func<int, bool> isBrokenAfter)
     {
         var (index, effect) = seen.Step.Effects.Index().First(e => isBrokenAfter(e.Index + 1));

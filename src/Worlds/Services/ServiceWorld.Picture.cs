@@ -48,8 +48,8 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         return report.Record(() => (before with { Narrator = new(report, View, correct) }).Play(move));
     }
 
-    /// <summary>Returns the diagram entries for a simulated event itself, such as the label "restart" on a server. The
-    /// entries for the servers' reactions to the event aren't included.</summary>
+    /// <summary>Returns the labels and arrows that represent a simulated event in the sequence diagram. For example, a
+    /// power failure gets the label "lose power". The servers' reactions to the event are drawn separately.</summary>
     private NodeAction[] FirstActions(Move move)
     {
         var node = move.Owner + 1;
@@ -70,8 +70,8 @@ public sealed partial record ServiceWorld : IPlayable<ServiceWorld>
         NodeAction Leaves(int i) => new(i + 1, "leave", $"epoch {Servers[i].Epoch}", High);
     }
 
-    /// <summary>Returns the display text of the oldest message on a connection. The given event delivers or drops this
-    /// message.</summary>
+    /// <summary>Returns the display text of the message that the given event delivers or drops. This is the oldest
+    /// message on its connection.</summary>
     private string OldestText(Move move) => InFlight(move.Other, move.Owner).First().Text;
 
     private IEnumerable<MessageInFlight> InFlight(int from, int to)

@@ -38,8 +38,8 @@ public sealed partial record ServiceWorld
         AwaitEndOfSessions(run);
     }
 
-    /// <summary>Connects a client to each server in turn, and sends a write through each one. This tests that servers
-    /// accept a client that has already seen the latest zxid.</summary>
+    /// <summary>Connects client <c>c</c> to each server in turn, and sends a write through each server. This tests that
+    /// every server accepts the client, even though the client has already seen the newest zxid elsewhere.</summary>
     private static void UseEveryServer(RecoveryRun<ServiceWorld> run, int c)
     {
         var node = run.World.Servers.Length + c;

@@ -108,10 +108,9 @@ public sealed partial record ServiceWorld
         return world;
     }
 
-    /// <summary>Begins a new epoch with a new leader. One server can miss the change of leader, and continue in the old
-    /// epoch.</summary>
-    /// <remarks>The first <paramref name="kept"/> uncommitted proposals survive. <paramref name="leftOut"/> is the
-    /// index of the server that misses the change, or −1.</remarks>
+    /// <summary>Begins a new epoch with a new leader. If <c>leftOut</c> is a server's index rather than −1, that server
+    /// misses the change of leader and continues in the old epoch.</summary>
+    /// <remarks>The first <paramref name="kept"/> uncommitted proposals survive.</remarks>
     private ServiceWorld AfterElection(int leader, int leftOut, int kept)
     {
         var lost = Broadcast.Outstanding - kept;
@@ -139,7 +138,8 @@ public sealed partial record ServiceWorld
         return world.With((lost > 0 ? Goal(0) : 0) | (kept > 0 ? Goal(1) : 0) | (leftOut >= 0 ? Goal(2) : 0));
     }
 
-    /// <summary>Makes server <c>i</c>, a follower or a replaced leader, leave its epoch.</summary>
+    /// <summary>Makes server <c>i</c> give up its role. The server is either a follower or an outdated
+    /// leader.</summary>
     private ServiceWorld AfterLeaderLoss(int i)
     {
         var spent = IsStale(i) ? Spent : Spent with { Losses = Spent.Losses + 1 };
@@ -147,8 +147,8 @@ public sealed partial record ServiceWorld
             .Step(i, new Deposed());
     }
 
-    /// <summary>A server restarts from a snapshot and a log. The log also contains some transactions that are already
-    /// in the snapshot.</summary>
+    /// <summary>Restarts server <c>i</c> from a snapshot. The server then applies some transactions again, although the
+    /// snapshot already contains them. The parameter <c>replayed</c> is the number of these transactions.</summary>
     private ServiceWorld AfterRestart(int i, int replayed)
     {
         var world = this with
@@ -265,7 +265,7 @@ public sealed partial record ServiceWorld
         return this with { Broken = broken, Reached = reached };
     }
 
-    /// <summary>Returns whether this simulation checks the given invariant. COORD-INV-22 (no session expires early) is
-    /// checked only if followers always report active sessions to the leader in time.</summary>
+    /// <summary>Returns whether this simulation checks the given invariant. The invariant that no session expires early
+    /// (COORD-INV-22) is checked only if the setting <c>ReportsInTime</c> is on.</summary>
     private bool IsChecked(string id) => Setup.Checks(id) && (id != "COORD-INV-22" || Setup.ReportsInTime);
 }

@@ -59,8 +59,8 @@ public sealed partial record ServiceWorld(
     /// <summary>The number of requests that each client has sent so far.</summary>
     public ImmutableArray<int> RequestCounts { get; private init; } = [];
 
-    /// <summary>Counts four kinds of event in this run so far: new epochs, servers losing their leader, restarts and
-    /// clock ticks.</summary>
+    /// <summary>Counts how often, in this run so far, an epoch has begun, a server has lost its leader, a server has
+    /// restarted, and the clock has ticked.</summary>
     public (int Epochs, int Losses, int Restarts, int Ticks) Spent { get; private init; }
 
     private static ServiceState InitialState { get; } = ServiceState.Initial.Apply(1, new(

@@ -53,8 +53,9 @@ public sealed partial record TimedSessions : IPlayable<TimedSessions>
         return report.Record(() => (before with { Narrator = new(report, view, correct) }).Play(move));
     }
 
-    /// <summary>Returns the action that a diagram shows as the cause of a simulated event, for example "lose power" at
-    /// a client. Returns null if the diagram shows only the servers' reactions.</summary>
+    /// <summary>Returns the label or arrow that represents a simulated event in the sequence diagram. For example, a
+    /// client's crash gets the label "stop running". Returns null if the event has no label or arrow of its
+    /// own.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
         Deliver when move.Other != move.Owner && Oldest(move) is Delivered commit =>

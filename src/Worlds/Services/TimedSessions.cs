@@ -230,7 +230,8 @@ public sealed partial record TimedSessions(
         return !Clients.Any(c => c.Server == i && HasDeadline(c) && c.TicksLeft == 0);
     }
 
-    /// <summary>Returns whether a client must soon send a request or connect again.</summary>
+    /// <summary>Returns whether a simulated client must act within a time limit. A connected client must send its next
+    /// request in time. A disconnected client must reconnect in time.</summary>
     /// <remarks>A client has no deadline if it is dead, or if it waits for the response to its connect
     /// request.</remarks>
     private static bool HasDeadline(TimedClient c) => !c.IsDead && (c.IsConfirmed || c.Connection == ConnectionId.None);

@@ -3,8 +3,8 @@ using Reference.Checking.Playing;
 
 namespace Reference.Worlds.Stories;
 
-/// <summary>A tutorial that explains a simulated run step by step. At the end, the user is asked which event would
-/// cause a failure.</summary>
+/// <summary>A tutorial that explains a simulated run step by step. At the end, the user is asked which next event would
+/// make the protocol fail.</summary>
 /// <param name="Name">The name of the tutorial in URLs.</param>
 /// <param name="Title">The heading of the tutorial.</param>
 /// <param name="Summary">One or two sentences about the failure that the tutorial demonstrates.</param>
@@ -19,11 +19,12 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// <summary>The steps of the tutorial. The last step is the answer to <see cref="Question"/>.</summary>
     public required ImmutableArray<LessonStep> Steps { get; init; }
 
-    /// <summary>The tutorial's final question, which asks the user to choose the event that causes a failure.</summary>
+    /// <summary>The question at the end of a tutorial. It asks the user which next event would make the simulated
+    /// protocol fail.</summary>
     public required string Question { get; init; }
 
-    /// <summary>The tutorial asks the user to choose a step that causes a failure. This hint is shown if the user
-    /// chooses a harmless step.</summary>
+    /// <summary>The hint that a tutorial shows after a wrong answer to its final question, that is, when the user
+    /// chooses an event that does no harm.</summary>
     public required string Hint { get; init; }
 
     /// <summary>The closing text, which explains how the correct protocol prevents the failure shown in the

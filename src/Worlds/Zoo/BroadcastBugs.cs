@@ -16,8 +16,9 @@ public class CommitOutOfOrder(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug C2: a new leader commits transactions of earlier epochs before a quorum has entered the new epoch. So a
-/// later leader may lack a committed transaction.</summary>
+/// <summary>Bug C2: a new leader commits transactions of earlier epochs too soon. It only checks that a quorum has
+/// copies of them, and doesn't wait for a quorum to finish synchronizing. A server that lacks these transactions can
+/// then still become leader.</summary>
 /// <remarks>Source: figure 8 of the Raft paper, which describes the same mistake.</remarks>
 public class CommitOldEpochByCount(PeerSettings settings) : Peer(settings)
 {

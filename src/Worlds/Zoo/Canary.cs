@@ -6,7 +6,9 @@ namespace Reference.Worlds.Zoo;
 /// runs check invariants at all.</summary>
 public static class Canaries
 {
-    /// <summary>The violation that every working search must report.</summary>
+    /// <summary>To test the invariant checks themselves, a simulation can be given an invariant that is false on
+    /// purpose. This field is the violation that the checks must then report. If they never report it, they aren't
+    /// working.</summary>
     /// <remarks>The deliberately false invariant says that no run reaches a coverage goal.</remarks>
     public static readonly Broken Violation =
         new("CANARY", "no goal is ever reached", "a goal was reached, as expected");

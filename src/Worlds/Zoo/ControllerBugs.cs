@@ -11,8 +11,8 @@ public class TwoControllers(ControllerSettings settings) : Controller(settings)
     /// <inheritdoc/>
     protected override ImmutableArray<MetadataOperation> Fence(ControllerState s) => [];
 
-    /// <summary>A deliberate bug: a broker obeys requests from a former controller. This is a variant of bug E1, in
-    /// which a former controller can still write to ZooKeeper.</summary>
+    /// <summary>A deliberate bug (a variant of E1): a broker obeys requests from a controller that has been
+    /// replaced.</summary>
     public class Obeyed : ControllerFence
     {
         /// <inheritdoc/>
@@ -28,8 +28,8 @@ public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(se
     /// <inheritdoc/>
     protected override bool IsSameIncarnation(RegisteredBroker known, RegisteredBroker found) => true;
 
-    /// <summary>Returns a write that updates a broker's registration, but omits the broker epoch. This deliberately
-    /// faulty controller ignores broker epochs.</summary>
+    /// <summary>Returns the ZooKeeper write with which the controller clears a broker's "may have lost data" flag. This
+    /// override contains a deliberate bug: the write doesn't say which broker epoch it is meant for.</summary>
     protected override SetEntry ClearReport(RegisteredBroker broker) =>
         base.ClearReport(broker) with { Value = WithoutLossReport(broker) with { ClearedFor = BrokerEpoch.Unknown } };
 }

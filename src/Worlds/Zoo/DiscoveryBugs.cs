@@ -32,8 +32,9 @@ public class AcceptsAnOlderEpoch(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug A10: a follower writes its current epoch to disk before its accepted epoch. A crash between the two
-/// writes leaves the current epoch above the accepted one.</summary>
+/// <summary>Bug A10: a follower writes two epoch numbers to disk in the wrong order. It records that it has entered an
+/// epoch before it records its promise to join that epoch. A crash between the writes leaves the follower in an epoch
+/// that it never promised to join.</summary>
 /// <remarks>Source: ZOOKEEPER-1653, -2033. ZooKeeper refuses to start from such a disk.</remarks>
 public class EpochFilesTear(PeerSettings settings) : Peer(settings)
 {

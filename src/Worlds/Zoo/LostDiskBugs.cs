@@ -15,7 +15,8 @@ public class EmptyDiskVotes(PeerSettings settings) : Peer(settings)
 }
 
 /// <summary>Bug G2: a server that lost its data votes again as soon as it has copied a leader's history. If that leader
-/// has already been replaced, a committed transaction can be lost.</summary>
+/// was outdated, the copy may lack a committed transaction. The server can then help to elect a leader that lacks the
+/// transaction too.</summary>
 /// <remarks>Source: the recovery protocol of "Viewstamped Replication Revisited" (2012). Michael and others describe
 /// the mistake in "Recovering shared objects without stable storage" (DISC 2017).</remarks>
 public class VotesOnceUpToDate(PeerSettings settings) : Peer(settings)

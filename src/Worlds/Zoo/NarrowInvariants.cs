@@ -5,8 +5,8 @@ using static Reference.Worlds.Zoo.ZooBug;
 
 namespace Reference.Worlds.Zoo;
 
-/// <summary>Lists the invariants that were each written to detect just one known bug. This class can also search for
-/// those bugs without using these invariants.</summary>
+/// <summary>Lists the narrow invariants. An invariant is narrow if it was written to detect just one known bug. This
+/// class also provides a way to detect each such bug without its narrow invariant.</summary>
 /// <remarks>A narrow invariant only restates the rule that one known bug violates, and isn't needed to find any other
 /// known bug. An invariant about the data or the responses that clients get isn't narrow. See spec/zoo.md.</remarks>
 public static class NarrowInvariants
@@ -22,12 +22,13 @@ public static class NarrowInvariants
         "GROUP-INV-8", "GROUP-INV-9", "GROUP-INV-10",
     ];
 
-    /// <summary>Returns whether the default search for the given bug uses a narrow invariant: one written to detect a
-    /// single known bug.</summary>
+    /// <summary>Returns whether the test for a known bug checks a narrow invariant: one that was written to detect just
+    /// one bug.</summary>
     public static bool UsesNarrowInvariant(this ZooBug bug) => bug.Invariants.Any(All.Contains);
 
-    /// <summary>Returns a variant of a known bug's test that uses no bug-specific invariants. This variant must detect
-    /// the bug by its consequences, such as lost data or a cluster that never recovers.</summary>
+    /// <summary>A <see cref="ZooBug"/> describes a known bug and the test that detects it. Some of these tests check an
+    /// invariant that was written for just one bug. This method swaps such a test for one that looks for real harm,
+    /// such as lost data, and returns the updated description.</summary>
     public static ZooBug DetectedByHarm(this ZooBug bug) => bug.Id switch
     {
         "A6" => bug.In(FiveServers, BySimulation, "ZAB-LIVE-1"),

@@ -134,8 +134,9 @@ public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, l
             (stored.Isr, stored.Elr);
     }
 
-    /// <summary>Bug D14: the controller keeps the last member of the ISR, even if that broker may have lost records in
-    /// a restart. Replicas that still have the records and are eligible to lead are ignored.</summary>
+    /// <summary>Bug D14: the controller never removes the last broker from the ISR, even if that broker may have lost
+    /// records in a restart. It ignores the eligible leader replicas (ELR) outside the ISR, which still have the
+    /// records.</summary>
     public sealed class LastReplicaStanding : Oracle
     {
         /// <inheritdoc/>

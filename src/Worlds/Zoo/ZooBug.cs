@@ -13,8 +13,8 @@ namespace Reference.Worlds.Zoo;
 public sealed record BugSearchResult(Finding? Found, long Work, double Seconds, bool IsExhaustive,
     ImmutableSortedDictionary<string, long> Reached);
 
-/// <summary>Explores the states of a simulation with an injected bug. Checks the invariants listed in
-/// <paramref name="invariants"/>, or all invariants if that list is empty.</summary>
+/// <summary>Searches the states of a simulation with an injected bug, looking for an invariant violation. The first
+/// parameter selects the invariants to check. An empty list selects all of them.</summary>
 /// <remarks>If <paramref name="reduced"/> is true, the search uses state-space reductions.</remarks>
 public delegate Exploration ExploreMutant(ImmutableArray<string> invariants, bool reduced, Bounds bounds);
 
@@ -45,8 +45,8 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// <summary>The value of <c>Engine</c> for bugs that are found by random simulated runs.</summary>
     public const string BySimulation = "walk";
 
-    /// <summary>The value of <c>Engine</c> for a bug that is found by exhaustive search rather than by random
-    /// runs.</summary>
+    /// <summary>The value of the property <c>Engine</c> for bugs that are found by an exhaustive search of a
+    /// simulation's states.</summary>
     public const string ByExplorer = "explorer";
 
     /// <summary>The name of the class that contains the bug.</summary>
@@ -58,20 +58,21 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// <summary>The name of the simulation that reproduces this bug.</summary>
     public string World => Simulation.Name;
 
-    /// <summary>The name that identifies this bug in files. The name consists of the simulation's name and the bug's
-    /// id.</summary>
+    /// <summary>The name of this bug's simulation and the bug's id, joined by a colon. Despite the property's name, the
+    /// value isn't a file path.</summary>
     public string File => $"{World}:{Id}";
 
-    /// <summary>How expensive it is to explore one state of this bug's simulation, relative to a typical
+    /// <summary>The cost of exploring one state while searching for the bug, relative to the cost in a typical
     /// simulation.</summary>
     public int StateCost { get; init; } = 1;
 
-    /// <summary>The number of steps to replay from a saved run before searching for this bug. For some bugs, a search
-    /// from the initial state would take too long in a browser.</summary>
+    /// <summary>The number of steps to copy from a saved run before the search for this bug begins. This head start
+    /// lets the interactive search on the project's web site find hard bugs in reasonable time.</summary>
     public int HeadStart { get; init; }
 
-    /// <summary>A function that searches a simulation's states for this bug, with state-space reductions turned on or
-    /// off. Null unless the simulation is marked with <see cref="Proof.Invariants"/>.</summary>
+    /// <summary>A function that looks for this bug by exhaustive search. The caller chooses whether the search skips
+    /// redundant states. Null unless the bug's simulation declares that such skipping is safe
+    /// (<see cref="Proof.Invariants"/>).</summary>
     public ExploreMutant? Explore => Simulation.Proof != Proof.Invariants
         ? null
         : (invariants, reduced, bounds) =>
@@ -119,9 +120,9 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
         ? ResultOf(ExploreWorld(variant, seed, BoundsOf(effort)), seed)
         : ResultOf(Simulation.Unguarded(variant).Simulate(seed, effort.Runs));
 
-    /// <summary>Explores the simulation that reproduces this bug. If the simulation skips elections and all servers
-    /// start in the same state, the search tries only one server as the first leader. The other choices are
-    /// symmetric.</summary>
+    /// <summary>Runs an exhaustive search of the simulation that belongs to this bug. Some simulations skip elections
+    /// and start all servers in the same state. In those, it doesn't matter which server leads first, so the search
+    /// saves time by trying only server 1.</summary>
     private Exploration ExploreWorld(Variant variant, ulong seed, Bounds bounds) =>
         Simulation.ModelSetup?.Invoke(variant) is { Scope: ZabScope.Oracle, Disks: [], LateServers: [] } setup
             ? Explorer.Run(new ZabModel(setup with { FirstLeaderIsFixed = true }, seed), bounds)

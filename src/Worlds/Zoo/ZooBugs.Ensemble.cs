@@ -7,8 +7,8 @@ namespace Reference.Worlds.Zoo;
 
 public static partial class ZooBugs
 {
-    /// <summary>The factor by which an exploration slows down if it simulates the ensemble's full recovery from every
-    /// state.</summary>
+    /// <summary>Some exhaustive searches test in every state whether the ensemble can recover from its faults. This
+    /// test makes a search slower by roughly this factor.</summary>
     private const int RecoveryCost = 2000;
 
     /// <summary>The id of the invariant that is violated when an ensemble recovers too slowly.</summary>
@@ -23,8 +23,8 @@ public static partial class ZooBugs
         new("old-tail", "server 1 begins with two outdated proposals",
             Disk(1, 1, (1, 1), (1, 2), (1, 3)), Disk(2, 2, (1, 1), (2, 1)), Disk(2, 2, (1, 1), (2, 1)));
 
-    /// <summary>Initial disk contents in which server 1 has a proposal of epoch 1 that no other server has. Server 3
-    /// has never accepted an epoch.</summary>
+    /// <summary>The disk contents at the start of a simulation. Server 1 has logged a proposal in epoch 1 that no other
+    /// server has. Server 3 is new, and has never taken part in an epoch.</summary>
     private static InitialDisks KeptProposal { get; } =
         new("kept-proposal", "server 1 begins with a proposal that no other server has",
             Disk(1, 1, (1, 1)), Disk(1, 1), Disk(0, 0));

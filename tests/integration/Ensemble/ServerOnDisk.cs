@@ -27,7 +27,8 @@ internal sealed class ServerOnDisk : IAsyncDisposable
 
     public IEnumerable<string> History => Recovered.Durable.History.Entries.Select(e => $"{e.Zxid}");
 
-    /// <summary>The storage reports completed writes in groups. This list contains the size of each group.</summary>
+    /// <summary>The server's storage reports completed disk writes in batches. This list holds the number of writes in
+    /// each batch.</summary>
     public List<int> PersistedCounts { get; } = [];
 
     /// <summary>Passes all writes to the storage at once, and waits until they are on disk.</summary>

@@ -6,8 +6,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Faults;
 
-/// <summary>Kills the broker that is the controller. Another broker must become the controller before the killed
-/// broker's session expires.</summary>
+/// <summary>Tests that another broker takes over when the controller is killed, without waiting for the killed broker's
+/// ZooKeeper session to expire.</summary>
 [Collection(OwnProcesses.Name)]
 public sealed class Takeover
 {

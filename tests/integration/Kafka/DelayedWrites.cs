@@ -9,8 +9,9 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>The network delays a write from broker 2 to ZooKeeper. Meanwhile, a client deletes a topic, and creates the
-/// topic again on broker 1.</summary>
+/// <summary>Tests that a delayed ZooKeeper write doesn't affect a new topic with the same name as a deleted one. While
+/// the network delays a write from broker 2, a client deletes the topic and recreates it with its replica on broker
+/// 1.</summary>
 [Trait("Rule", "CTRL-DELETE-4")]
 public sealed class DelayedWrites
 {
@@ -31,8 +32,9 @@ public sealed class DelayedWrites
             while (await Alter(client, TopicResource, "t") == ErrorCode.UnknownTopicOrPartition) await Task.Yield();
         }));
 
-    /// <summary>Delays a ZooKeeper write that contains the given text, and meanwhile starts to delete and recreate the
-    /// test topic. Returns the content of the given znode after all these operations have finished.</summary>
+    /// <summary>Tests a ZooKeeper write that arrives late, and returns the final content of <c>znode</c>. The callback
+    /// <c>causeWrite</c> makes a broker send a write that contains the string <c>text</c>. The network holds this write
+    /// back until the test has deleted and recreated the topic, but for at most about a second.</summary>
     private static async Task<string> ReadAfterDelay(string text, string znode, Func<ClusterClient, Task> causeWrite)
     {
         // The fetch requests of broker 1 never arrive, so broker 2 soon removes broker 1 from each ISR.

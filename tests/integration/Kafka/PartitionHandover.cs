@@ -5,7 +5,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests how a partition moves from one <see cref="GroupReader"/> to another.</summary>
+/// <summary>Tests how one consumer in a group hands a partition over to another consumer.</summary>
 public sealed class PartitionHandover
 {
     private const string Topic = "topic";

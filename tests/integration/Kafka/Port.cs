@@ -11,8 +11,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests how a broker's port reads requests and sends responses. The test itself handles the
-/// requests.</summary>
+/// <summary>Tests the broker's network code, which reads requests and sends responses. This test class stands in for
+/// the rest of the broker, and handles the requests.</summary>
 public sealed class Port : IDisposable, IRequestHandler
 {
     private const int RequestMaxBytes = 100_000, MemoryBytes = 16 * 1024 * 1024, RecordsBytes = 1024 * 1024;

@@ -4,7 +4,7 @@ using Reference.Integration.Clients;
 
 namespace Reference.Integration.Operating;
 
-/// <summary>Does what an operator does: runs commands, and reads the pages of admin ports.</summary>
+/// <summary>Does what an operator does: runs commands, and sends HTTP requests to the servers' admin ports.</summary>
 internal static class Operator
 {
     public static readonly HttpClient Http = new();

@@ -31,8 +31,8 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     /// <summary>Whether to simulate a full disk whenever a broker writes a compacted segment.</summary>
     public bool HasNoRoomToCompact { get; set; }
 
-    /// <summary>The brokers' background flushes wait until this task has completed. Setting this property doesn't
-    /// affect brokers that are already running.</summary>
+    /// <summary>Brokers hold back their background log flushes until this task completes. Set this property before
+    /// starting the brokers.</summary>
     public Task BackgroundFlushesWaitFor { get; set; } = Task.CompletedTask;
 
     public string FolderOf(int id) => Path.Combine(_root, $"{id}");
@@ -63,8 +63,8 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
         lock (_states) return _states[id];
     }
 
-    /// <summary>Stores a partition's new leader and ISR, and sends them to the running brokers in
-    /// <paramref name="replicas"/>, as a controller does. Returns each broker's error code.</summary>
+    /// <summary>Stores a partition's new leader and ISR, as a controller does. Then sends them to each broker that is
+    /// running and is listed in the argument <paramref name="replicas"/>. Returns each broker's error code.</summary>
     public async Task<Dictionary<int, ErrorCode>> SetLeader(
         PartitionId id, int leader, int epoch, int[] isr, int[] replicas)
     {

@@ -40,8 +40,8 @@ public sealed class ReplayTests : IDisposable
         new LeaveRequested(8, "g", [("m", null)], 9),
     ];
 
-    /// <summary>The inputs for a test in which a consumer joins its group, and the application then stops polling for
-    /// records.</summary>
+    /// <summary>A sequence of inputs for a consumer's state machine. First the consumer joins its group. Then time
+    /// passes without the application polling for records.</summary>
     private static readonly ConsumerInput[] MemberInputs =
     [
         new Polled(0),
@@ -159,8 +159,8 @@ public sealed class ReplayTests : IDisposable
     private byte[] RecordMember(GroupConsumer rules) =>
         Record(TracedCores.GroupMember, Membership, rules.Take, MemberInputs);
 
-    /// <summary>Runs a state machine on the given inputs, and returns the recorded trace. Each input gets its own frame
-    /// in the trace.</summary>
+    /// <summary>Runs a state machine on the given inputs, and returns the recorded trace file. The file is flushed
+    /// after each input, so each input is in a separate block (a frame).</summary>
     private byte[] Record<TState, TInput, TEffect>(TracedCore<TState, TInput, TEffect> kind, object settings,
         Func<TState, TInput, Step<TState, TEffect>> take, TInput[] inputs)
         where TState : IFingerprinted

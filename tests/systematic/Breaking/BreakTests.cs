@@ -100,8 +100,8 @@ public class BreakTests
         Assert.NotNull(stage.Simulate(1, 400).Found);
     }
 
-    /// <summary>Injects a deliberate bug into each protocol rule whose id begins with <paramref name="area"/>, and
-    /// tests that the simulations notice the bug. Rules listed in spec/gaps.md are exempt.</summary>
+    /// <summary>Injects a deliberate bug into each protocol rule whose id has the given prefix, and tests that the
+    /// simulations notice the bug. Rules listed in spec/gaps.md are exempt.</summary>
     [Theory, InlineData("ZAB-"), InlineData("REPL-IDEM-"), InlineData("GROUP-")]
     public void The_checks_notice_every_wrong_rule_that_is_not_a_listed_gap(string area)
     {

@@ -233,8 +233,9 @@ public class CheckerTests
             _checker.Records.Acknowledge(producer, numbers[offset], partition: 0, offset);
     }
 
-    /// <summary>Simulates a consumer that reads the records with the given numbers at offsets 0, 1, 2 and so on. Passes
-    /// the records to the checker under test.</summary>
+    /// <summary>Pretends that a consumer has read a partition from offset 0, and reports the records to the checker.
+    /// Each record carries a serial number from its producer. <c>numbers</c> lists these serial numbers in the order in
+    /// which the consumer read them.</summary>
     private void ReadBack(int producer, params int[] numbers)
     {
         var reading = _checker.Records.BeginReading("the leaders");

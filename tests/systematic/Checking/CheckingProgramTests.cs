@@ -4,8 +4,8 @@ using Reference.Checking.Tools.Coyote;
 
 namespace Reference.Systematic.Checking;
 
-/// <summary>Uses the Paxos example to test that our checking commands and Microsoft Coyote work with a user's own
-/// protocol.</summary>
+/// <summary>Tests that the commands <c>explore</c>, <c>walk</c> and <c>replay</c>, and Microsoft Coyote, can check
+/// protocols other than ZAB and Kafka's. The tests use Paxos as the example.</summary>
 public sealed class CheckingProgramTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

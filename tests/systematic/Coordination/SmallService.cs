@@ -99,8 +99,8 @@ internal sealed class SmallService
         Take(id, new Activated(_epoch, new(Leader), Now));
     }
 
-    /// <summary>Restarts a follower from a snapshot. The follower then receives the snapshot's last
-    /// <paramref name="replayed"/> transactions again.</summary>
+    /// <summary>Restarts a follower from a snapshot. The follower then receives some transactions that the snapshot
+    /// already contains. The parameter <c>replayed</c> says how many.</summary>
     public void Restart(int id, int replayed)
     {
         Leave(id);

@@ -26,8 +26,8 @@ public static class CoreWorlds
     /// <summary>The names of the worlds.</summary>
     public static IEnumerable<string> Names => Worlds.Keys;
 
-    /// <summary>Lets Microsoft Coyote look for bugs in a simulation. Setting <paramref name="canary"/> adds a
-    /// deliberately false invariant, to test that Coyote reports violations.</summary>
+    /// <summary>Lets Microsoft Coyote look for bugs in a simulation. If the parameter <c>canary</c> is true, the
+    /// simulation gets a deliberately false invariant, to test that Coyote reports violations.</summary>
     public static CoyoteReport Explore(
         string world, string strategy, uint iterations, uint seed, bool canary = false) =>
         Worlds[world](strategy, iterations, seed, canary);

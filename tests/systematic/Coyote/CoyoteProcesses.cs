@@ -16,7 +16,8 @@ public static class CoyoteProcesses
     /// together, the processes would repeat each other's runs.</summary>
     private const uint SeedDistance = 10_000_000;
 
-    /// <summary>With these settings of the .NET runtime, a search for bugs takes a third less time.</summary>
+    /// <summary>Environment variables that tune the .NET runtime of the Coyote processes. They cut the time of a search
+    /// for bugs by a third.</summary>
     private static readonly (string Name, string Value)[] RuntimeSettings =
     [
         ("DOTNET_TieredPGO", "0"),

@@ -24,7 +24,8 @@ public class FingerprintTests
     /// contents).</summary>
     public static TheoryData<string> Types => [.. Fingerprinted.Keys];
 
-    /// <summary>The names of the base classes of all types that have a fingerprint.</summary>
+    /// <summary>The names of the base classes of all types that have a fingerprint (a hash of their
+    /// contents).</summary>
     public static TheoryData<string> BaseTypes =>
         [.. Fingerprinted.Values.SelectMany(BaseTypesOf).Select(t => t.FullName!).Distinct()];
 
@@ -60,8 +61,9 @@ public class FingerprintTests
         Assert.Empty(alike.Select(same => string.Join(" and ", same.Select(t => t.Name))));
     }
 
-    /// <summary>To find out which fields a fingerprint covers, the test inspects the compiled code of the
-    /// <c>Fingerprint</c> method.</summary>
+    /// <summary>A simulation's <c>Fingerprint</c> method computes a hash of the simulation's state. This test inspects
+    /// the method's compiled code to verify that it reads every field, except those marked
+    /// <c>NotInFingerprint</c>.</summary>
     [Theory, MemberData(nameof(Worlds))]
     public void The_fingerprint_of_a_world_reads_every_field_that_is_not_marked(string name)
     {

@@ -4,8 +4,8 @@ using System.Reflection;
 
 namespace Reference.Systematic.Kernel;
 
-/// <summary>An example value for testing fingerprints (hashes of states). This class can also create variants that each
-/// differ from the example in one part.</summary>
+/// <summary>Holds an example value for testing fingerprints (hashes of states). A sample can also create variants of
+/// its value, each with one field or element changed.</summary>
 /// <remarks>A sample keeps the constructor arguments of its value. Each changed value is constructed again, so that all
 /// fields which depend on the arguments are computed again, too.</remarks>
 public sealed class Sample
@@ -124,8 +124,8 @@ public sealed class Sample
         return new(one._parts, one._make, [.. one._alternatives, .. others]);
     }
 
-    /// <summary>Creates an example value of a type. Calls the type's constructor, and then sets each property for which
-    /// the constructor has no parameter.</summary>
+    /// <summary>Creates an example value of a type by calling its constructor. Writable properties that aren't
+    /// constructor parameters get their values afterwards.</summary>
     private static Sample Composite(Type type, int salt, int depth)
     {
         if (depth > 2 * MaxDepth) throw new NotSupportedException($"{type} contains itself again and again");
@@ -155,8 +155,8 @@ public sealed class Sample
         type.GetConstructors(Members).Where(c => c.GetParameters() is not [{ } only] || only.ParameterType != type)
             .MaxBy(c => c.GetParameters().Length);
 
-    /// <summary>Creates an example collection with two elements, or with none beyond the maximum depth. Returns null if
-    /// the type isn't a collection.</summary>
+    /// <summary>Creates an example collection of the given type, or returns null if the type isn't a collection. The
+    /// collection has two elements, but is empty if it is nested more than <c>MaxDepth</c> levels deep.</summary>
     private static Sample? Collection(Type type, NullabilityInfo? info, int salt, int depth)
     {
         if (type.IsArray) return Elements(nameof(ArrayOf), type.GetElementType()!, null, salt, depth);

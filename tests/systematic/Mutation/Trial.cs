@@ -57,9 +57,10 @@ public class TrialTests
     private static ControlRun Control(Func<Check, Outcome> answer) =>
         ControlRun.Make(new FakeWorker(answer), [new(Method.Walk, "world")], [new(Method.UnitTest, "test")], 10);
 
-    /// <summary>Runs a mutation test with fake checks. Returns the names of the checks that ran, followed by the
-    /// verdict. The parameter <c>reaching</c> lists the kinds of check that pretend to execute the mutated
-    /// code.</summary>
+    /// <summary>Runs a mutation test in which stubs replace the real simulations and unit tests. Each stub gets its
+    /// result from the function <c>withMutant</c>. The parameter <c>reaching</c> lists the stubs that pretend to cover
+    /// the mutated code. Returns the names of the stubs that ran, followed by the verdict, such as
+    /// "Survived".</summary>
     private static string Try(Func<Check, Outcome> withMutant, params Method[] reaching)
     {
         var control = Control(check => Passes() with { Visits = [reaching.Contains(check.Method) ? 1 : 0] });

@@ -4,7 +4,8 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Tests the search for a run that meets a user's conditions.</summary>
+/// <summary>Tests the playground's search, which finds a simulated run that meets conditions chosen by the
+/// user.</summary>
 public class RunSearchTests
 {
     private const string Impossible = "There is no such run";

@@ -3,8 +3,8 @@ using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>The command <c>runs</c> updates the saved simulation runs. The web page uses them to illustrate known bugs
-/// and protocol rules.</summary>
+/// <summary>The <c>runs</c> command, which updates the saved simulated runs. The web page uses these runs to illustrate
+/// known bugs and protocol rules.</summary>
 public static class RunsCommand
 {
     public static Command Make()

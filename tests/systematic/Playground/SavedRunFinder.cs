@@ -8,8 +8,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Searches for simulated runs that violate an invariant. Each search either injects a known bug or disables a
-/// protocol rule. A rule gets its own search only if no known bug breaks that rule.</summary>
+/// <summary>Looks for an example of a failing simulated run for each known bug. For each protocol rule that no known
+/// bug breaks, it injects a bug into the rule's code and looks for a failing run too.</summary>
 public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter log)
 {
     public const string File = "src/Worlds/Playground/SavedRuns.txt";
@@ -19,8 +19,9 @@ public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter
     private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
         .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
 
-    /// <summary>Updates <c>SavedRuns.txt</c>, keeping the runs that still break an invariant. Searches for the missing
-    /// runs of all known bugs, and of the rules whose ids begin with one of <paramref name="prefixes"/>.</summary>
+    /// <summary>Updates the file <c>SavedRuns.txt</c>, which holds failing example runs for known bugs and for disabled
+    /// protocol rules. Runs that still fail are kept. If a bug has no failing run, the method searches for one. For a
+    /// rule, it searches only if the rule's id starts with one of the <c>prefixes</c>.</summary>
     public void Write(string[] prefixes)
     {
         foreach (var bug in ZooBugs.All)
@@ -41,8 +42,8 @@ public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter
 
     private static Address? IfBreaks(Address? run) => run is null || SavedRuns.BrokenBy(run) is null ? null : run;
 
-    /// <summary>Returns the given bug's run from spec/traces. Returns null if the run is missing or no longer breaks an
-    /// invariant.</summary>
+    /// <summary>Looks in spec/traces for a saved run that demonstrates the given bug. Returns null if there is no such
+    /// run, or if it no longer breaks an invariant.</summary>
     private Address? FromSpecTrace(string bug) => _traces.Find(trace => trace.Mutant == bug) is { } found
         ? IfBreaks(new(found.World, bug, MoveText.Write(found.MovesIn(found.Stage()))))
         : null;
@@ -56,8 +57,8 @@ public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter
         .Where(run => run.Found is { Broken.Invariant: not Thrown.InvariantId })
         .Select(run => Shortened(run.Stage, run.Found!)).FirstOrDefault();
 
-    /// <summary>Replays known failing runs with the given protocol rule switched off. These runs were found by
-    /// switching off other rules, and they reach rare situations faster than random runs do.</summary>
+    /// <summary>Injects bugs into the code of the given protocol rule, and tests each one by replaying simulated runs
+    /// that have exposed other bugs. Those runs reach rare situations faster than random runs do.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> KnownRuns(string rule) =>
         from run in _runs.DistinctBy(run => (run.World, run.Moves)).OrderBy(run => run.Moves.Length)
         from stage in Stages(rule,
@@ -65,8 +66,9 @@ public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter
         let result = stage.Replay(MoveText.Read(run.Moves))
         select (stage, result.Broken is null ? null : new Finding(run.World, 0, result.Done, result.Broken));
 
-    /// <summary>Injects bugs into the given protocol rule, one at a time, and runs the simulations with random events.
-    /// Each pair of a bug and a simulation gets an equal share of the time.</summary>
+    /// <summary>Injects bugs into the given protocol rule, one at a time, and tests each bug with random runs. A bug is
+    /// tested in every simulation that supports it. The time budget <c>timePerRule</c> is divided equally among all
+    /// combinations of bug and simulation.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> RandomRuns(string rule)
     {
         var stages = WorldCatalog.All.SelectMany(world => Stages(rule, world));

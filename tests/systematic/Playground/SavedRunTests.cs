@@ -3,8 +3,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Tests the saved runs that the web page shows for bugs and rules. If a run is out of date, update it with
-/// the command <c>runs</c>.</summary>
+/// <summary>The project's web page replays saved runs to show the damage from a known bug or a disabled protocol rule.
+/// These tests check that the saved runs are up to date. To update them, use the command <c>runs</c>.</summary>
 public class SavedRunTests
 {
     [Fact]

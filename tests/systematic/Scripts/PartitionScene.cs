@@ -39,8 +39,8 @@ internal sealed class PartitionScene : WorldScene<ReplicaWorld>
             if (other != broker) Do("!break", Math.Min(broker, other), Math.Max(broker, other));
     }
 
-    /// <summary>Simulates the passing of time, so the sessions of dead brokers end. A live leader then checks which
-    /// followers lag. A dead leader is replaced by a live member of the ISR.</summary>
+    /// <summary>Simulates enough time for the sessions of dead brokers to expire. A live leader then checks for lagging
+    /// followers, and a dead leader is replaced by a live member of the ISR.</summary>
     private void Tick()
     {
         for (var i = 0; i < World.Brokers.Length; i++)

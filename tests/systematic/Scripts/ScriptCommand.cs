@@ -20,7 +20,7 @@ public static class ScriptCommand
     }
 
     /// <summary>Runs a test script, and returns whether the output matches the expected output in the script's file. If
-    /// <paramref name="write"/> is true, the expected output is updated first.</summary>
+    /// the parameter <c>write</c> is true, a mismatch doesn't fail, but overwrites the expected output.</summary>
     private static bool IsCurrent(string file, bool write)
     {
         try

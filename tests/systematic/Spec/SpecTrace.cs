@@ -7,8 +7,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Spec;
 
-/// <summary>A saved run that shows what goes wrong if a protocol rule is simplified. The page spec/departures.md lists
-/// the simplifications.</summary>
+/// <summary>A saved run that shows what goes wrong if one of this project's protocol rules is simplified. The page
+/// spec/departures.md describes each simplification.</summary>
 /// <param name="Name">The name of the saved run and of its page.</param>
 /// <param name="Title">The simplification, as a statement that the run disproves.</param>
 /// <param name="Rule">The rule that prevents the damage.</param>
@@ -87,8 +87,9 @@ public sealed record SpecTrace(string Name, string Title, string Rule, string Mu
 
     private string File => $"spec/traces/{Name}.json";
 
-    /// <summary>Returns whether the run's file exists, names the expected simulation and bug, and still breaks the same
-    /// invariant in its last step.</summary>
+    /// <summary>Returns whether the file with this saved run exists and is up to date. The file must be for the right
+    /// simulation and the right bug. When the run is replayed, its final step must still violate the same invariant as
+    /// when it was saved.</summary>
     public bool IsCurrent(string root)
     {
         if (!System.IO.File.Exists(Path.Combine(root, File))) return false;

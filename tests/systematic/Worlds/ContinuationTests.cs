@@ -7,9 +7,9 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Tests simulations that start from the state of a real cluster. A test case gives each real server's role,
-/// its current epoch, and its last log entry in each epoch. The expected result is the role and the whole log of each
-/// simulated server.</summary>
+/// <summary>Tests simulations that start from the state of a real cluster. The input of a test case describes each real
+/// server: its role, its current epoch, and where each epoch ends in its log. The expected output describes each
+/// simulated server: its role and its whole log.</summary>
 public sealed class ContinuationTests
 {
     [Theory]

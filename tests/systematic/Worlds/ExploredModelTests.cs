@@ -5,8 +5,9 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Tests bugs that neither damage a log nor remove a follower from the ISR. The explorer can find these bugs
-/// only by comparing the code with a model of the correct behavior.</summary>
+/// <summary>Some bugs, such as a wrong error code, leave the logs and the ISR intact. These tests show that the
+/// exhaustive search still finds such bugs, but only by comparing the code with a model of the correct
+/// behavior.</summary>
 public class ExploredModelTests
 {
     [Fact]

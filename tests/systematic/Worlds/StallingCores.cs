@@ -6,11 +6,12 @@ using Service = Reference.Coordination;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Versions of the protocols with deliberate bugs that destroy no data, but make the servers get
+/// <summary>Deliberately buggy versions of the protocols. The bugs destroy no data, but make the servers get
 /// stuck.</summary>
 public static class StallingCores
 {
-    /// <summary>A deliberate bug: a server keeps voting for a candidate that has lost its disk.</summary>
+    /// <summary>A deliberate bug: a server keeps voting for a candidate that has lost its data and so can't win the
+    /// election.</summary>
     public sealed class KeepsLostCandidate(PeerSettings settings) : Peer(settings)
     {
         protected override bool HasCandidateLostData(NodeState s) => false;

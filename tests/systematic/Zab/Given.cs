@@ -3,7 +3,7 @@ using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect
 
 namespace Reference.Systematic.Zab;
 
-/// <summary>Creates the states in which tests of a ZAB server begin. The ensemble has three servers.</summary>
+/// <summary>Creates starting states for the unit tests of a ZAB server. The ensemble has three servers.</summary>
 internal static class Given
 {
     public static readonly NodeId One = new(1), Two = new(2), Three = new(3);
@@ -36,7 +36,8 @@ internal static class Given
         int epoch = 0, Zxid last = default) =>
         from.Sends(new Notification(new(candidate, epoch, last), round, standing));
 
-    /// <summary>Returns a server that is electing a leader and is connected to both other servers.</summary>
+    /// <summary>Builds the state of a server that is electing a leader, and is connected to the other two servers of
+    /// its three-server ensemble.</summary>
     public static NodeState Looking(Peer peer, Durable? disk = null) =>
         peer.After(Peer.Recover(disk ?? Durable.New),
             new Started(), new Connected(One), new Connected(Two), new Connected(Three)).State;
@@ -57,12 +58,13 @@ internal static class Given
         one.After(Looking(one, disk),
             Three.Votes(Three, epoch: 9), Three.Votes(Three, 1, Standing.Leading, epoch: 9)).State;
 
-    /// <summary>Creates a state in which server 1 follows server 3 in epoch 9 and waits for the leader's
-    /// history.</summary>
+    /// <summary>Builds a starting state for tests: server 1 has accepted epoch 9 from its leader, server 3, and waits
+    /// for the leader's transactions.</summary>
     public static NodeState AwaitsHistory(Peer one, Durable? disk = null) =>
         one.After(AwaitsEpoch(one, disk), Three.Sends(new NewEpoch(9)), new Persisted(1)).State;
 
-    /// <summary>Returns a state of server 1 in which it serves clients and follows server 3 in epoch 9.</summary>
+    /// <summary>Builds a starting state for tests: server 1 serves clients as a follower. Its leader is server 3, and
+    /// the epoch is 9.</summary>
     public static NodeState Serving(Peer one) => one.After(
         AwaitsHistory(one), Three.Sends(new Diff(Zxid.Zero)), Three.Sends(new NewLeader(9, Zxid.Zero)),
         new Persisted(1), Three.Sends(new UpToDate(Zxid.Zero))).State;

@@ -7,8 +7,9 @@ public class PeerSynchronizationTests
 {
     private static readonly Durable LeaderDisk = Disk(3, 3, Z(1, 1), Z(1, 2), Z(3, 1));
 
-    /// <summary>Returns the leader's effects when it receives a follower's ACKEPOCH. The follower's current epoch is
-    /// <paramref name="current"/>, and <paramref name="ends"/> contains its last zxid in each epoch.</summary>
+    /// <summary>Gives a leader an ACKEPOCH message from a follower, and returns what the leader does in response. In
+    /// the message, <c>current</c> is the follower's current epoch, and <c>ends</c> lists the follower's last zxid in
+    /// each epoch.</summary>
     private static ImmutableArray<Effect> SyncEffects(int current, params Zxid[] ends) => Server(3).After(
         Leading(Server(3), LeaderDisk), One.Sends(new CEpoch(3)), new Persisted(1),
         One.Sends(new AckEpoch(true, current, ends[^1], [.. ends]))).Effects;

@@ -130,8 +130,9 @@ public class GroupConsumer(ConsumerGroupSettings settings)
         return ApplyAssignment(synced, assigned);
     }
 
-    /// <summary>Makes this consumer start reading the partitions in <c>assigned</c>. If the consumer owns any other
-    /// partitions, it gives them up and then rejoins the group.</summary>
+    /// <summary>Gives this consumer the partitions in <c>assigned</c>. The consumer first gives up any partitions that
+    /// are no longer assigned to it, and then starts reading the new ones. If it gave up partitions, it rejoins the
+    /// group afterwards.</summary>
     [Rule("GROUP-MEMBER-7")]
     protected virtual Step ApplyAssignment(ConsumerState s, ImmutableSortedSet<TopicPartition> assigned)
     {

@@ -39,7 +39,8 @@ public sealed record HeartbeatAnswered(int Generation, GroupError Error, long No
 /// consumer can't know whether its last request has arrived.</summary>
 public sealed record CoordinatorLost(long NowMs) : ConsumerInput(NowMs);
 
-/// <summary>The application closes the consumer, and has already committed the consumer's offsets.</summary>
+/// <summary>Tells the consumer that the application is closing it. The application commits the consumer's offsets
+/// before it sends this input.</summary>
 public sealed record Closing(long NowMs) : ConsumerInput(NowMs);
 
 /// <summary>An action that a consumer's state machine requests, such as sending a heartbeat. The consumer carries out
@@ -68,8 +69,8 @@ public sealed record SendHeartbeat(int Generation, string Member) : ConsumerEffe
 /// response.</summary>
 public sealed record SendLeave(string Member) : ConsumerEffect;
 
-/// <summary>The consumer stops reading the given partitions, and commits their offsets. Afterwards, its state machine
-/// receives <see cref="Released"/>.</summary>
+/// <summary>Asks the application to stop reading the given partitions, and to commit their offsets. When it has done
+/// so, the application reports <see cref="Released"/>.</summary>
 public sealed record Revoke(ImmutableSortedSet<TopicPartition> Partitions) : ConsumerEffect;
 
 /// <summary>The consumer immediately stops reading the given partitions. Other members may already own these

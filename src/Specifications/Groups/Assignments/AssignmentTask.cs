@@ -21,8 +21,9 @@ internal sealed record AssignmentTask(
         from number in Enumerable.Range(0, topic.Value)
         select new TopicPartition(topic.Key, number);
 
-    /// <summary>Generates topics and subscriptions. Members may claim partitions that don't exist, or that another
-    /// member claims too.</summary>
+    /// <summary>Generates random topics and the subscriptions of a group's members. A subscription also lists the
+    /// partitions that the member claims to own. These may include partitions that don't exist, or that another member
+    /// claims too.</summary>
     public static AssignmentTask Random(Dice dice, ImmutableArray<string> ids)
     {
         var topics = TopicNames.Where(_ => !dice.OneIn(8))

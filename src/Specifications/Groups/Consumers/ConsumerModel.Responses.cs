@@ -62,9 +62,9 @@ internal sealed partial class ConsumerModel
         if (IsJoining) _awaited = null;
     }
 
-    /// <summary>Handles a consumer's loss of contact with its coordinator (GROUP-MEMBER-8). A consumer that was joining
-    /// its group waits until the application polls again. Any other consumer that had a coordinator looks for the new
-    /// one immediately.</summary>
+    /// <summary>Specifies what a consumer does when it can't reach its group coordinator (GROUP-MEMBER-8). If the
+    /// consumer was joining its group, it waits for the application's next poll. Otherwise it immediately starts a
+    /// search for the coordinator. No new search starts if the coordinator was already unknown.</summary>
     private void LoseCoordinator()
     {
         if (IsJoining) _awaited = null;

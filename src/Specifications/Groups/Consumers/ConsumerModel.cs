@@ -33,8 +33,8 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>The effects that the consumer under test must return for the latest input. A message for the user only
-    /// has to contain the expected text.</summary>
+    /// <summary>The actions that a correct consumer takes in response to the latest input, such as sending a heartbeat.
+    /// For a warning to the user, the list gives only a phrase that the real warning must contain.</summary>
     public IReadOnlyList<ConsumerEffect> Effects => _effects;
 
     public ImmutableArray<long> Deadlines => [PollDueMs, _heartbeatDueMs, _sessionEndMs];

@@ -33,8 +33,9 @@ internal sealed partial class ConsumerWorld
         Complete(effect, error, WireFormat.Encode(Dice.SomeOf(Partitions)));
     }
 
-    /// <summary>Responds to a member's request with a random error code, which may be <c>None</c>. A response to
-    /// SyncGroup has an empty or invalid assignment.</summary>
+    /// <summary>Simulates a coordinator that answers a consumer's request badly. The response usually has a random
+    /// error code, but occasionally reports success. If the response includes a partition assignment, that assignment
+    /// is empty or invalid.</summary>
     private void Refuse(ConsumerEffect effect)
     {
         var error = Dice.OneIn(2) ? Dice.AnyIn(CommonErrors)

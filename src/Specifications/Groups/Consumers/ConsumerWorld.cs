@@ -36,7 +36,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
     private ConsumerModel _model = null!;
     private long _nowMs;
 
-    /// <summary>The consumer's requests and other effects that are still waiting for a result.</summary>
+    /// <summary>The operations that the consumer has started and that still await a result, such as requests to its
+    /// coordinator.</summary>
     private ImmutableArray<ConsumerEffect> _open = [];
 
     /// <summary>The member's requests that were in flight when a connection broke. Responses to these requests can
@@ -102,8 +103,9 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         }
     }
 
-    /// <summary>Sends the consumer a clock tick 1 ms before the given deadline. At random, further ticks follow at the
-    /// deadline and 1 ms after it.</summary>
+    /// <summary>Tests how the consumer behaves close to a deadline. The method sends the consumer a clock tick every
+    /// millisecond, starting 1 ms before the deadline. It chooses at random whether to send one, two or three
+    /// ticks.</summary>
     private void TickAround(long deadlineMs)
     {
         var lastMs = Dice.Near(deadlineMs);
@@ -114,8 +116,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         }
     }
 
-    /// <summary>Passes an input to the member and to the specification, and compares the results. Returns the member's
-    /// effects.</summary>
+    /// <summary>Passes an input to the consumer under test and to a model of a correct consumer, and compares the
+    /// results. Returns the effects of the consumer under test.</summary>
     private ImmutableArray<ConsumerEffect> Give(ConsumerInput input)
     {
         if (Broken is not null) return [];

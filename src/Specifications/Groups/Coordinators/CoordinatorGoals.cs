@@ -1,6 +1,7 @@
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>The rare situations that the simulation of a group coordinator must reach.</summary>
+/// <summary>The coverage goals for the simulation of a group coordinator: rare situations that the random runs are
+/// expected to reach.</summary>
 internal static class CoordinatorGoals
 {
     public const string Assigned = "several members get their partitions";

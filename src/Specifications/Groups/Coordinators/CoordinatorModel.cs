@@ -6,7 +6,8 @@ namespace Reference.Specifications.Groups.Coordinators;
 /// input to the affected consumer groups. Groups never influence each other.</summary>
 internal sealed class CoordinatorModel(GroupSettings settings)
 {
-    /// <summary>The names of all simulated groups. A group with an empty name can only store offsets.</summary>
+    /// <summary>The names of all simulated groups. The empty name tests a special case in Kafka: a group with an empty
+    /// name can store offsets, but can't have members.</summary>
     private static readonly ImmutableArray<string> Names = ["", "g", "h"];
 
     private ImmutableArray<GroupRecord> _read = [];

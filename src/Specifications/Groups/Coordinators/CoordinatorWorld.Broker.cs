@@ -10,8 +10,8 @@ internal sealed partial class CoordinatorWorld
     private ImmutableArray<GroupTimer> _timers = [];
     private ImmutableArray<long> _unanswered = [];
 
-    /// <summary>Whether the log may contain records from a write that was reported to the coordinator as
-    /// failed.</summary>
+    /// <summary>Whether the coordinator's log may contain a change that the coordinator believes it failed to
+    /// write.</summary>
     private bool _isLogInDoubt;
 
     /// <summary>Starts the broker's process. Only the log survives a restart.</summary>
@@ -23,7 +23,8 @@ internal sealed partial class CoordinatorWorld
         (_appends, _timers, _unanswered) = ([], [], []);
     }
 
-    /// <summary>Passes an input to the coordinator and to the specification, and compares the results.</summary>
+    /// <summary>Passes an input to the coordinator under test and to a model of a correct coordinator, and compares the
+    /// results.</summary>
     private void Give(GroupInput input)
     {
         if (Broken is not null) return;
@@ -106,8 +107,9 @@ internal sealed partial class CoordinatorWorld
         Give(new AppendFailed(append.Number, Dice.AnyOf(GroupError.NotAvailable, GroupError.NotCoordinator), _nowMs));
     }
 
-    /// <summary>Simulates a coordinator that loses its role while appends to its log are pending. A random number of
-    /// the appends reach the log. The broker may still receive the result of any of them later.</summary>
+    /// <summary>A group coordinator can restart or reload its log while some of its writes are still in progress. This
+    /// method adds a random number of these writes to the log, and drops the data of the others. The coordinator may
+    /// still get a late response to any of the writes.</summary>
     private void CutOffAppends()
     {
         _log = _log.AddRange(_appends.Take(Dice.Below(_appends.Length + 1)).SelectMany(append => append.Records));

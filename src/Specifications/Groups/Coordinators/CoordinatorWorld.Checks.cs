@@ -116,7 +116,7 @@ internal sealed partial class CoordinatorWorld
     }
 
     /// <summary>Checks that a new coordinator would find all acknowledged offsets and assignments in the log. This
-    /// catches even bugs that the coordinator shares with its specification.</summary>
+    /// check finds a bug even if the model of a correct coordinator has the same bug.</summary>
     private void CheckLog()
     {
         if (_isLogInDoubt || !_appends.IsEmpty || _model.Phase != CoordinatorPhase.Active) return;

@@ -2,8 +2,8 @@ using Reference.Replication.Groups;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>Collects the responses and log operations with which a correct group coordinator reacts to one
-/// input.</summary>
+/// <summary>Lists what the test expects a group coordinator to do after one input, such as sending responses and
+/// writing to its log.</summary>
 internal sealed class Expectation(long nowMs, long lastAppend)
 {
     private const int NoGeneration = -1;
@@ -14,13 +14,13 @@ internal sealed class Expectation(long nowMs, long lastAppend)
 
     public List<GroupEffect> Effects { get; } = [];
 
-    /// <summary>The coverage goals that the coordinator's model reached while it processed one input.
-    /// <c>CoordinatorGoals</c> lists all goals.</summary>
+    /// <summary>The names of the noteworthy situations that this input caused, such as a retried write. The tests use
+    /// these names to check that the random runs cover every situation in <c>CoordinatorGoals</c>.</summary>
     public List<string> Goals { get; } = [];
 
     public void Respond(GroupRequest request, GroupAnswer response) => Effects.Add(new Answer(request.Token, response));
 
-    /// <summary>Records that the coordinator must respond to the given request with an error code and no
+    /// <summary>Adds an expected response to the given request. The response contains an error code and no
     /// data.</summary>
     public void Respond(GroupRequest request, GroupError error) => Respond(request, request switch
     {
@@ -32,8 +32,8 @@ internal sealed class Expectation(long nowMs, long lastAppend)
         _ => new GroupAnswer(error),
     });
 
-    /// <summary>Records that the coordinator is expected to append the given records to its log. Returns the expected
-    /// effect.</summary>
+    /// <summary>Adds a log write with the given records to the list of the coordinator's expected actions. Returns this
+    /// write.</summary>
     public Append Append(IEnumerable<GroupRecord> records)
     {
         var append = new Append(++LastAppend, [.. records]);

@@ -31,14 +31,15 @@ internal sealed partial class GroupModel
             _expect.Respond(request, GroupError.NotCoordinator);
     }
 
-    /// <summary>Returns the inputs of type <c>T</c> that caused the coordinator's pending log writes.</summary>
+    /// <summary>Returns the inputs of type <c>T</c>, such as JoinGroup requests, whose writes to the coordinator's log
+    /// are still pending.</summary>
     private IEnumerable<T> Writing<T>() => _writes.Select(write => write.Cause).OfType<T>();
 
     private void Store(GroupInput? cause, IEnumerable<GroupRecord> records, string? formerId = null) =>
         _writes = _writes.Add(new(_expect.Append(records), cause, formerId));
 
-    /// <summary>Returns the log record that would describe the group after the given change. The group itself doesn't
-    /// change.</summary>
+    /// <summary>Applies the given change to a copy of this group, and returns the copy's state as a record for the
+    /// coordinator's log.</summary>
     private GenerationRecord RecordAfter(Action<GroupModel> change)
     {
         var future = Copy(new(NowMs, 0));
@@ -46,8 +47,9 @@ internal sealed partial class GroupModel
         return new(name, future.Snapshot());
     }
 
-    /// <summary>Writes the new id of a restarted static member to the coordinator's log. Each record lists all members,
-    /// so this record also includes the new ids from unfinished writes.</summary>
+    /// <summary>A consumer with static membership gets a new member id when it restarts. This method saves the new id
+    /// by writing the group's whole member list to the coordinator's log. If several consumers restart at about the
+    /// same time, the list also contains the new ids that aren't committed yet.</summary>
     private void StoreNewId(MemberModel member, JoinRequested join)
     {
         List<JoinRequested> restarts = [.. Writing<JoinRequested>(), join];

@@ -8,7 +8,8 @@ internal sealed partial class GroupModel
 
     private bool IsPreparing => Phase == GroupPhase.PreparingRebalance;
 
-    /// <summary>The current time plus the longest rebalance timeout of any member.</summary>
+    /// <summary>The deadline for a rebalance phase that begins now: the current time plus the longest rebalance timeout
+    /// among the group's members.</summary>
     private long TimeoutEndMs => NowMs + _members.Select(m => m.Timeouts.RebalanceMs).DefaultIfEmpty().Max();
 
     /// <summary>Changes the group's phase. If the new phase is part of a rebalance, also sets a deadline for that phase
@@ -65,8 +66,8 @@ internal sealed partial class GroupModel
         Reach(CoordinatorGoals.SyncMissed);
     }
 
-    /// <summary>Starts the next generation (GROUP-REBALANCE-4). A generation without members has no group leader and no
-    /// protocol, and is written to the log at once (GROUP-REBALANCE-5).</summary>
+    /// <summary>Starts the group's next generation (GROUP-REBALANCE-4). If the group has no members, it gets no leader
+    /// and no protocol, and its state is written to the coordinator's log at once (GROUP-REBALANCE-5).</summary>
     private void StartGeneration()
     {
         Generation++;

@@ -2,7 +2,7 @@ using Reference.Replication.Groups;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>The specification of one consumer group at its coordinator.</summary>
+/// <summary>A model of how a correct coordinator manages one consumer group.</summary>
 /// <remarks>An input first changes simple facts, such as who is a member. Afterwards, <see cref="AdvanceRebalance"/>
 /// derives from these facts whether a generation starts, and which waiting requests get a response.</remarks>
 internal sealed partial class GroupModel(string name, GroupSettings settings)
@@ -27,7 +27,8 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
 
     public IReadOnlyList<MemberModel> Members => _members;
 
-    /// <summary>The new members that have got an id but haven't joined yet, each with its deadline.</summary>
+    /// <summary>The consumers that have received a member id but haven't joined the group yet, each with its deadline
+    /// for joining.</summary>
     public ImmutableSortedDictionary<string, long> Pending { get; private set; } =
         ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
 
@@ -35,8 +36,8 @@ internal sealed partial class GroupModel(string name, GroupSettings settings)
 
     private IEnumerable<MemberModel> MembersById => _members.OrderBy(m => m.Id, StringComparer.Ordinal);
 
-    /// <summary>Returns a copy of this model of a consumer group. The copy records in <c>expect</c> which responses and
-    /// log writes the coordinator must produce.</summary>
+    /// <summary>Returns a copy of this consumer group model. When the copy handles an input, it records in
+    /// <c>expect</c> which responses and log writes the coordinator must produce.</summary>
     public GroupModel Copy(Expectation expect)
     {
         var copy = (GroupModel)MemberwiseClone();

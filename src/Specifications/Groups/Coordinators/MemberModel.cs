@@ -36,8 +36,8 @@ internal sealed record MemberModel(string Id, string? Instance)
             SeenMs = nowMs,
         };
 
-    /// <summary>Copies the member's settings from a JoinGroup request, and remembers that this request needs a
-    /// response.</summary>
+    /// <summary>Updates this group member with the settings from its JoinGroup request, and remembers that the request
+    /// needs a response.</summary>
     public void Join(JoinRequested join, long nowMs)
     {
         Client = (join.ClientId, join.ClientHost);

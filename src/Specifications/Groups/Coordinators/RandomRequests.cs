@@ -2,7 +2,8 @@ using Reference.Replication.Groups;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>Generates one request for a group. Most requests are valid, but each field is sometimes wrong.</summary>
+/// <summary>Generates random requests to the coordinator of a group. Most requests are valid, but any field can
+/// occasionally have a wrong value.</summary>
 internal sealed class RandomRequests(Dice dice, GroupSettings settings, GroupModel group, long token, long nowMs)
 {
     /// <summary>Each field of a request gets a wrong or unusual value with a probability of about 1 in
@@ -14,8 +15,8 @@ internal sealed class RandomRequests(Dice dice, GroupSettings settings, GroupMod
     private static readonly ImmutableArray<TopicPartition> Partitions = [new("t", 0), new("t", 1), new("u", 0)];
     private static readonly ImmutableArray<string> ProtocolNames = ["range", "roundrobin", "sticky"];
 
-    /// <summary>Picks a group member, and returns the JoinGroup or SyncGroup request that it should send next. Returns
-    /// a heartbeat instead if the group is empty, or if every member is waiting for a response.</summary>
+    /// <summary>Picks a group member that isn't waiting for a response, and returns the member's next JoinGroup or
+    /// SyncGroup request. If the group has no such member, returns a random heartbeat request instead.</summary>
     public GroupRequest NextInProtocol()
     {
         if (!group.Pending.IsEmpty && dice.OneIn(2)) return Join(dice.AnyIn(group.Pending).Key, null, AnyProtocols());
@@ -63,8 +64,8 @@ internal sealed class RandomRequests(Dice dice, GroupSettings settings, GroupMod
 
     public DeleteRequested Delete() => new(token, group.Name, nowMs);
 
-    /// <summary>Returns a random record for the coordinator's log. The record simulates a write by a coordinator on a
-    /// different broker.</summary>
+    /// <summary>Returns a random record for the coordinator's log. It simulates a record that another broker wrote
+    /// while that broker was the coordinator.</summary>
     public GroupRecord ForeignRecord() => dice.AnyOf<GroupRecord>(
         new OffsetRecord(group.Name, dice.AnyIn(Partitions), dice.OneIn(2) ? null : AnyOffset()),
         new GenerationRecord(group.Name, null),

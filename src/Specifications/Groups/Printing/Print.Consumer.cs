@@ -25,8 +25,8 @@ internal static partial class Print
         _ => $"{input}",
     };
 
-    /// <summary>Describes an action of a consumer as text. The text omits the partition assignments in SyncGroup
-    /// requests, and the content of log and error messages.</summary>
+    /// <summary>Describes an action of a consumer as text. Two details are left out: the partition assignments in a
+    /// SyncGroup request, and the wording of a warning or error message.</summary>
     public static string Of(ConsumerEffect effect) => "the consumer " + effect switch
     {
         FindCoordinator => "looks for its coordinator",

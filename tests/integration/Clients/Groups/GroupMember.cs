@@ -4,8 +4,8 @@ using System.Globalization;
 
 namespace Reference.Integration.Clients.Groups;
 
-/// <summary>A member of a consumer group that runs in its own process. The process prints every record that it
-/// reads.</summary>
+/// <summary>A consumer that runs in its own process and belongs to a consumer group. The process prints every record
+/// that it reads.</summary>
 internal sealed class GroupMember : IAsyncDisposable
 {
     private readonly Process _process;

@@ -3,8 +3,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Systematic.Replication.Controllers;
 
-/// <summary>Tests a race between the controller and a partition's leader. While the controller is updating the leader's
-/// registration znode, the leader loses power, restarts and registers again.</summary>
+/// <summary>Tests a race between the controller and a broker that leads a partition. First, the controller sends an
+/// update of the broker's registration to ZooKeeper, but the update is delayed. Next, the broker loses power, restarts
+/// and registers again. Finally, the old update arrives and overwrites the new registration.</summary>
 public class OverwrittenRegistrationTests
 {
     private static readonly BrokerId Leader = new(3);

@@ -151,7 +151,8 @@ public sealed class SmallCluster
         node.LiveBrokers = BrokerSet.Empty;
     }
 
-    /// <summary>Ends all sessions of a broker. A running broker isn't notified.</summary>
+    /// <summary>Ends a broker's current ZooKeeper session, and any earlier ones that are still open. The broker isn't
+    /// notified, even if it is running.</summary>
     public void EndSession(BrokerId id)
     {
         var node = Nodes[id];
@@ -180,7 +181,8 @@ public sealed class SmallCluster
         node.Watches.Clear();
     }
 
-    /// <summary>Sends a client's request to the controller.</summary>
+    /// <summary>Sends a client's request to the controller, and returns the request's id. The function <c>call</c>
+    /// builds the request from this id.</summary>
     public CallId Call(Func<CallId, Input> call)
     {
         var id = new CallId(++_calls);
@@ -202,8 +204,8 @@ public sealed class SmallCluster
         return Assert.Single(Assert.IsType<AnswerTopics>(Answers[id]).Topics);
     }
 
-    /// <summary>Acts as a partition's leader: writes a new ISR to the partition's znode, and notifies the controller.
-    /// Returns false if the znode doesn't have the expected version.</summary>
+    /// <summary>Simulates an ISR change by a partition's leader: writes the new ISR to the partition's znode, and
+    /// notifies the controller. Returns false if the znode doesn't have the expected version.</summary>
     public bool WriteIsr(PartitionId id, BrokerSet isr, BrokerSet elr, int? version = null)
     {
         var state = StateOf(id.Topic, id.Partition)!;
@@ -249,8 +251,8 @@ public sealed class SmallCluster
         return true;
     }
 
-    /// <summary>Fires one retry timer, so that a controller repeats its request to a running broker. Returns false if
-    /// no such timer is set.</summary>
+    /// <summary>Finds a controller that is waiting to retry a request to a running broker, and fires the timer for that
+    /// retry. Returns false if there is no such controller.</summary>
     public bool Retry()
     {
         foreach (var node in Nodes.Values.Where(n => n.IsUp))
@@ -266,8 +268,8 @@ public sealed class SmallCluster
         return false;
     }
 
-    /// <summary>Fires the timers of all running brokers. Timers for client requests are skipped unless
-    /// <paramref name="calls"/> is true.</summary>
+    /// <summary>Fires the timers of all running brokers. Timers for client requests fire only if the parameter
+    /// <c>calls</c> is true.</summary>
     public void FireAlarms(bool calls = false)
     {
         foreach (var node in Nodes.Values.Where(n => n.IsUp))
@@ -361,8 +363,8 @@ public sealed class SmallCluster
         Take(from, true, answer);
     }
 
-    /// <summary>Breaks the connection between a controller and a broker. If <paramref name="lost"/> is true, the
-    /// request in flight is dropped. Otherwise, it reaches the broker late.</summary>
+    /// <summary>Breaks the connection between a controller and a broker. If the parameter <c>lost</c> is true, the
+    /// request in flight is dropped. Otherwise, the request reaches the broker late.</summary>
     public void Break(Node from, BrokerId id, bool lost)
     {
         if (!from.Sent.Remove(id, out var sent)) return;
@@ -370,8 +372,9 @@ public sealed class SmallCluster
         Take(from, true, new Unanswered(id, sent.Request.BrokerEpoch));
     }
 
-    /// <summary>Reports that the given broker's port refuses connections. The report goes to the other running brokers
-    /// that stand by, and to any other controller that knows the broker.</summary>
+    /// <summary>Tells the other running brokers that broker <c>id</c> has refused a connection. Standby controllers
+    /// always get this news. A broker in the controller role gets it only if broker <c>id</c> is in its list of
+    /// brokers.</summary>
     public void Refuse(BrokerId id)
     {
         foreach (var node in Nodes.Values.Where(n => n.IsUp && n.Id != id).ToArray())

@@ -2,7 +2,8 @@ using Reference.Replication.Groups;
 
 namespace Reference.Systematic.Replication.Groups;
 
-/// <summary>Tests what a coordinator does when several changes of one group are written at the same time.</summary>
+/// <summary>Tests what a group coordinator does when several writes to its log are pending for the same
+/// group.</summary>
 public class CoordinatorWritesTests
 {
     [Fact, Trait("Rule", "GROUP-STATIC-1")]

@@ -9,8 +9,8 @@ public class ReplicaProducersTests
     private static ProduceReceived Numbered(long token, int sequence, Acks acks = Acks.All, short epoch = 0) =>
         new(token, 1, acks, new(7, epoch, sequence, 1, -1));
 
-    /// <summary>Returns a leader that has received the given number of batches from a test producer with id 7. The
-    /// first batch has sequence number 0 and is stored at offset 5.</summary>
+    /// <summary>Builds the state of a leader that has received the given number of batches from one producer (producer
+    /// id 7). The first batch has sequence number 0 and is stored at offset 5.</summary>
     private static ReplicaState LeaderAfter(int batches)
     {
         var leader = Leader().After(new ProducersRead(Producers.None, Numbered(0, 0)));

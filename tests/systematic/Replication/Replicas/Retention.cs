@@ -8,8 +8,8 @@ public class RetentionTests
 {
     private const long Now = 1_000;
 
-    /// <summary>Creates a log with one segment of 10 records and 100 bytes for each given age. A segment is as old as
-    /// its newest record. A negative age means that the segment has no timestamp.</summary>
+    /// <summary>Creates a log with one segment for each given age, which is the age of the segment's newest record. A
+    /// negative age means that the segment has no timestamp. Each segment holds 10 records and 100 bytes.</summary>
     private static SegmentShape[] Log(params long[] agesMs) =>
         [.. agesMs.Select((age, i) => new SegmentShape(10 * (i + 1), 100, age < 0 ? -1 : Now - age))];
 

@@ -146,7 +146,8 @@ internal sealed class SmallWorld
         return null;
     }
 
-    /// <summary>Delivers the oldest message of a random connection. In each run, one connection is slow.</summary>
+    /// <summary>Delivers the oldest message of a randomly chosen connection. One connection in each run is slow: if it
+    /// is chosen, its message is usually held back.</summary>
     private string? DeliverOne()
     {
         var links = _links.Where(l => l.Value.Count > 0).Select(l => l.Key).OrderBy(l => l).ToArray();
