@@ -75,7 +75,7 @@ public sealed partial class LogFolder
             folder._logs[partition] = PartitionLog.Open(
                 disk, clock, name, settingsOf(partition.Topic), folder.StoppedCleanly,
                 folder._recoveryPointFile.HighestOf(partition), folder._logStartFile.HighestOf(partition), log,
-                lostPower: !tailKept);
+                lostPower: !tailKept, folder._ledger.Entries.GetValueOrDefault(partition));
         }
         folder.FindLost(hasLedger ? [] : assigned ?? []);
         folder.RecoverCheckpoints();
@@ -133,11 +133,12 @@ public sealed partial class LogFolder
         }
     }
 
-    /// <summary>Returns whether a partition's log has lost records since the broker last ran. A crash of the whole
-    /// machine is expected to destroy unflushed records. After such a crash, this method checks only that the flushed
-    /// records are still there.</summary>
+    /// <summary>Returns whether a partition's log has lost records since the broker last ran. A power failure is
+    /// expected to destroy unflushed records, but never a flushed record or a whole segment file.</summary>
     private bool HasLost(PartitionLog log, LedgerEntry before) =>
-        TailKept ? log.EndOffset < before.End || log.SegmentCount < before.Segments : log.EndOffset < before.Durable;
+        before.End == LogLedger.Unknown
+        || log.LacksSegments
+        || log.EndOffset < (TailKept ? before.End : before.Durable);
 
     /// <summary>Saves the machine's boot id in the log directory. If the boot id is the same after a broker crash, the
     /// machine hasn't rebooted, so even unflushed records have survived.</summary>

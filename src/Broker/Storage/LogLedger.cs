@@ -10,8 +10,9 @@ namespace Reference.Broker.Storage;
 /// starting broker notices missing records.</summary>
 /// <remarks>Each partition has a line of 512 bytes. The line contains the log's end offset, its flushed offset, the
 /// number of segments, and the name of the partition. The broker overwrites a line in place, and flushes the change
-/// only if it lowers the flushed offset. If the process is killed, the page cache still has both the line and the log.
-/// After a power failure, the broker compares the log only with the flushed offset.</remarks>
+/// only if the new line expects less data. If the process is killed, the page cache still has both the line and the
+/// log. After a power failure, the broker compares the log with the flushed offset and the number of
+/// segments.</remarks>
 public sealed class LogLedger : IDisposable
 {
     public const string Name = "log-ledger";
@@ -159,13 +160,13 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
     public void Set(long end, long durable, int segments)
     {
         if (end == End && durable == Durable && segments == Segments) return;
-        var isShorter = durable < Durable;
+        var expectsLess = durable < Durable || segments < Segments || End == LogLedger.Unknown;
         (End, Durable, Segments) = (end, durable, segments);
         Span<byte> numbers = stackalloc byte[Size];
         Format(numbers, end, durable, segments);
         file.Write(position, numbers);
-        // Without this flush, a power failure could restore a flushed offset beyond the end of the shortened log.
-        if (isShorter) file.Flush();
+        // Without this flush, a power failure could restore the old line, and the log would seem to have lost records.
+        if (expectsLess) file.Flush();
     }
 
     /// <summary>Call this method before shortening a log on purpose, so that a restarted broker doesn't mistake the

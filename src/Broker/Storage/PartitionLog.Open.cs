@@ -12,13 +12,17 @@ public sealed partial class PartitionLog
     /// <param name="recoveryPoint">The offset up to which the log is known to be on disk.</param>
     /// <param name="startOffset">The first offset that can be read, if it lies after the log's first record.</param>
     /// <param name="lostPower">Whether the machine may have lost unflushed writes since the log was last open.</param>
+    /// <param name="entry">The log's line in the file <c>log-ledger</c>, which says how many segments to
+    /// expect.</param>
     /// <exception cref="CorruptFileException">A file has a fault that no interrupted write explains.</exception>
     [Rule("LOG-RECOVER-3")]
     public static PartitionLog Open(IDisk disk, IClock clock, string folder, LogSettings settings, bool stoppedCleanly,
-        long recoveryPoint, long startOffset, ILogger log, bool lostPower = false)
+        long recoveryPoint, long startOffset, ILogger log, bool lostPower = false, LedgerEntry? entry = null)
     {
         disk.CreateFolder(folder);
         var bases = BaseOffsets(disk, folder);
+        // A broker that crashed while it emptied a log on purpose may have left no segment at all.
+        var lacksSegments = Math.Max(bases.Count, 1) < entry?.Segments;
         var epochs = LeaderEpochFile.Open(disk, folder);
         var segments = bases.Select(baseOffset => Segment.Open(disk, folder, baseOffset)).ToList();
         var found = new List<(int Epoch, long StartOffset)>();
@@ -44,6 +48,8 @@ public sealed partial class PartitionLog
         while (segments.Count > 1 && segments[^1].Size == 0 && segments[^2].NextOffset < segments[^1].BaseOffset)
         {
             // The first batch of this new segment was lost together with the torn tail before it.
+            // The next start must not report this segment as lost, even if the broker crashes now.
+            if (!lacksSegments) entry?.Lower(entry.End);
             segments[^1].Delete();
             segments.RemoveAt(segments.Count - 1);
         }
@@ -54,6 +60,7 @@ public sealed partial class PartitionLog
         var opened = new PartitionLog(disk, clock, folder, settings, segments, epochs, startOffset, flushedUpTo, log)
         {
             HasLostData = hasLostData,
+            LacksSegments = lacksSegments,
         };
         foreach (var (epoch, offset) in found)
             if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Assign(epoch, offset);

@@ -64,6 +64,10 @@ public sealed partial class PartitionLog : IDisposable
     /// loss.</summary>
     public bool HasLostData { get; private init; }
 
+    /// <summary>Whether the broker found fewer segment files at startup than the file <c>log-ledger</c>
+    /// lists.</summary>
+    public bool LacksSegments { get; private init; }
+
     /// <summary>Removes incomplete batches from the ends of log files.</summary>
     /// <remarks>Until this method is called, each start of the broker finds the same damage.</remarks>
     public void CutTails()

@@ -27,6 +27,9 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
     /// <summary>Runs before each flush of a folder. A test can throw an exception here to simulate a crash.</summary>
     public Action BeforeFolderFlush { get; set; } = () => { };
 
+    /// <summary>Runs after each blocking flush of a file, and gets the file's path.</summary>
+    public Action<string> AfterFileFlush { get; init; } = _ => { };
+
     public string Root => disk.Root;
 
     public bool Exists(string path) => disk.Exists(path);
@@ -36,7 +39,7 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
     public void CreateFolder(string folder) => disk.CreateFolder(folder);
 
     public IFile Open(string path, bool create) =>
-        new FaultyFile(disk.Open(path, create), HasNoRoom(path), BackgroundFlushesWaitFor);
+        new FaultyFile(disk.Open(path, create), HasNoRoom(path), BackgroundFlushesWaitFor, AfterFileFlush);
 
     public void Rename(string from, string to) => disk.Rename(from, to);
 
@@ -57,7 +60,7 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
     public int? LockedBy(string path) => disk.LockedBy(path);
 
     /// <summary>A file whose background flushes can be delayed. If the disk is full, each write fails.</summary>
-    private sealed class FaultyFile(IFile file, bool isDiskFull, Task delay) : IFile
+    private sealed class FaultyFile(IFile file, bool isDiskFull, Task delay, Action<string> afterFlush) : IFile
     {
         public string Path => file.Path;
 
@@ -75,7 +78,11 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
 
         public void Preallocate(long length) => Writable().Preallocate(length);
 
-        public void Flush() => file.Flush();
+        public void Flush()
+        {
+            file.Flush();
+            afterFlush(Path);
+        }
 
         public Task FlushAsync() => Task.WhenAll(file.FlushAsync(), delay);
 

@@ -17,14 +17,17 @@ public class LogLedgerTests : LogOnDisk
         folder.Create(U, Small);
         var log = folder.Create(T, Small);
         log.Epochs.Assign(0, 0);
-        for (var i = 0; i < 5; i++)
-        {
-            log.Append(Batches.Of(i * 2, 0, 1, new string('x', Small.SegmentBytes / 2), "y"));
-            log.UpdateLedger();
-        }
+        for (var i = 0; i < 5; i++) AppendSegment(log, i * 2);
         Assert.Equal(5, log.SegmentCount);
         if (stopCleanly) await folder.CloseAsync();
         else folder.Abandon();
+    }
+
+    /// <summary>Appends two records that are so large that they need a segment of their own.</summary>
+    private static void AppendSegment(PartitionLog log, long offset)
+    {
+        log.Append(Batches.Of(offset, 0, 1, new string('x', Small.SegmentBytes / 2), "y"));
+        log.UpdateLedger();
     }
 
     private string[] Segments => [.. Directory.GetFiles(FullPath("t-0"), "*.log").Order(StringComparer.Ordinal)];
@@ -33,6 +36,42 @@ public class LogLedgerTests : LogOnDisk
     {
         using var stream = File.OpenWrite(file);
         stream.SetLength(length);
+    }
+
+    /// <summary>Returns a disk, and an action that simulates a power failure. The action resets the file
+    /// <c>log-ledger</c> to the contents that it had at its last flush.</summary>
+    private (FaultyDisk Disk, Action LosePower) DiskThatCanLosePower()
+    {
+        var ledger = FullPath(LogLedger.Name);
+        byte[] flushed = [];
+        var disk = new FaultyDisk(Disk)
+        {
+            AfterFileFlush = path =>
+            {
+                if (Path.GetFileName(path) == LogLedger.Name) flushed = File.ReadAllBytes(ledger);
+            },
+        };
+        return (disk, () => File.WriteAllBytes(ledger, flushed));
+    }
+
+    /// <summary>Destroys the named part of the log that has five segments.</summary>
+    private void Lose(string loss)
+    {
+        switch (loss)
+        {
+            case "folder": Directory.Delete(FullPath("t-0"), recursive: true); break;
+            case "first segment": File.Delete(Segments[0]); break;
+            case "segment in the middle": File.Delete(Segments[2]); break;
+            case "last segment": File.Delete(Segments[^1]); break;
+            case "every segment": foreach (var segment in Segments) File.Delete(segment); break;
+            case "last batch": SetFileLength(Segments[^1], 0); break;
+            case "part of the last batch":
+                SetFileLength(Segments[^1], new FileInfo(Segments[^1]).Length * 2 / 3);
+                break;
+            case "part of a batch in the middle":
+                SetFileLength(Segments[2], new FileInfo(Segments[2]).Length * 2 / 3);
+                break;
+        }
     }
 
     [Theory, Trait("Rule", "LOG-LEDGER-2"), Trait("Rule", "LOG-LEDGER-1")]
@@ -50,21 +89,7 @@ public class LogLedgerTests : LogOnDisk
         foreach (var stopCleanly in new[] { true, false })
         {
             await WriteAsync(stopCleanly);
-            switch (loss)
-            {
-                case "folder": Directory.Delete(FullPath("t-0"), recursive: true); break;
-                case "first segment": File.Delete(Segments[0]); break;
-                case "segment in the middle": File.Delete(Segments[2]); break;
-                case "last segment": File.Delete(Segments[^1]); break;
-                case "every segment": foreach (var segment in Segments) File.Delete(segment); break;
-                case "last batch": SetFileLength(Segments[^1], 0); break;
-                case "part of the last batch":
-                    SetFileLength(Segments[^1], new FileInfo(Segments[^1]).Length * 2 / 3);
-                    break;
-                case "part of a batch in the middle":
-                    SetFileLength(Segments[2], new FileInfo(Segments[2]).Length * 2 / 3);
-                    break;
-            }
+            Lose(loss);
             // Each start reports the loss again until the replica has copied the log.
             for (var start = 0; start < 2; start++)
             {
@@ -135,6 +160,81 @@ public class LogLedgerTests : LogOnDisk
         File.Delete(Segments[^1]);
         folder = OpenFolder("two");
         Assert.Equal([T], folder.Lost.Partitions.ToArray());
+        folder.Abandon();
+    }
+
+    [Theory, Trait("Rule", "LOG-LEDGER-2")]
+    [InlineData("first segment")]
+    [InlineData("segment in the middle")]
+    [InlineData("part of a batch in the middle")]
+    public async Task After_a_power_failure_each_start_notices_a_hole_in_the_flushed_records(string loss)
+    {
+        await WriteAsync(stopCleanly: true);
+        OpenFolder().Abandon();
+        Lose(loss);
+
+        for (var start = 0; start < 2; start++)
+        {
+            var folder = OpenFolder("two");
+            Assert.False(folder.TailKept);
+            Assert.Equal([T], folder.Lost.Partitions.ToArray());
+            folder.Abandon();
+        }
+    }
+
+    [Fact, Trait("Rule", "LOG-LEDGER-1")]
+    public async Task A_power_failure_after_retention_is_not_reported_as_a_loss()
+    {
+        await WriteAsync(stopCleanly: true);
+        var (disk, losePower) = DiskThatCanLosePower();
+        var folder = LogFolder.Open(disk, Clock, _ => Small, "one", Logged);
+        folder.Logs[T].RaiseStart(4);
+        folder.Logs[T].UpdateLedger();
+        folder.Abandon();
+        Assert.Equal(3, Segments.Length);
+        losePower();
+
+        folder = OpenFolder("two");
+        Assert.Empty(folder.Lost.Partitions);
+        folder.Abandon();
+    }
+
+    [Fact, Trait("Rule", "LOG-LEDGER-1")]
+    public void A_power_failure_after_a_lost_log_was_copied_again_is_not_reported_as_a_loss()
+    {
+        var (disk, losePower) = DiskThatCanLosePower();
+        var folder = LogFolder.Open(disk, Clock, _ => Small, "one", Logged, assigned: [T]);
+        var log = folder.Create(T, Small, isNew: false);
+        Assert.True(log.IsIncomplete);
+        log.IsIncomplete = false;
+        log.UpdateLedger();
+        folder.Abandon();
+        losePower();
+
+        folder = OpenFolder("two");
+        Assert.Equal((false, 0), (folder.TailKept, folder.Lost.Partitions.Length));
+        folder.Abandon();
+    }
+
+    [Theory, Trait("Rule", "LOG-LEDGER-2"), InlineData(false), InlineData(true)]
+    public async Task Unflushed_segments_that_a_power_failure_has_emptied_are_not_reported_as_a_loss(bool startCrashes)
+    {
+        await WriteAsync(stopCleanly: true);
+        var folder = OpenFolder();
+        for (var offset = 10; offset < 14; offset += 2) AppendSegment(folder.Logs[T], offset);
+        folder.Abandon();
+        foreach (var segment in Segments[5..]) SetFileLength(segment, 0);
+        if (startCrashes)
+        {
+            // The broker opens the log "t-0" first, and then fails at the log "u-0".
+            Assert.Throws<IOException>(() => LogFolder.Open(Disk, Clock,
+                topic => topic == "u" ? throw new IOException("the broker crashes") : Small, "two", Logged));
+            Assert.Equal(6, Segments.Length);
+        }
+
+        folder = OpenFolder("two");
+        Assert.Equal((10, 6), (folder.Logs[T].EndOffset, folder.Logs[T].SegmentCount));
+        Assert.Empty(folder.Lost.Partitions);
         folder.Abandon();
     }
 
