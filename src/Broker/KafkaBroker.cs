@@ -23,11 +23,9 @@ public sealed record BrokerObservers
 {
     public static readonly BrokerObservers None = new();
 
-    public Func<ControllerSettings, ControllerState, IReadOnlyList<IStepObserver<ControllerState, Input, Effect>>>
-        Controller { get; init; } = (_, _) => [];
+    public ObserversOf<ControllerSettings, ControllerState> Controller { get; init; } = (_, _) => [];
 
-    public Func<RegistrarSettings, RegistrarState, IReadOnlyList<IStepObserver<RegistrarState, Input, Effect>>>
-        Registrar { get; init; } = (_, _) => [];
+    public ObserversOf<RegistrarSettings, RegistrarState> Registrar { get; init; } = (_, _) => [];
 
     public ReplicaObservers Replicas { get; init; } = (_, _) => [];
 
@@ -37,6 +35,11 @@ public sealed record BrokerObservers
     /// trace file.</summary>
     public Action? AfterBatch { get; init; }
 }
+
+/// <summary>Creates the observers for a broker's controller, or for the state machine that registers the
+/// broker.</summary>
+public delegate IReadOnlyList<IStepObserver<TState, Input, Effect>> ObserversOf<in TSettings, TState>(
+    TSettings settings, TState first);
 
 /// <summary>Runs a complete broker. The broker stores partitions and serves clients. It can also become the cluster's
 /// controller.</summary>

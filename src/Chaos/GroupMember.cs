@@ -18,9 +18,14 @@ public sealed class GroupMember(
         using var cluster = access.NewKafkaClient();
         while (!stop.IsCancellationRequested)
         {
-            var reading = new GroupReaderSettings { FromEarliest = true, AutoCommitMs = CommitMs,
-                Committed = checker.Offsets.Acknowledge, Trace = access.MemberTrace,
-                Assigned = (generation, partitions) => checker.Owners.Assign(name, generation, partitions) };
+            var reading = new GroupReaderSettings
+            {
+                FromEarliest = true,
+                AutoCommitMs = CommitMs,
+                Committed = checker.Offsets.Acknowledge,
+                Trace = access.MemberTrace,
+                Assigned = (generation, partitions) => checker.Owners.Assign(name, generation, partitions),
+            };
             await using var reader = new GroupReader(cluster, access.NewKafkaClient(), Workload.Group,
                 new([Workload.Keyed, Workload.Plain, Workload.Compacted], [assignor]), reading, _ => { });
             try

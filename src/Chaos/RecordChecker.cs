@@ -80,7 +80,7 @@ public sealed class RecordChecker
     /// group enough time to read all records.</summary>
     public void EndConsuming()
     {
-        if (Unconsumed() is (> 0 and var count, var first))
+        if (Unconsumed() is var (count, first) && count > 0)
             _findings.Add(ProblemKind.Skipped,
                 $"consumers were never given {count} acknowledged records; the first is {first}");
     }

@@ -24,9 +24,13 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
     {
         using var producer = new Producer(cluster, new()
         {
-            Acks = acks, Idempotent = profile.IsIdempotent && acks == -1, LingerMs = 5, BatchBytes = 8 * 1024,
-                BufferBytes = 4 * 1024 * 1024,
-            Compression = Codecs[profile.Id % Codecs.Length], DeliveryTimeoutMs = TimeoutMs,
+            Acks = acks,
+            Idempotent = profile.IsIdempotent && acks == -1,
+            LingerMs = 5,
+            BatchBytes = 8 * 1024,
+            BufferBytes = 4 * 1024 * 1024,
+            Compression = Codecs[profile.Id % Codecs.Length],
+            DeliveryTimeoutMs = TimeoutMs,
         });
         var perSecond = pace.RecordsPerSecond / checker.Producers.Length;
         var perBurst = Math.Max(1, perSecond * BurstMs / 1000);

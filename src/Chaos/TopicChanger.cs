@@ -34,8 +34,12 @@ public sealed class TopicChanger(ClusterClient cluster, Pace pace, ZnodeChecker 
     }
 
     private async Task<ErrorCode> Create(string name) =>
-        (await _admin.CreateTopicsAsync(new CreatableTopic { Name = name, PartitionCount = 2,
-            ReplicationFactor = FaultPlan.PerKind }))[0].Error;
+        (await _admin.CreateTopicsAsync(new CreatableTopic
+        {
+            Name = name,
+            PartitionCount = 2,
+            ReplicationFactor = FaultPlan.PerKind,
+        }))[0].Error;
 
     private async Task Delete(string name)
     {

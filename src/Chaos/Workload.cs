@@ -169,9 +169,14 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
 
     private static CreatableTopic Topic(string name, int partitions, short acks,
         params (string Name, string Value)[] settings) => new()
-    {
-        Name = name, PartitionCount = partitions, ReplicationFactor = FaultPlan.PerKind,
-        Configs = [new() { Name = "min.insync.replicas", Value = acks == -1 ? "2" : "1" },
-            .. settings.Select(s => new TopicSetting { Name = s.Name, Value = s.Value })],
-    };
+        {
+            Name = name,
+            PartitionCount = partitions,
+            ReplicationFactor = FaultPlan.PerKind,
+            Configs =
+            [
+                new() { Name = "min.insync.replicas", Value = acks == -1 ? "2" : "1" },
+                .. settings.Select(s => new TopicSetting { Name = s.Name, Value = s.Value }),
+            ],
+        };
 }

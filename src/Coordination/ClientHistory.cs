@@ -47,9 +47,8 @@ public sealed partial record ClientHistory : IFingerprinted
 
     /// <summary>The write requests that have taken effect, but haven't been answered yet. Each entry contains the
     /// response that the client should get.</summary>
-    public ImmutableSortedDictionary<
-        (ConnectionId Connection, int Xid), (long Floor, long Place, Outcome Outcome)> Done { get; init; } =
-        ImmutableSortedDictionary<(ConnectionId, int), (long, long, Outcome)>.Empty;
+    public ImmutableSortedDictionary<(ConnectionId Connection, int Xid), (long Floor, long Place, Outcome Outcome)> Done
+    { get; init; } = ImmutableSortedDictionary<(ConnectionId, int), (long, long, Outcome)>.Empty;
 
     /// <summary>The greatest zxid that any client has seen in a response.</summary>
     public long MaxSeenZxid { get; init; }

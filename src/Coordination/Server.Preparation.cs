@@ -54,18 +54,18 @@ public partial class Server
     /// leader refuses the request, the operation is a <see cref="Fail"/> with the reason.</summary>
     private Operation Prepare(ServiceState state, SessionId caller, ImmutableArray<Identity> callers,
         WriteRequest request) => request switch
-    {
-        CreateRequest r => PrepareCreate(state.Tree, caller, callers, r),
-        DeleteRequest r => PrepareDelete(state.Tree, callers, r),
-        SetDataRequest r => PrepareSetData(state.Tree, callers, r),
-        SetAclRequest r => PrepareSetAcl(state.Tree, callers, r),
-        CheckRequest r => PrepareCheck(state.Tree, callers, r),
-        DeleteContainerRequest r => PrepareDeleteContainer(state.Tree, callers, r),
-        SyncRequest => PrepareSync(),
-        OpenSessionRequest r => PrepareOpenSession(state, caller, r),
-        CloseSessionRequest => new CloseSession(),
-        _ => Refused(ErrorCode.Unimplemented),
-    };
+        {
+            CreateRequest r => PrepareCreate(state.Tree, caller, callers, r),
+            DeleteRequest r => PrepareDelete(state.Tree, callers, r),
+            SetDataRequest r => PrepareSetData(state.Tree, callers, r),
+            SetAclRequest r => PrepareSetAcl(state.Tree, callers, r),
+            CheckRequest r => PrepareCheck(state.Tree, callers, r),
+            DeleteContainerRequest r => PrepareDeleteContainer(state.Tree, callers, r),
+            SyncRequest => PrepareSync(),
+            OpenSessionRequest r => PrepareOpenSession(state, caller, r),
+            CloseSessionRequest => new CloseSession(),
+            _ => Refused(ErrorCode.Unimplemented),
+        };
 
     /// <summary>The leader checks whether a client is allowed to create a znode. If several checks fail, the client
     /// gets the error of the first failed check.</summary>

@@ -11,8 +11,10 @@ internal sealed class Changes(SemanticModel model)
 {
     private static readonly Dictionary<SyntaxKind, string> Shifted = new()
     {
-        [SyntaxKind.LessThanToken] = "<=", [SyntaxKind.LessThanEqualsToken] = "<",
-        [SyntaxKind.GreaterThanToken] = ">=", [SyntaxKind.GreaterThanEqualsToken] = ">",
+        [SyntaxKind.LessThanToken] = "<=",
+        [SyntaxKind.LessThanEqualsToken] = "<",
+        [SyntaxKind.GreaterThanToken] = ">=",
+        [SyntaxKind.GreaterThanEqualsToken] = ">",
     };
 
     public IEnumerable<Mutant> All() => ProtocolCode.In(model.SyntaxTree).SelectMany(IEnumerable<Mutant> (node) =>

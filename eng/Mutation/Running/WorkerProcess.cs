@@ -43,7 +43,9 @@ internal sealed class WorkerProcess(string program, params string[] arguments) :
     {
         var process = Process.Start(new ProcessStartInfo(program, arguments)
         {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
             Environment = { ["DOTNET_GCHeapHardLimit"] = $"{MostBytes:x}", ["CsCheck_Threads"] = "1" },
         })!;
         _errors = process.StandardError.ReadToEndAsync();

@@ -168,7 +168,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index}");
         var position = _positions[(topic, partition.Index)];
         _highWatermarks[(topic, partition.Index)] = partition.HighWatermark;
-        for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault; )
+        for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault;)
         {
             // The last batch may be incomplete, because a response has a limited size. The next response has all of it.
             if (rest.Length < RecordBatch.HeaderSize || new RecordBatch(rest).Size > rest.Length) break;

@@ -108,7 +108,10 @@ internal sealed class Server
     {
         var settings = new EnsembleSettings
         {
-            MyId = Machine, DataDir = Disk.Root, ClientAddress = IPEndPoint.Parse(Address), CheckInvariants = true,
+            MyId = Machine,
+            DataDir = Disk.Root,
+            ClientAddress = IPEndPoint.Parse(Address),
+            CheckInvariants = true,
             Servers = Enumerable.Range(1, Plan.PerKind)
                 .ToImmutableSortedDictionary(id => id, id => (Network.HostOf(id), PeerPort)),
             SnapCount = 300,
@@ -125,12 +128,20 @@ internal sealed class Server
     {
         var settings = new BrokerSettings
         {
-            BrokerId = Machine - Plan.PerKind, Listener = Endpoint, Advertised = Endpoint, LogDir = Disk.Root,
+            BrokerId = Machine - Plan.PerKind,
+            Listener = Endpoint,
+            Advertised = Endpoint,
+            LogDir = Disk.Root,
             ZooKeeperConnect = string.Join(',', _run.Servers.Where(s => !s.IsBroker).Select(s => s.Address)),
-            ZooKeeperConnectionTimeoutMs = 10 * Plan.MinuteMs, CheckInvariants = true, MinInsyncReplicas = 2,
-            LogFlushIntervalMessages = _run.Plan.BrokersFlush ? 1 : long.MaxValue, LogSegmentBytes = 8 * 1024,
-            OffsetsTopicNumPartitions = 1, OffsetsTopicSegmentBytes = 8 * 1024,
-            LeaderImbalanceCheckIntervalSeconds = 45, ReplicaFetchWaitMaxMs = 8000,
+            ZooKeeperConnectionTimeoutMs = 10 * Plan.MinuteMs,
+            CheckInvariants = true,
+            MinInsyncReplicas = 2,
+            LogFlushIntervalMessages = _run.Plan.BrokersFlush ? 1 : long.MaxValue,
+            LogSegmentBytes = 8 * 1024,
+            OffsetsTopicNumPartitions = 1,
+            OffsetsTopicSegmentBytes = 8 * 1024,
+            LeaderImbalanceCheckIntervalSeconds = 45,
+            ReplicaFetchWaitMaxMs = 8000,
             HighWatermarkCheckpointIntervalMs = 25_000,
         };
         using var watch = new BrokerDiagnostics(settings);

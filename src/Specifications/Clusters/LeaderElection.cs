@@ -51,7 +51,9 @@ internal sealed record LeaderElection(ImmutableArray<BrokerId> Live, BrokerSet S
         if (next == old && !reasons.LeaderLeft && reasons.Suspects.IsEmpty) return null;
         return next with
         {
-            LeaderEpoch = new(old.LeaderEpoch.Value + 1), ControllerEpoch = ControllerEpoch, Version = old.Version + 1,
+            LeaderEpoch = new(old.LeaderEpoch.Value + 1),
+            ControllerEpoch = ControllerEpoch,
+            Version = old.Version + 1,
         };
 
         Rank RankOf(BrokerId replica) => trusted.Isr.Contains(replica) switch

@@ -19,11 +19,19 @@ public sealed partial class TopicRequestWorld
         var actual = new ControllerSettings(new(1));
         var specified = actual with
         {
-            DefaultPartitions = 1, DefaultReplicationFactor = 1, MinInsyncReplicas = 1,
-            UncleanLeaderElection = false, DeleteTopics = true,
-            AutoLeaderRebalance = true, LeaderImbalanceCheckMs = 300_000, LeaderImbalancePercent = 10,
-            MaxPartitions = 10_000, MaxReplicasPerBroker = int.MaxValue,
-            RetryMs = 50, PartitionsPerWrite = 500, PartitionsPerRequest = 1000,
+            DefaultPartitions = 1,
+            DefaultReplicationFactor = 1,
+            MinInsyncReplicas = 1,
+            UncleanLeaderElection = false,
+            DeleteTopics = true,
+            AutoLeaderRebalance = true,
+            LeaderImbalanceCheckMs = 300_000,
+            LeaderImbalancePercent = 10,
+            MaxPartitions = 10_000,
+            MaxReplicasPerBroker = int.MaxValue,
+            RetryMs = 50,
+            PartitionsPerWrite = 500,
+            PartitionsPerRequest = 1000,
         };
         Report(Defaults.Same(specified, actual));
     }

@@ -45,7 +45,8 @@ public sealed partial class TopicRequestWorld : RandomWorld<TopicRequestWorld>, 
         _canTryHugeTopic = Dice.OneIn(3);
         _settings = RandomSettings.Of(new(1), Dice) with
         {
-            MaxPartitions = Dice.AnyOf(3, 5, 9), MaxReplicasPerBroker = int.MaxValue,
+            MaxPartitions = Dice.AnyOf(3, 5, 9),
+            MaxReplicasPerBroker = int.MaxValue,
         };
         Note(() => $"{_settings}");
     }

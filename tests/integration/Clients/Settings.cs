@@ -5,8 +5,8 @@ using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
-using ErrorCode = Confluent.Kafka.ErrorCode;
 using ConfigResource = Confluent.Kafka.Admin.ConfigResource;
+using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Reference.Integration.Clients;
 

@@ -9,8 +9,8 @@ using Reference.Wire.Jute;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 using ErrorCode = Reference.Wire.Protocol.ErrorCode;
-using ZooKeeperOperation = Reference.Clients.ZooKeeper.Operation;
 using RequestHeader = Reference.Wire.Protocol.RequestHeader;
+using ZooKeeperOperation = Reference.Clients.ZooKeeper.Operation;
 
 namespace Reference.Integration.Faults;
 
