@@ -15,7 +15,8 @@ public static class Takeovers
 {
     private const string Topic = "takeover";
 
-    /// <summary>Measures each kind of leader failure the given number of times, and prints the results.</summary>
+    /// <summary>Measures how long a cluster takes to recover after a leader is killed or frozen. Runs each scenario
+    /// <c>times</c> times, and prints the durations.</summary>
     public static async Task<int> RunAsync(string? dir, int times)
     {
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-takeover-").FullName;

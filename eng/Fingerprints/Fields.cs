@@ -9,8 +9,9 @@ internal sealed class Field(ISymbol symbol, ITypeSymbol type, ImmutableArray<str
 
     public ITypeSymbol Type { get; } = type;
 
-    /// <summary>The parts of this field that must not be hashed, as declared by <c>[NotInFingerprint]</c> attributes.
-    /// For example, "Key" excludes the keys of a dictionary. A null item excludes the whole field.</summary>
+    /// <summary>Lists what to leave out when this field is hashed. Each <c>[NotInFingerprint]</c> attribute on the
+    /// field adds one entry. The entry "Key" means "don't hash this dictionary's keys", and the entry null means "don't
+    /// hash this field at all".</summary>
     public ImmutableArray<string?> Omitted { get; } = omitted;
 }
 

@@ -13,8 +13,9 @@ internal sealed record Options(string Root, string Core, ulong Seed, int Count, 
 /// simulations or unit tests detect each change.</summary>
 internal sealed class Experiment(Options options) : IDisposable
 {
-    /// <summary>In mutation testing, simulations of the original code get a longer time limit than simulations of
-    /// faulty code, by this factor. The extra time lets them reach rarely executed lines.</summary>
+    /// <summary>Mutation testing first simulates the correct code, to learn which lines each simulation reaches. Some
+    /// lines run only rarely, so the correct code gets this many times as much CPU time as each faulty
+    /// version.</summary>
     private const int ControlFactor = 10;
 
     private readonly Dictionary<string, string> _equivalents = Equivalents.Parse(

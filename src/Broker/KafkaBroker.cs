@@ -36,8 +36,8 @@ public sealed record BrokerObservers
     public Action? AfterBatch { get; init; }
 }
 
-/// <summary>Creates the observers for a broker's controller, or for the state machine that registers the
-/// broker.</summary>
+/// <summary>Creates objects that observe each step of a state machine, for example to check invariants. The broker uses
+/// this delegate for two state machines: the controller, and the one that registers the broker in ZooKeeper.</summary>
 public delegate IReadOnlyList<IStepObserver<TState, Input, Effect>> ObserversOf<in TSettings, TState>(
     TSettings settings, TState first);
 

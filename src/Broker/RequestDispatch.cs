@@ -82,9 +82,9 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         return await RunSerially(order).ConfigureAwait(false);
     }
 
-    /// <summary>Waits until the broker has carried out a command from the controller, and returns the response. Before
-    /// the broker confirms a topic's deletion, it lets its pending ZooKeeper writes finish. This keeps a late write
-    /// from changing a new topic with the same name.</summary>
+    /// <summary>Returns the broker's response to a controller command, once the command has finished. If the response
+    /// confirms that a topic is deleted, this method first waits for the broker's unfinished ZooKeeper writes. A write
+    /// that stayed in flight could change a new topic with the same name.</summary>
     [Rule("CTRL-DELETE-4")]
     private async Task<T> Confirm<T>(Message command, Task<T> running) where T : Message
     {

@@ -25,7 +25,8 @@ public sealed class Checker
     /// <summary>Checks the committed offsets.</summary>
     public OffsetChecker Offsets { get; }
 
-    /// <summary>Checks which members of the consumer group own which partitions.</summary>
+    /// <summary>Checks that no partition is assigned to two consumers in the same generation of the consumer
+    /// group.</summary>
     public OwnerChecker Owners { get; }
 
     /// <summary>Whether there are no problems.</summary>
@@ -49,9 +50,9 @@ public sealed class Checker
     /// <summary>Reports a part of the cluster that still doesn't work after the last fault.</summary>
     public void NotHealed(string what) => _findings.Add(ProblemKind.NotHealed, what);
 
-    /// <summary>Called after a test has read all records back from the cluster. Reports any acknowledged records that
-    /// are missing. If the test reads everything several times, <see cref="Summary"/> shows the lowest count of records
-    /// read back.</summary>
+    /// <summary>Finishes a test's pass over all records in the cluster, and reports each acknowledged record that the
+    /// pass didn't find. Also remembers the smallest number of records that any pass has found, for the test's
+    /// summary.</summary>
     public void EndReading(RecordReading reading)
     {
         reading.End();

@@ -114,16 +114,17 @@ public sealed class RecordChecker
         }
     }
 
-    /// <summary>A test producer numbers its records. This method returns the number that follows the producer's highest
-    /// acknowledged one, or 0 if no record was acknowledged.</summary>
+    /// <summary>Returns the highest acknowledged record number of a test producer, plus 1. For example, the result is 8
+    /// if the brokers have acknowledged only records 0 and 7. The result is 0 if they have acknowledged
+    /// nothing.</summary>
     internal int CountOf(int producer)
     {
         lock (_gate) return _places[producer].Count;
     }
 
-    /// <summary>Checks whether the record at an offset has changed since a consumer read it. The arguments
-    /// <c>producer</c> and <c>number</c> say which test record is at the offset now. If a consumer saw a different
-    /// record there, returns a description of that earlier record. Otherwise returns null.</summary>
+    /// <summary>Detects that a record was replaced after a consumer had read it. The caller passes an offset, and
+    /// identifies the record that is now at this offset by its producer and number. Returns a description of the
+    /// replaced record, or null if no consumer saw a different record at this offset.</summary>
     internal string? ConsumedOther(string topic, int partition, long offset, int producer, int number)
     {
         lock (_gate)

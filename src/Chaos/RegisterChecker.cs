@@ -54,8 +54,8 @@ public sealed class RegisterChecker(Findings findings)
         }
     }
 
-    /// <summary>Checks the version and value that a client has read from a znode after sending a <c>sync</c>
-    /// request.</summary>
+    /// <summary>Checks that a client's read of the shared znode is neither stale nor in conflict with the known writes.
+    /// The client must have sent a <c>sync</c> request before the read.</summary>
     /// <param name="version">The version that the client has read.</param>
     /// <param name="value">The value that the client has read.</param>
     /// <param name="minimum">A version that the znode was known to have reached before the <c>sync</c>.</param>

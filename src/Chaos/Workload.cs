@@ -55,8 +55,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         [.. Enumerable.Range(1, ZnodeWriters)
             .Select(id => new ZnodeWriter(id, access, pace, seed + id, checker.Znodes))];
 
-    /// <summary>The paths of the parent znodes that the test clients write under. The command <c>chaos</c> checks their
-    /// children after the last fault.</summary>
+    /// <summary>The paths of the znodes under which the test clients create child znodes. At the end of a chaos test,
+    /// the test verifies that each of these znodes has the right children.</summary>
     public IEnumerable<string> Parents =>
         Znodes.SelectMany(w => new[] { w.Sequential, w.Ephemeral }).Append(TopicChanger.Topics);
 
@@ -104,8 +104,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
             .Select(counts => counts.First.Writer)];
     }
 
-    /// <summary>Stops all writing clients, and waits until their last requests are answered. Then waits until the
-    /// consumer group has read all records, and stops the group.</summary>
+    /// <summary>Shuts down the test clients. The clients that write data stop first, and this method waits for their
+    /// last responses. The consumer group stops after it has read all records.</summary>
     /// <returns>The clients that haven't stopped after <paramref name="timeout"/>.</returns>
     public async Task<IReadOnlyList<string>> StopAsync(TimeSpan timeout)
     {

@@ -61,8 +61,10 @@ public sealed class ZnodeChecker(Findings findings)
         lock (_gate) return _written.GetValueOrDefault(path).Version;
     }
 
-    /// <summary>Checks a read that a client makes after completing a write of its own. The read must include everything
-    /// that the ensemble had acknowledged to any client before that write began.</summary>
+    /// <summary>Checks that a client is up to date after it has completed a write. The client must then see every
+    /// change that ZooKeeper had acknowledged to any client before the write began. For example, suppose that version 5
+    /// of <c>/x</c> is already acknowledged. A client that now writes <c>/y</c> and then reads <c>/x</c> must get
+    /// version 5 or later.</summary>
     /// <param name="path">The path of the znode.</param>
     /// <param name="version">The version that the client has read.</param>
     /// <param name="acknowledged">The znode's latest acknowledged version when the client's write began.</param>

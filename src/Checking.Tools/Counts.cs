@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Reference.Checking.Tools;
 
-/// <summary>Formats named counts, such as how often a search has reached each goal.</summary>
+/// <summary>Formats a list of counters as text or as JSON. Each counter has a name and a value.</summary>
 internal static class Counts
 {
     public static string ToText(this IEnumerable<KeyValuePair<string, long>> counts) =>

@@ -12,7 +12,8 @@ namespace Reference.Checking;
 public sealed record Bounds(long MaxStates = 100_000_000, int MaxDepth = int.MaxValue, long MaxBytes = 14L << 30,
     int Workers = 0, int FingerprintBits = 64)
 {
-    /// <summary>The explorer calls this function regularly to report its progress.</summary>
+    /// <summary>An optional callback that the search calls regularly with a progress report, such as the number of
+    /// states found so far.</summary>
     public Action<Progress>? Watch { get; init; }
 
     /// <summary>The explorer calls this function before it expands a state, and stops if the result is false. The

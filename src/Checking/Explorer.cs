@@ -311,9 +311,10 @@ public static class Explorer
             return way;
         }
 
-        /// <summary>Returns whether the search can skip the event <c>move</c> because another path leads to the same
-        /// state. Suppose that events A and B give the same result in either order. If the search stores the state
-        /// after B alone, but not the state after A alone, it tries "B, then A" and skips "A, then B".</summary>
+        /// <summary>If two events A and B lead to the same state in either order, the search needs to try only one
+        /// order. Returns true if the search can skip the order "A, then B", where B is <c>move</c>. The search doesn't
+        /// store every state that it visits. It skips "A, then B" only if the state after A isn't stored, but the state
+        /// after B alone is stored. This ensures that the search does try "B, then A".</summary>
         protected bool IsFoundElsewhere(Move move, in TState next)
         {
             if (_from == Origin) return false;

@@ -64,9 +64,9 @@ public abstract class Successors<TState>
     /// for situation i.</param>
     public abstract void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0);
 
-    /// <summary>Tells the exhaustive search about an intermediate state, <c>next</c>, which the search checks but
-    /// doesn't store. Use this method when a node is partway through a series of steps, and the steps so far are
-    /// invisible to all other nodes.</summary>
+    /// <summary>Adds the state <c>next</c> to the exhaustive search as a temporary state, which is checked but not
+    /// stored. Use this method when a node is in the middle of its work, and has done nothing yet that other nodes
+    /// could notice.</summary>
     /// <remarks>The explorer checks such a state and continues from it at once, but neither counts nor stores it. Runs
     /// in which another node moves first aren't lost. The explorer finds them where this node takes the same step
     /// later.</remarks>

@@ -7,8 +7,8 @@ public interface IPlayable<TSelf> : INarrator<TSelf> where TSelf : class
     /// <summary>Returns the data that is needed to draw the current state of the simulation.</summary>
     Picture Draw();
 
-    /// <summary>Returns the events that a user can choose as the next step of the simulation. Automatic runs have a
-    /// limited number of faults and client requests, but a user can choose more.</summary>
+    /// <summary>Returns the events that a user can choose as the next step of the simulation. The limits on the number
+    /// of faults and client requests apply only to automatic runs, and don't restrict this list.</summary>
     IEnumerable<Move> Offer();
 
     /// <summary>Describes an event that can happen in the present state.</summary>

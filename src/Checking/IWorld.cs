@@ -42,7 +42,8 @@ public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
     /// list.</summary>
     void Moves(List<Move> moves);
 
-    /// <summary>Returns the simulation after an event, or null if the event can't happen now.</summary>
+    /// <summary>Carries out an event, and returns the new state of the simulation. Returns null if the event can't
+    /// happen now.</summary>
     /// <remarks>An event can become impossible when earlier events are removed from a run.</remarks>
     TSelf? After(Move move);
 
@@ -60,8 +61,8 @@ public interface IWorld<TSelf> where TSelf : class, IWorld<TSelf>
     [NotInFingerprint("text for people")]
     IReadOnlyList<string> Trail { get; }
 
-    /// <summary>Whether a node is in the middle of a series of steps that other nodes must not interrupt. The
-    /// exhaustive search passes through such a state without storing it.</summary>
+    /// <summary>Whether this state of the simulation is only temporary, because a node has begun some work that other
+    /// nodes must not interrupt. The exhaustive search doesn't store temporary states.</summary>
     /// <remarks>See <see cref="Successors{TState}.Pass"/>.</remarks>
     bool IsPassing => false;
 

@@ -100,8 +100,9 @@ public sealed partial record Link(Sequence<Packet> To0, Sequence<Packet> To1, bo
         return wasThere ? link.WithDown(other) : link;
     }
 
-    /// <summary>Drops all messages that are on their way to one end of the connection. Returns what is left in that
-    /// end's queue: either nothing, or the notification that the connection has opened.</summary>
+    /// <summary>Drops the packets in flight to one end of the connection, and returns what is left. The result is
+    /// empty, with one exception. If the node at that end is still waiting for the notification "connection opened",
+    /// this notification is kept.</summary>
     private Sequence<Packet> AfterLoss(int end) =>
         !IsOpen(end) && Queue(end).Count > 0 && Queue(end)[0] is Packet.Up ? [Packet.Opened] : [];
 

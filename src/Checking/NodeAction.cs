@@ -19,16 +19,16 @@ public sealed record NodeAction(int Node, string Verb, string Rest, Importance I
 /// actions of each step.</summary>
 public enum Importance
 {
-    /// <summary>For actions of a node that diagrams normally omit. A diagram mentions such an action only if an
-    /// injected bug has caused or prevented it.</summary>
+    /// <summary>The importance level for a node's routine actions, such as setting a timer. A diagram mentions a
+    /// routine action only to point out an injected bug, as in "doesn't set the rebalance timer".</summary>
     Hidden,
 
-    /// <summary>For minor actions of a node. They appear in the detailed text output of a run, but not on the web page
-    /// or in SVG drawings.</summary>
+    /// <summary>The action is a minor detail. It appears when a simulated run is printed as detailed text, but not on
+    /// the web page or in SVG drawings.</summary>
     Detail,
 
-    /// <summary>For actions that serve as filler. A diagram shows them only if nothing more important happens in the
-    /// same simulation step.</summary>
+    /// <summary>The importance level for a node's background work, such as checking its timers. A diagram shows
+    /// background work only if nothing more important happens in the same simulation step.</summary>
     Fallback,
 
     Low,

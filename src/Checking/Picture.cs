@@ -67,8 +67,7 @@ public enum BlockKind
     /// bar.</summary>
     HighWatermark,
 
-    /// <summary>A box in a diagram for data that isn't an epoch, a log entry or a high watermark. Examples are a vote
-    /// and a watch.</summary>
+    /// <summary>A general-purpose box in a diagram. It can show a vote or a watch, for example.</summary>
     Other,
 }
 

@@ -14,16 +14,18 @@ public sealed class RuleLog
     /// spaces.</summary>
     public void Record(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
 
-    /// <summary>Called when a state machine applies one or more protocol rules. Each rule's counter goes up by one, and
-    /// its id appears in <see cref="Steps"/>. <c>rules</c> contains the ids, separated by spaces.</summary>
+    /// <summary>Records that a state machine has followed some rules of its protocol. <c>rules</c> contains the rule
+    /// ids, separated by spaces. The method counts one use of each rule, and adds the ids to the list
+    /// <see cref="Steps"/>.</summary>
     public void RecordStep(string rules)
     {
         Record(rules);
         if (!_steps.Contains(rules)) _steps.Add(rules);
     }
 
-    /// <summary>The ids of the protocol rules that the state machine has applied, in order and without duplicates. The
-    /// list includes a rule only if its method returns a <c>Step</c> (a new state and its effects).</summary>
+    /// <summary>The ids of the protocol rules that the state machine has applied, in order and without duplicates.
+    /// Rules are implemented by methods, and this list covers only methods with the return type <c>Step</c> (a new
+    /// state and its effects).</summary>
     public ImmutableArray<string> Steps => [.. _steps.SelectMany(s => s.Split(' ')).Distinct()];
 
     /// <summary>For each rule, the number of times that it was applied.</summary>

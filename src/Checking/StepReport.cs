@@ -9,8 +9,8 @@ public sealed class StepReport(int number)
 
     private readonly List<(RunEvent Event, Importance Importance)> _events = [];
 
-    /// <summary>Records a node's action. If the action is a message and <c>isFault</c> is true, the message is recorded
-    /// as lost.</summary>
+    /// <summary>Records one action of a node, such as sending a message. To show a sent message as lost, set
+    /// <c>isFault</c> to true.</summary>
     public void Add(NodeAction action, bool isFault = false)
     {
         if (isFault) Add(action, RunEventKind.Fault, action.To > 0 ? "  (lost)" : "");
@@ -44,9 +44,9 @@ public sealed class StepReport(int number)
         else if (Fingerprint.Of(actual.State) != Fingerprint.Of(correct.State)) AddDifference(node, "ignores a rule");
     }
 
-    /// <summary>Calls <c>takeStep</c> to run one simulation step, and returns everything that happened in the step. A
-    /// drawing has room for only a few events per step. The method hides the less important events from drawings by
-    /// setting their label (<see cref="RunEvent.Brief"/>) to null.</summary>
+    /// <summary>Runs one simulation step by calling <c>takeStep</c>, and returns all events of the step. Only the most
+    /// important events keep their short label (<see cref="RunEvent.Brief"/>), which makes them appear in
+    /// diagrams.</summary>
     public IEnumerable<RunEvent> Record(Action takeStep)
     {
         TolerateFailure(takeStep);

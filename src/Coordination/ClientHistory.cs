@@ -58,9 +58,10 @@ public sealed partial record ClientHistory : IFingerprinted
     public ImmutableSortedDictionary<(SessionId Session, string Path), long> Watched { get; init; } =
         ImmutableSortedDictionary<(SessionId, string), long>.Empty.WithComparers(BySessionAndPath);
 
-    /// <summary>For each session, the time when its client last sent a request to a server. Only requests that reached
-    /// the current leader or one of its active followers count. Sessions that have been silent for a whole session
-    /// timeout are left out.</summary>
+    /// <summary>For each client session, the time of its latest request. An invariant uses these times to check that no
+    /// session expires before its timeout. A request counts only if it reached a server that serves clients in the
+    /// current leader's epoch. If a request arrives after a whole session timeout of silence, the session's entry is
+    /// removed.</summary>
     public ImmutableSortedDictionary<SessionId, SessionActivity> LastHeard { get; init; } =
         ImmutableSortedDictionary<SessionId, SessionActivity>.Empty;
 

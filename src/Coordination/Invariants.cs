@@ -68,7 +68,8 @@ public static class Invariants
                 && ReferenceEquals(step.Before.Committed.Sessions, step.After.Committed.Sessions)
             || EphemeralsHaveASession.Holds(step.After));
 
-    /// <summary>When a step creates or deletes a znode, the step also updates the parent's list of children.</summary>
+    /// <summary>Checks that a newly created znode appears in its parent's list of children, and that a deleted znode
+    /// disappears from that list.</summary>
     [Rule("COORD-INV-2")]
     public static readonly Invariant<(ServerState Before, ServerState After)> ChangesKeepTheTree = new("COORD-INV-2",
         "a transaction adds each created znode to its parent's children, and removes each deleted one",
@@ -167,9 +168,10 @@ public static class Invariants
         AppliedTransactionsStay, ProposalsUpdateTheProposedState,
     ];
 
-    /// <summary>Returns whether the leader has guessed the wrong zxids for its uncommitted writes. The leader has to
-    /// guess, because it validates a write before ZAB assigns the zxid. A guess can be wrong if ZAB inserts an empty
-    /// transaction. This is harmless, because validation doesn't depend on zxids.</summary>
+    /// <summary>Returns whether the leader has predicted a zxid that another transaction has since taken. The leader
+    /// validates each write before ZAB numbers it, so the leader has to predict the write's zxid. ZAB can use up that
+    /// zxid for an empty transaction of its own. A wrong prediction is harmless, because validation doesn't depend on
+    /// zxids.</summary>
     private static bool HasMispredictedZxids(ServerState s) =>
         s.Leadership is { Outstanding: [var oldest, ..] } && oldest.Applied.State.LastZxid <= s.Committed.LastZxid;
 

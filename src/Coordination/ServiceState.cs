@@ -112,8 +112,8 @@ public sealed partial class ServiceState : IFingerprinted
         new(new(tree, Sessions, _sessionsHash, zxid), [new(type, path, sequential)],
             [tree.Find(path)?.Stat ?? default]);
 
-    /// <summary>Builds the result of an operation that succeeds on a znode but triggers no watch. The two such
-    /// operations are <c>setACL</c> and the version check <c>check</c>.</summary>
+    /// <summary>Builds the result of a successful <c>setACL</c> or <c>check</c> operation. These two operations never
+    /// trigger a watch, so the result contains no watch events.</summary>
     private Applied ResultWithoutEvent(string path, Tree tree, long zxid) =>
         new(new(tree, Sessions, _sessionsHash, zxid), [], [tree.Find(path)?.Stat ?? default]);
 

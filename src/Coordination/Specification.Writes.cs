@@ -9,8 +9,8 @@ public sealed partial record Specification
     public sealed record Written(Specification After, Result Result,
         params ImmutableArray<(WatchEventType Type, string Path)> Changes);
 
-    /// <summary>Applies a write without checking the client's permissions. Returns the resulting state, and a short
-    /// form of the response.</summary>
+    /// <summary>Applies a write without checking the client's permissions. Returns the new state, and the main parts of
+    /// the response, such as the error code and the path of a created znode.</summary>
     public (Specification After, Outcome Outcome) Apply(SessionId session, WriteRequest request, long zxid,
         long wallMs = 0)
     {

@@ -118,8 +118,9 @@ public sealed partial record Multi(ImmutableArray<Operation> Operations) : Opera
     public override string ToString() => $"MULTI [{string.Join("; ", Operations)}]";
 }
 
-/// <summary>Changes nothing, because the leader has refused the request. The refusal is still a transaction, so that
-/// the client gets its responses in order.</summary>
+/// <summary>An operation that changes nothing, and only tells a client that the leader has refused its request. The
+/// error goes through the transaction log like a successful write, so it can't overtake the responses to the client's
+/// earlier writes.</summary>
 /// <param name="Error">The reason for the refusal.</param>
 /// <param name="At">The position of the refused operation in a multi, counted from 0. It is −1 if the request wasn't a
 /// multi, or if the session has ended or moved.</param>

@@ -13,17 +13,17 @@ namespace Reference.Hosting;
 /// <param name="log">The log, which names each closed connection and the reason.</param>
 public sealed class ClientMemory(long limit, string setting, IClock clock, ILogger log)
 {
-    /// <summary>A grace period for a client that stalls in the middle of a request or response. When memory runs low,
-    /// the server can disconnect the client after this time. If memory use is over the hard limit, there is no grace
-    /// period.</summary>
+    /// <summary>How long a client can stall in the middle of a request or response before a server that is low on
+    /// memory can disconnect it. If the clients' memory use is already over the limit, the server doesn't wait this
+    /// long.</summary>
     private const long MaxSilenceMs = 2000;
 
     /// <summary>The records in one response may use at most a quarter of the memory that is still free for
     /// clients.</summary>
     private const int ShareDivisor = 4;
 
-    /// <summary>One quarter of the memory limit is reserved for responses to followers and for responses without
-    /// records, such as metadata.</summary>
+    /// <summary>Records for consumers can fill only three quarters of the memory that a server allows for its clients.
+    /// The last quarter stays available for replication, and for responses that contain no records.</summary>
     private const int ReserveDivisor = 4;
 
     private const long ReclaimIntervalMs = 50;
@@ -62,9 +62,9 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         if (Interlocked.Add(ref _used, bytes) > limit) Reclaim(limit, minSilenceMs: 0);
     }
 
-    /// <summary>Closes client connections until at most <paramref name="target"/> bytes of memory are in use. This
-    /// method closes only connections that have stalled in the middle of a request or response, and begins with the
-    /// longest stall.</summary>
+    /// <summary>Frees memory by disconnecting clients that have stalled in the middle of a request or response. The
+    /// client that has stalled longest goes first. The method stops once memory use is down to <c>target</c>
+    /// bytes.</summary>
     [Rule("LIMIT-RESPONSE-3")]
     private void Reclaim(long target, long minSilenceMs)
     {

@@ -110,8 +110,8 @@ public sealed class MessageQueue<T>(int capacity, bool runsInline = true)
     /// delivered.</summary>
     public void Close() => Close([]);
 
-    /// <summary>Atomically adds a final item and closes the queue. The event loop handles nothing afterwards, so the
-    /// item can safely dispose the loop's resources.</summary>
+    /// <summary>Adds one last item to the queue and closes the queue, in one atomic step. No other item can follow, so
+    /// the code that handles the last item can safely dispose the event loop's resources.</summary>
     public void Close(T last) => Close([last]);
 
     private void Close(ReadOnlySpan<T> last)

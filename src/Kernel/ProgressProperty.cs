@@ -16,8 +16,8 @@ public sealed class ProgressProperty<T>(string rule, string claim, Func<T, bool>
     /// <summary>Returns whether this property is true in the given state.</summary>
     public bool Holds(T value) => holds(value);
 
-    /// <summary>Returns a property that checks the same condition on a larger object, such as a whole simulation. The
-    /// function <c>part</c> extracts the value to check from the larger object.</summary>
+    /// <summary>Adapts this progress check so that it accepts a larger object, such as a whole simulation. The adapted
+    /// check calls <c>part</c> to pick a value out of the larger object, and then tests that value.</summary>
     public ProgressProperty<TWhole> Of<TWhole>(Func<TWhole, T> part) => new(Rule, Claim, whole => holds(part(whole)));
 
     /// <inheritdoc/>

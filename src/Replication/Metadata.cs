@@ -88,8 +88,8 @@ public readonly partial record struct LeaderEpoch(int Value) : IComparable<Leade
 public sealed partial record PartitionState(BrokerId Leader, LeaderEpoch LeaderEpoch, BrokerSet Isr, BrokerSet Elr,
     int ControllerEpoch, int Version) : IFingerprinted
 {
-    /// <summary>The replicas that were removed from the ISR, or from the eligible leader replicas, because they may
-    /// have lost unflushed records. The controller elects one of them only as a last resort.</summary>
+    /// <summary>The last-resort candidates for leader. Each of these replicas used to be in sync or eligible to lead,
+    /// but may have lost unflushed records since then.</summary>
     /// <remarks>KIP-966 has a similar field, the last known ELR. This set is empty while the partition has a
     /// leader.</remarks>
     public BrokerSet LastKnown { get; init; } = BrokerSet.Empty;

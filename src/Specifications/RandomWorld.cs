@@ -64,8 +64,9 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : Random
     public IEnumerable<RunEvent> Tell(TSelf before, Move move, int number) =>
         _lines.Reverse().SelectMany(line => RunEvent.OfTrail([line.Text()], line.Node ?? move.Owner + 1, number));
 
-    /// <summary>Chooses the settings of a simulated run, and creates the servers. This setup is the first event of
-    /// every run. A subclass must put a name for it, such as "start", at index 0 of its list <c>Kinds</c>.</summary>
+    /// <summary>Chooses the settings of a simulated run, and creates the servers. This setup counts as the first event
+    /// of every run. In a subclass, the list of event names (<c>Kinds</c>) must therefore begin with a name for the
+    /// setup, such as "start".</summary>
     protected abstract void Start();
 
     /// <summary>Fills <c>moves</c> with the events that are currently possible. Leave each event's <c>Detail</c> at 0,

@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
-/// <summary>The timers that a server can set. An alarm fires only once, and must then be set again. No data is lost if
-/// an alarm fires too early or too late.</summary>
+/// <summary>The timers that a server can set. Each timer fires only once, unless the server sets it again. No data is
+/// lost if a timer fires too early or too late.</summary>
 public enum Alarm
 {
     /// <summary>When this alarm fires, a server repeats its vote in the election. The alarm fires after 200 ms, or

@@ -39,8 +39,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<(int Epoch, NodeId Leader), ImmutableSortedSet<NodeId>> Promises { get; init; } =
         ImmutableSortedDictionary<(int Epoch, NodeId Leader), ImmutableSortedSet<NodeId>>.Empty;
 
-    /// <summary>Maps each epoch to the leaders that got a quorum to accept it. In a correct run, each epoch has at most
-    /// one leader.</summary>
+    /// <summary>For each epoch, the leaders that have won a quorum for it. A leader wins a quorum when enough servers
+    /// have promised to join its epoch. In a correct run, each epoch has at most one such leader.</summary>
     public ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>> PromisedLeaders { get; init; } =
         ImmutableSortedDictionary<int, ImmutableSortedSet<NodeId>>.Empty;
 

@@ -53,8 +53,8 @@ public static class Liveness
 /// and connected for long enough to exchange messages.</param>
 public sealed record Departure(NodeState Server, ImmutableArray<NodeId> Others);
 
-/// <summary>Says how long a server has been cut off, and what the time limit is. A leader is cut off if it has no
-/// quorum. A follower is cut off if it has no live leader.</summary>
+/// <summary>How long a leader has been without a quorum, or a follower without a live leader. The server must stop
+/// leading or following before this time exceeds <c>MaxTicks</c>.</summary>
 /// <param name="Ticks">The time that has passed on the server's own clock, in ticks of the simulation.</param>
 /// <param name="MaxTicks">The longest time that is allowed, in the same ticks.</param>
 public readonly record struct TimeCutOff(int Ticks, int MaxTicks);

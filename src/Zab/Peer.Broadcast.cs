@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Reference.Zab;
 
-/// <summary>Phase 3: the leader sends new transactions to its followers. A transaction is committed when a quorum has
-/// it on disk.</summary>
+/// <summary>The broadcast phase of ZAB (phase 3), in which the leader sends new transactions to its followers. A
+/// transaction is committed when a quorum has it on disk.</summary>
 public partial class Peer
 {
     /// <summary>An established leader gives a new transaction the next zxid. It then writes the transaction to disk,
@@ -27,8 +27,8 @@ public partial class Peer
         return new(WithPendingWrite(s, append), effects.DrainToImmutable());
     }
 
-    /// <summary>Returns the zxid for the leader's next transaction, or null if the leader has used up the numbers of
-    /// its epoch.</summary>
+    /// <summary>Returns the zxid for the leader's next transaction. A zxid consists of the leader's epoch and a
+    /// counter. Returns null if the counter has reached its maximum.</summary>
     [Rule("ZAB-BCAST-2")]
     protected virtual Zxid? NextZxid(NodeState s)
     {

@@ -145,9 +145,10 @@ public partial class Peer
     [Rule("ZAB-DISC-7")]
     protected virtual bool IsAhead(NodeState s, AckEpoch m) => (m.CurrentEpoch, m.LastZxid).CompareTo(RecencyOf(s)) > 0;
 
-    /// <summary>Returns whether a new leader must step down because it can't get a quorum for its epoch. The leader
-    /// decides this only after a quorum has answered NEWEPOCH. It counts the servers that have promised to join the
-    /// epoch, plus the connected voters that have yet to answer.</summary>
+    /// <summary>Returns whether a new leader must step down because too few servers will join its epoch. The leader
+    /// waits until a quorum has answered its NEWEPOCH message. It then adds up the servers that have promised to join
+    /// and the connected voters that haven't answered yet. If the total is less than a quorum, the result is
+    /// true.</summary>
     /// <remarks>A follower promises an epoch only once. If its link breaks before the promise arrives, the follower
     /// comes back and answers without a promise.</remarks>
     [Rule("ZAB-DISC-9")]

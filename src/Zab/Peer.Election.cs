@@ -34,8 +34,9 @@ public partial class Peer
     protected virtual bool MayVoteFor(NodeState s, NodeId candidate) =>
         candidate == Self || (s.Connected.Contains(candidate) && !IsJoining(s, candidate));
 
-    /// <summary>Returns whether this server's chosen candidate has reported a possible loss of data. Such a candidate
-    /// can't win, so this server must begin the next election round.</summary>
+    /// <summary>Returns whether this server is voting for a candidate that may have lost data, according to the
+    /// candidate's own election message. Such a candidate can't win, so this server must begin the next election
+    /// round.</summary>
     [Rule("ZAB-ELECT-7")]
     protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
 
@@ -140,8 +141,8 @@ public partial class Peer
         NodeState s, ImmutableSortedDictionary<NodeId, Notification> ballots) =>
         ballots.RemoveRange(ballots.Keys.Except(Supporters(s with { Ballots = ballots })));
 
-    /// <summary>A leader steps down if another server's vote shows that the leader has lost its majority. This method
-    /// then handles that vote a second time, so that the vote counts in the election.</summary>
+    /// <summary>Called when a vote from another server has just made this server step down as leader. This server is
+    /// now electing a leader again, so it processes the vote like any other vote in that election.</summary>
     private Step ReplayVote(NodeState s, NodeId from, Notification m) =>
         s.Phase == Phase.Election && s.Connected.Contains(from) ? OnNotification(s, from, m) : new(s, []);
 

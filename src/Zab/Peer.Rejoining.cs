@@ -40,8 +40,9 @@ public partial class Peer
     private Step OnNonVoterSynchronized(NodeState s) =>
         s.IsEstablished ? SendUpToDate(s).Then(ProveQuorum) : new(s, []);
 
-    /// <summary>A follower that has lost data isn't allowed to vote until it sees a new commit. If the leader has such
-    /// a follower, it proposes an empty transaction, so that there is a commit even if no client writes.</summary>
+    /// <summary>Makes the leader propose an empty transaction if one of its followers is waiting to regain its right to
+    /// vote. After losing data, a follower can vote again only once it has seen a new commit. The empty transaction
+    /// provides that commit even if no client writes.</summary>
     /// <remarks>Before the follower lost its disk, it may have promised a later epoch to another candidate. Once the
     /// empty transaction is committed, at least one server in every quorum has it. A candidate that lacks the
     /// transaction steps down when it learns of that server's more recent history (ZAB-DISC-7).</remarks>
@@ -51,8 +52,9 @@ public partial class Peer
             ? OnProposed(s, Payload.Empty)
             : new(s, []);
 
-    /// <summary>Gives the right to vote back to a follower that has lost its data. The follower must first copy the
-    /// leader's history. It must then see the leader commit a transaction that is newer than this copy.</summary>
+    /// <summary>Lets a follower vote again after it has lost its data. The follower must first copy the leader's
+    /// history. After that, the leader must commit at least one transaction that wasn't part of the copied
+    /// history.</summary>
     /// <remarks>The commit proves that the leader still has a quorum without this follower.</remarks>
     [Rule("ZAB-VOTE-4")]
     protected virtual Step RegainVote(NodeState s) =>

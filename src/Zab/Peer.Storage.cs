@@ -4,7 +4,7 @@ namespace Reference.Zab;
 /// before telling other servers that it has the data.</summary>
 public partial class Peer
 {
-    /// <summary>Records in the server's state that a write to disk has started but hasn't finished yet.</summary>
+    /// <summary>Returns the server's state with one more disk write marked as in progress.</summary>
     private static NodeState WithPendingWrite(NodeState s, Write write) => s with
     {
         Durable = s.Durable.After(write),
@@ -68,8 +68,9 @@ public partial class Peer
             .Then(n => n.Phase == Phase.Discovery ? BeginSynchronization(n) : new(n, []));
     }
 
-    /// <summary>Called when this server has stored the new epoch and the leader's history on disk. A follower now
-    /// acknowledges NEWLEADER. A leader counts its own write like a follower's acknowledgement.</summary>
+    /// <summary>Called when this server has stored the new epoch and the leader's history on disk. A follower confirms
+    /// this by acknowledging the leader's NEWLEADER message. The leader needs such confirmations from a quorum, and now
+    /// counts itself towards that quorum.</summary>
     [Rule("ZAB-SYNC-9"), Rule("ZAB-SYNC-10")]
     protected virtual Step OnEpochEntered(NodeState s)
     {

@@ -88,7 +88,8 @@ public sealed partial record NodeState : IFingerprinted
 /// <summary>The steps in which a follower joins its leader.</summary>
 public enum FollowerStage
 {
-    /// <summary>The follower has sent CEPOCH and waits for NEWEPOCH.</summary>
+    /// <summary>The follower has told its new leader which epoch it last accepted (message CEPOCH). It now waits for
+    /// the leader to propose a new epoch (message NEWEPOCH).</summary>
     Asking,
 
     /// <summary>The follower is writing the leader's epoch to disk. It responds to NEWEPOCH when the write has

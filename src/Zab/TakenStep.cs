@@ -41,8 +41,8 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
             || t.Step.State.Leading is null
             || Kernel.Quorum.Holds([t.Node, .. term.Learners.Where(l => l.WasHeardFrom).Select(l => l.Id)], t.Members));
 
-    /// <summary>Only messages from the leader restart a follower's timeout. Otherwise, a follower might never notice
-    /// that its leader is dead.</summary>
+    /// <summary>A follower uses a timer to detect that its leader is dead. This invariant checks that only messages
+    /// from the leader reset that timer. If other events reset it too, the timer might never fire.</summary>
     [Rule("ZAB-INV-19")]
     public static readonly Invariant<TakenStep> OnlyTheLeaderRestartsTheTimeout = new("ZAB-INV-19",
         "only a message from its leader restarts a follower's timeout",

@@ -6,8 +6,8 @@ namespace Reference.Zab;
 /// writes.</summary>
 public abstract partial record Write : IFingerprinted;
 
-/// <summary>Records on disk that the server has accepted the given epoch. From then on, the server never follows a
-/// leader of an earlier epoch.</summary>
+/// <summary>A disk write that saves the epoch which the server has accepted. After this write, the server never follows
+/// a leader of an earlier epoch.</summary>
 public sealed partial record AcceptEpoch(int Epoch) : Write
 {
     /// <inheritdoc/>

@@ -7,8 +7,8 @@ using Xunit.Sdk;
 
 namespace Reference.Systematic;
 
-/// <summary>Runs the systematic tests with a low CPU priority. The integration tests run at the same time, and their
-/// servers must answer heartbeats in time.</summary>
+/// <summary>Lowers the CPU priority of all tests in this assembly. The integration tests run at the same time, and
+/// their servers need enough CPU time to answer heartbeats promptly.</summary>
 public sealed class LowPriority : XunitTestFramework
 {
     private const int SingleProcess = 0, Niceness = 10, BatchPolicy = 3;

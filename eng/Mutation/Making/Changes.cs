@@ -65,8 +65,8 @@ internal sealed class Changes(SemanticModel model)
         return drops.Select(d => new Mutant(ChangeKind.DroppedEffect, node, d.Left, $"drop {Quote(d.Dropped)}"));
     }
 
-    /// <summary>Returns whether a C# statement might emit an effect, such as a message to send. This is true for a
-    /// method call with an effect as an argument. It is also true for <c>x = F(x, …)</c>, because <c>F</c> might add an
+    /// <summary>Guesses whether a C# statement produces an effect, such as "send this message". Two forms of statement
+    /// count. One passes an effect to a method. The other looks like <c>x = F(x, …)</c>, where <c>F</c> might add an
     /// effect to <c>x</c>.</summary>
     private bool Emits(ExpressionSyntax statement) => statement switch
     {

@@ -2,7 +2,8 @@ using Reference.Mutation.Making;
 
 namespace Reference.Mutation.Running;
 
-/// <summary>A simulation or unit test, and its outcome on the unchanged code.</summary>
+/// <summary>The result of running one simulation or unit test on the correct code, before mutation testing injects any
+/// bug.</summary>
 internal sealed record Baseline(Check Check, Outcome Outcome)
 {
     public bool Reaches(int mutant) => Outcome.Visits[mutant] > 0;
@@ -12,9 +13,9 @@ internal sealed record Baseline(Check Check, Outcome Outcome)
 /// injected.</summary>
 internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
 {
-    /// <summary>Runs the simulations and unit tests on the original code, without any injected bug. The simulations
-    /// that check the code against its specification share a CPU time budget of <c>seconds</c>. The remaining
-    /// simulations share a second budget of the same size.</summary>
+    /// <summary>Runs the simulations and unit tests on the original code, without any injected bug. The unit tests have
+    /// no time limit. The simulations form two groups: those that compare the code with its specification, and all
+    /// others. The parameter <c>seconds</c> is the CPU time for each group.</summary>
     /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
     /// differently when it is repeated.</exception>
     public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,
@@ -36,9 +37,9 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
     private static string SeedOf(Check check) =>
         check.Method is Method.Compare or Method.Walk ? $" with seed {check.Round}" : "";
 
-    /// <summary>Runs the simulations in short turns until the time is used up. All simulations should get a similar
-    /// share of the time. So each turn goes to the simulation that is expected to have the lowest total running time
-    /// afterwards.</summary>
+    /// <summary>Lets the simulations take short turns until the time is used up. To share the time fairly, the method
+    /// adds up each simulation's past turns and the expected length of its next turn. The simulation with the smallest
+    /// sum goes next.</summary>
     private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, double seconds)
     {
         var waiting = new PriorityQueue<(Check Check, double Used), double>();

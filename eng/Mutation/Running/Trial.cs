@@ -11,9 +11,9 @@ internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
 /// seconds of CPU time.</summary>
 internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
 {
-    /// <summary>A test goal, such as "a transaction commits", is frequent if the correct code reaches it in at least
-    /// this many random runs. An injected bug counts as detected if it prevents all runs from reaching a frequent
-    /// goal.</summary>
+    /// <summary>A situation, such as a commit, counts as frequent if it occurs in at least this many random runs of the
+    /// correct code. If a frequent situation never occurs after a bug is injected, the bug counts as detected. Rare
+    /// situations don't count, because they could be missing by chance.</summary>
     private const int FrequentGoal = 20;
 
     /// <summary>The extra time that a new worker process gets for JIT compilation.</summary>

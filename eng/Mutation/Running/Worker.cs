@@ -5,7 +5,8 @@ using Reference.Mutation.Making;
 
 namespace Reference.Mutation.Running;
 
-/// <summary>Asks a worker process to run a check with one mutant switched on.</summary>
+/// <summary>A request to a worker process: "inject the bug with the number <c>Mutant</c>, and then run this simulation
+/// or unit test".</summary>
 internal sealed record Order(Check Check, int Mutant);
 
 /// <summary>The child process that runs mutated code. The process reads one <see cref="Order"/> from each line of its

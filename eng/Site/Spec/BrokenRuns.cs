@@ -45,8 +45,8 @@ internal sealed class BrokenRuns
 
     private readonly Dictionary<string, BrokenRun> _shown = [];
 
-    /// <summary>The failed simulation runs that the web site displays. Calls of <see cref="Show"/> fill this list, and
-    /// the site's build then draws each run as an SVG file.</summary>
+    /// <summary>The examples of protocol failures that the web site displays. Each example is a simulated run. The
+    /// site's build draws each run as an SVG file.</summary>
     public IEnumerable<BrokenRun> Shown => _shown.Values;
 
     /// <summary>Returns a saved simulation run that shows why a protocol rule is needed, or null if there is none. The
@@ -62,9 +62,8 @@ internal sealed class BrokenRuns
 
     public bool CanSwitchOff(SpecRule rule) => _switches.Contains(rule.Id);
 
-    /// <summary>Returns the known bugs that are related to a rule of the specification. These are the bugs that violate
-    /// the rule, and the bugs that the specification names when it explains how the rule is tested. The rule can also
-    /// be an invariant.</summary>
+    /// <summary>Returns the known bugs that belong to one rule or invariant of the specification. A bug belongs to a
+    /// rule if the bug violates the rule, or if the rule's "Checked by" note names the bug.</summary>
     public IEnumerable<(ZooBug Bug, BrokenRun? Run)> BugsOf(SpecRule rule)
     {
         var listed = rule.Why.Split("*Checked by*") is [_, var checks] ? checks.Split(' ', ',', ';', '.') : [];

@@ -111,9 +111,9 @@ public sealed class MetadataCore<TState> : ISessionListener
         else Take(new AlarmFired(alarm));
     }
 
-    /// <summary>A starting broker gives up if another session holds its broker id for too long. But a ZooKeeper
-    /// ensemble without a leader can't expire any session, not even a dead one. So this method holds back the broker's
-    /// timeout until a successful <c>sync</c> request proves that the ensemble has a leader.</summary>
+    /// <summary>A starting broker gives up after a timeout if another ZooKeeper session still holds its broker id. But
+    /// ZooKeeper can't expire that session while the ensemble has no leader. So this method delays the timeout until
+    /// ZooKeeper answers a <c>sync</c> request, which proves that the ensemble has a leader.</summary>
     private async Task FireAfterSyncAsync(ZooKeeperClient client, int generation, Alarm alarm)
     {
         try

@@ -58,7 +58,8 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
     /// <summary>The partitions in this fetch session, in the order in which the client added them.</summary>
     public List<FetchedPartition> Partitions { get; } = [];
 
-    /// <summary>The index of the partition that comes first in the next fetch response.</summary>
+    /// <summary>The position in the list <c>Partitions</c> at which the next fetch response starts. The start rotates,
+    /// so that the same partitions don't fill every response.</summary>
     public int FirstIndex => _first < Partitions.Count ? _first : 0;
 
     /// <summary>Remembers the high watermarks and log start offsets that a fetch response reports to the

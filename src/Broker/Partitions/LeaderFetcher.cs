@@ -214,9 +214,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the maximum wait time for this follower's next fetch request. A follower acknowledges records
-    /// by fetching again, so a request that waits at the leader can delay an acknowledgement. The follower therefore
-    /// chooses a short time while it is flushing records to disk.</summary>
+    /// <summary>Returns how long the leader is allowed to wait for new records before it answers this follower's next
+    /// fetch request. A follower acknowledges records by sending another fetch request, but can have only one request
+    /// in flight. A long wait would therefore delay the acknowledgement of records that are being flushed to disk. So
+    /// the follower asks for a short wait during a flush.</summary>
     private int NextWaitMs()
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)

@@ -15,9 +15,8 @@ internal sealed class CheckpointFile
     private readonly string _path;
     private readonly object _gate = new();
 
-    /// <summary>The checkpoint file on disk stores one offset for each partition, such as the high watermark. The
-    /// offset in the file is never higher than the partition's value in this dictionary. This stays true even if a
-    /// power failure brings back an older version of the file.</summary>
+    /// <summary>Maps each partition to the highest offset that the checkpoint file might contain for it. The exact
+    /// offset on disk is uncertain, because a power failure can bring back an older version of the file.</summary>
     private Dictionary<PartitionId, long> _highest;
 
     /// <summary>The offsets in the latest write to this checkpoint file. That write may still be in progress.</summary>
@@ -32,8 +31,8 @@ internal sealed class CheckpointFile
         _latest = [.. _highest];
     }
 
-    /// <summary>Returns an upper bound for the partition's offset in this checkpoint file. The bound also covers writes
-    /// that are still in progress. Returns 0 if the file doesn't list the partition.</summary>
+    /// <summary>Returns the highest offset that the checkpoint file might contain for a partition, now or after the
+    /// current write has finished. Returns 0 for a partition that isn't in the file.</summary>
     public long HighestOf(PartitionId partition) => _highest.GetValueOrDefault(partition);
 
     /// <summary>Waits for the given task, and then rewrites the checkpoint file with the given offsets in the

@@ -133,8 +133,9 @@ public sealed partial class LogFolder
         }
     }
 
-    /// <summary>Returns whether a partition's log has lost records since the broker last ran. A power failure is
-    /// expected to destroy unflushed records, but never a flushed record or a whole segment file.</summary>
+    /// <summary>Returns whether a partition's log is missing data that should have survived the broker's restart.
+    /// Flushed records and segment files must always survive. Unflushed records must survive too, unless the machine
+    /// may have lost power.</summary>
     private bool HasLost(PartitionLog log, LedgerEntry before) =>
         before.End == LogLedger.Unknown
         || log.LacksSegments

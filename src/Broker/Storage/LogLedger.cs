@@ -125,7 +125,8 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
     /// the file <c>log-ledger</c> begins with these three fields.</summary>
     public const int Size = 52;
 
-    /// <summary>The position of this entry's line in the file <c>log-ledger</c>.</summary>
+    /// <summary>The byte offset at which this partition's line starts in the ledger file. The ledger file has one line
+    /// for each partition, with the length of the partition's log.</summary>
     public long Position => position;
 
     /// <summary>The end offset of the partition's log.</summary>
@@ -156,7 +157,8 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
         Utf8Formatter.TryFormat(segments, line[SegmentsAt..], out _, new('D', Size - SegmentsAt));
     }
 
-    /// <summary>Updates a log's entry in the file <c>log-ledger</c> after the length of the log has changed.</summary>
+    /// <summary>Saves the end offset, the flushed offset and the segment count of a partition's log in the ledger file.
+    /// After a restart, the broker uses these numbers to detect lost records.</summary>
     public void Set(long end, long durable, int segments)
     {
         if (end == End && durable == Durable && segments == Segments) return;
@@ -169,8 +171,8 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
         if (expectsLess) file.Flush();
     }
 
-    /// <summary>Call this method before shortening a log on purpose, so that a restarted broker doesn't mistake the
-    /// shorter log for data loss. The method caps the offsets in the file <c>log-ledger</c> at <c>end</c>. It also sets
-    /// the stored segment count to 1.</summary>
+    /// <summary>Notes in the ledger file that a partition's log is about to be shortened on purpose. The log may be cut
+    /// back to offset <c>end</c>, and may shrink to a single segment. Without this note, a restarted broker would
+    /// mistake the shorter log for data loss.</summary>
     public void Lower(long end) => Set(Math.Min(End, end), Math.Min(Durable, end), 1);
 }

@@ -72,8 +72,9 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Returns whether a segment lacks its last, unflushed records, so that there is a gap before the next
-    /// segment. A power failure can destroy the last batches of one segment, and spare the next segment.</summary>
+    /// <summary>Returns whether records are missing between two neighbouring segments, in the unflushed part of the
+    /// log. Such a hole appears if a power failure destroys the end of one segment while the next segment
+    /// survives.</summary>
     [Rule("LOG-RECOVER-1")]
     private static bool HasHole(List<Segment> segments, long recoveryPoint) => segments.Zip(segments.Skip(1))
         .Any(pair => recoveryPoint <= pair.First.NextOffset && pair.First.NextOffset < pair.Second.BaseOffset);

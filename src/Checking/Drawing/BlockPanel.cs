@@ -1,7 +1,7 @@
 namespace Reference.Checking.Drawing;
 
-/// <summary>One piece of a node's data, such as a log entry, in the diagram of a failed run. <c>Facts</c> contains the
-/// numbers of the diagram's footnotes about this data.</summary>
+/// <summary>A box in the diagram of a failed simulation. The box shows one piece of a node's data, such as a log entry.
+/// Numbered footnotes explain the failure, and <c>Facts</c> says which footnote numbers to draw on this box.</summary>
 internal sealed record MarkedBlock(Block Block, ImmutableArray<int> Facts, bool IsMissing = false);
 
 /// <summary>Draws the contents of a node's memory or disk as rows of small boxes.</summary>

@@ -1,8 +1,8 @@
 namespace Reference.Checking.Fairness;
 
-/// <summary>Continues a simulated run without random faults, and checks that the system recovers within a time limit.
-/// The limit is a number of time steps, called rounds. The run stops at its first failure, and ignores all later
-/// attempts to continue it.</summary>
+/// <summary>Checks that a simulated system recovers in time after the random faults have stopped. The time limit is a
+/// number of time steps, called rounds. Once the system has missed the limit or violated an invariant, this class
+/// carries out no more events.</summary>
 /// <param name="start">The simulation at the moment when the random faults stop.</param>
 /// <param name="variant">The seed for the order of events and for the speed of each node's timers.</param>
 public sealed class RecoveryRun<TWorld>(TWorld start, int variant) where TWorld : class, IWorld<TWorld>

@@ -44,8 +44,9 @@ internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<
 
     internal sealed record Visit(TState State, ulong Fingerprint);
 
-    /// <summary>The states in which the system hasn't yet made the required progress. A state is listed only if the
-    /// search has explored all its transitions, because an unexplored transition might lead to progress.</summary>
+    /// <summary>The states in which the system is still waiting for a desired result, such as the election of a leader.
+    /// Some events are forbidden because they would exceed a limit, such as a maximum number of crashes. A forbidden
+    /// event might have brought the result, so the list includes only states in which no event was forbidden.</summary>
     public List<Vertex> Waiting { get; } = [];
 
     public IReadOnlyList<string> Kinds => model.Kinds;

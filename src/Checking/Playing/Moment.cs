@@ -17,8 +17,8 @@ public abstract class Moment
     /// <summary>The number of steps from the start of the run to this state.</summary>
     public int Number { get; }
 
-    /// <summary>The states that have so far been reached from this state in one step, in the order in which they were
-    /// first reached.</summary>
+    /// <summary>The states that the user has already visited by taking one step from this state. Each newly visited
+    /// state is added at the end of the list.</summary>
     public IReadOnlyList<Moment> Branches => _branches;
 
     public abstract Picture Picture { get; }
@@ -68,7 +68,7 @@ public abstract class Moment
         return path;
     }
 
-    /// <summary>Returns the complete state of the state machines as text.</summary>
+    /// <summary>Returns a text that shows the complete internal state of the simulated nodes.</summary>
     public abstract string Dump();
 
     /// <summary>Returns whether an invariant is broken, either in this state or in one random run that starts

@@ -14,8 +14,8 @@ public enum RowKind
     /// <summary>A fault at a node, drawn as a gap in the node's vertical line.</summary>
     Fault,
 
-    /// <summary>A step in which an injected bug made a node ignore a protocol rule, drawn with a highlighted
-    /// label.</summary>
+    /// <summary>A highlighted row in the diagram. It shows that a node has ignored a protocol rule because of an
+    /// injected bug.</summary>
     RuleIgnored,
 }
 

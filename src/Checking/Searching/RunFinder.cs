@@ -57,8 +57,8 @@ public sealed record RunFinder(Wanted Wanted, TimeSpan Limit, Action<string> Pro
     /// <summary>How long the exhaustive search runs alone before random runs are tried as well.</summary>
     public TimeSpan ExplorerAlone { get; init; }
 
-    /// <summary>Events to carry out before the search begins. The run that the search returns doesn't include
-    /// them.</summary>
+    /// <summary>Events that bring the simulation into the state from which this class starts searching. These events
+    /// aren't included in the search result.</summary>
     public ImmutableArray<Move> Beginning { get; init; } = [];
 
     /// <inheritdoc/>

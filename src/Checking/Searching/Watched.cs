@@ -44,9 +44,9 @@ internal sealed class Watched<TWorld> : IWorld<Watched<TWorld>> where TWorld : c
         return new(next, _wanted, _onStep, Reached);
     }
 
-    /// <summary>Returns a hash of the simulation's state. A search can ask for a run that passes through certain
-    /// situations, such as a leader election. The hash includes which of these situations have occurred, because the
-    /// state alone may not show that.</summary>
+    /// <summary>Returns a hash of the simulation's current state and of the wanted situations that have occurred so
+    /// far. For example, if the caller wants a run with a leader election, the hash depends on whether an election has
+    /// happened.</summary>
     public ulong Fingerprint(ulong seed)
     {
         var hash = new Fingerprint(_world.Fingerprint(seed));

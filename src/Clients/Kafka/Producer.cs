@@ -207,8 +207,8 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         wake.TrySetResult();
     }
 
-    /// <summary>Sends each batch when it is due. The loop wakes up when a batch is due, a new batch begins, or a
-    /// response arrives.</summary>
+    /// <summary>Runs the producer's background loop, which sends batches of records to the brokers. The loop sleeps
+    /// while no batch is ready to be sent.</summary>
     private async Task RunAsync()
     {
         while (!_ended.IsCancellationRequested)
@@ -252,9 +252,9 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         }
     }
 
-    /// <summary>Gets a new producer id from a broker if any queued batches are waiting for one. Each partition needs a
-    /// producer id before its first batch is sent. A failed batch can leave a gap in a partition's sequence numbers, so
-    /// that partition starts over with a new id.</summary>
+    /// <summary>Asks a broker for a new producer id if a partition has batches to send but no producer id. Every
+    /// partition starts without an id. A partition also drops its id when the producer gives up on a batch that already
+    /// has sequence numbers.</summary>
     private async Task InitProducerId()
     {
         PartitionQueue[] withoutId;

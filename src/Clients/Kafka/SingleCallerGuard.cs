@@ -7,7 +7,8 @@ internal sealed class SingleCallerGuard(string what)
 {
     private int _running;
 
-    /// <summary>Marks the start of a call to the guarded object. Dispose the result when the call ends.</summary>
+    /// <summary>Marks a consumer as busy, so that any concurrent call to the consumer fails. Dispose the result to mark
+    /// the consumer as free again.</summary>
     /// <exception cref="InvalidOperationException">Another call is running.</exception>
     public Scope Enter() => Interlocked.Exchange(ref _running, 1) == 0
         ? new(this)

@@ -19,9 +19,9 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     public long WallMs => _wallAtStartMs + NowMs;
 
-    /// <summary>Slows down retry loops, so that they take fewer simulation steps. For example, if the value is 100,
-    /// every sleep of 6 to 99 ms is extended until the clock shows a multiple of 100 ms. Shorter and longer sleeps are
-    /// unchanged. The value 0 turns this off.</summary>
+    /// <summary>Rounds up short sleeps, so that retry loops take fewer simulation steps. For example, with the value
+    /// 100, a sleep of 10 ms that begins at time 230 ends at time 300. Only sleeps of at least 6 ms and less than this
+    /// value are rounded. The value 0 turns rounding off.</summary>
     public int CoarseMs { get; set; }
 
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't

@@ -128,8 +128,9 @@ public static class Substitutes
 
     public static class ForObject
     {
-        /// <summary>Returns a hash code that, for strings, is the same in every process. .NET's own string hashes are
-        /// randomized, so hash tables would list the znodes for a snapshot in a different order in each run.</summary>
+        /// <summary>Replaces .NET's hash code for strings, which differs from process to process, with one that is
+        /// always the same. A hash table of strings then lists its entries in the same order in every run. Other
+        /// objects keep their usual hash code.</summary>
         public static int GetHashCode(object value) =>
             value is string text ? (int)Crc32C.Of(MemoryMarshal.AsBytes(text.AsSpan())) : value.GetHashCode();
     }

@@ -188,9 +188,9 @@ public sealed class ClientConnection : IDisposable
         }
     }
 
-    /// <summary>Encodes a reply or a watch event just before it is sent. The server limits how many unanswered requests
-    /// a client can have. A request counts as unanswered until its reply is encoded here, so the limit also stops a
-    /// client that never reads replies.</summary>
+    /// <summary>Encodes a reply or a watch event just before the server sends it to the client. A request counts
+    /// towards the client's limit of outstanding requests until its reply is encoded. So if a client never reads its
+    /// replies, the server eventually stops reading the client's requests.</summary>
     private void Encode(FrameBuffer frames, Effect effect)
     {
         switch (effect)

@@ -29,7 +29,8 @@ public interface IClientPortBackend
     IEnumerable<Metric> Metrics();
 }
 
-/// <summary>A server's role in the ensemble, as four-letter commands show it.</summary>
+/// <summary>A server's role in the ensemble, as reported by ZooKeeper's monitoring commands, such as
+/// <c>srvr</c>.</summary>
 public enum ServerMode
 {
     /// <summary>The server is electing a leader, or is synchronizing with its leader. It doesn't serve clients

@@ -5,8 +5,9 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Storage;
 
-/// <summary>Stores the log, the epochs and the snapshots of an ensemble server on disk. The writes become durable in
-/// the order in which they were added. Log records that wait at the same time share one sync.</summary>
+/// <summary>Stores a ZooKeeper server's transaction log, epochs and snapshots on disk. Writes become durable in the
+/// order in which they were submitted. If several log records are queued for writing, a single fsync covers all of
+/// them.</summary>
 public sealed class EnsembleStorage : IDisposable
 {
     private readonly IDisk _disk;

@@ -25,9 +25,9 @@ public sealed class LogEnd(IDisk disk) : IDisposable
         _file.Write(0, _bytes);
     }
 
-    /// <summary>Flushes the file <c>logEnd</c>, which records how much of the transaction log is on disk. Recovery
-    /// calls this method before it shortens the log, so that the removed part isn't later mistaken for lost
-    /// data.</summary>
+    /// <summary>Forces the saved end position of the transaction log to disk. Before recovery truncates the log, the
+    /// new end position must be on disk. With the old position, the next restart would mistake the shorter log for data
+    /// loss.</summary>
     public void Flush() => _file.Flush();
 
     /// <summary>Reads the file <c>logEnd</c>, and returns the position up to which the transaction log is on disk.

@@ -14,9 +14,9 @@ public enum LogRecordKind
     /// removed.</summary>
     Truncate = 2,
 
-    /// <summary>A log record that replaces all earlier transactions with a snapshot. The record's zxid identifies the
-    /// snapshot. If this is the last record in the log and the snapshot file doesn't exist, recovery ignores the
-    /// record.</summary>
+    /// <summary>Marks the point in the transaction log at which a snapshot replaces all earlier transactions. The
+    /// marker's zxid identifies the snapshot file. If the log ends with this marker and the snapshot file is missing,
+    /// recovery ignores the marker.</summary>
     /// <remarks>The snapshot file gets its final name only after the log record is written. A crash in between leaves a
     /// record without a snapshot.</remarks>
     InstallSnapshot = 3,

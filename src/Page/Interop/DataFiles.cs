@@ -8,8 +8,8 @@ public static class DataFiles
     /// wording, separated by tabs.</summary>
     public static string Rules { get => field ??= Browser.Loaded("rules.txt"); set; }
 
-    /// <summary>The contents of the file <c>odds.txt</c>. The web site's start page shows a simulated run, and plots
-    /// the risk of an invariant violation at selected steps. The file holds the numbers for this plot.</summary>
+    /// <summary>The data for a chart on the web site's start page, read from the file <c>odds.txt</c>. The chart shows
+    /// how the risk of an invariant violation changes during an example run.</summary>
     public static string Odds { get => field ??= Browser.Loaded("odds.txt"); set; }
 
     /// <summary>Returns where the specification defines a rule, and what the rule says.</summary>

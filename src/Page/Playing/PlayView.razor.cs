@@ -80,9 +80,9 @@ public sealed partial class PlayView : IDisposable
         return true;
     }
 
-    /// <summary>Returns the events that the user can choose as the next step of the simulated run. Events that have
-    /// been played from this state before come first. During a tutorial's question, the list is alphabetical instead,
-    /// so that the order doesn't reveal the answer.</summary>
+    /// <summary>Returns the menu from which the user picks the next event of the simulated run. If the user has been at
+    /// this point of the run before, the events already tried are at the top. While a tutorial asks a question, the
+    /// menu is alphabetical, so that its order doesn't reveal the answer.</summary>
     private List<(Move Move, Choice Choice)> Choices()
     {
         if (Player.IsAsked)
@@ -100,9 +100,8 @@ public sealed partial class PlayView : IDisposable
         return choices;
     }
 
-    /// <summary>The web page lets the user pick the next event of a simulation from a list. Returns a hint to show
-    /// beside one event in this list, or null. The hint warns of a coming invariant violation, or says that the user
-    /// has picked this event before.</summary>
+    /// <summary>Returns the hint to show beside one item in the menu of possible next events, or null for no hint. A
+    /// hint either warns "this leads to an invariant violation" or says "you have tried this before".</summary>
     private string? Outlook(Move move)
     {
         if (Player.IsAsked) return null;

@@ -9,27 +9,28 @@ namespace Reference.Page.Playing;
 /// <summary>Holds the simulated run that the web page shows, and the user's current step in this run.</summary>
 public sealed class Player
 {
-    /// <summary>The initial state of each simulation that the user has opened. Each state links to the states that
-    /// followed it, so this dictionary also keeps the user's earlier runs in memory.</summary>
+    /// <summary>Remembers the user's runs in each simulation that the user has opened. The runs of one simulation form
+    /// a tree of states, and this dictionary holds the root of each tree.</summary>
     private readonly OrderedDictionary<Scenario, Moment> _starts = [];
 
-    /// <summary>The events of the user's simulated run. When the user switches a protocol rule on or off, the page
-    /// replays these events to show what changes. An event stays in this list even if a replay has to skip
-    /// it.</summary>
+    /// <summary>The events to replay when the user switches a protocol rule on or off. They are the events of the
+    /// user's current run. A switch can make an event impossible. The replay skips that event, but this list keeps it
+    /// for later replays.</summary>
     private ImmutableArray<Move> _intended = [];
 
     public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.OnHomePage.Bug);
 
     public PlayedRun Run { get; private set; } = null!;
 
-    /// <summary>The web address of the current run, without the parameter <c>step</c>.</summary>
+    /// <summary>A URL that reopens the simulated run that the user is viewing. The URL doesn't say which step is
+    /// selected.</summary>
     public string RunAddress { get; private set; } = "";
 
     /// <summary>The index of the step that the user has selected in the simulated run.</summary>
     public int At { get; set => field = Math.Clamp(value, 0, Run.Last.Number); }
 
-    /// <summary>The web page has an on/off switch for each protocol rule. This list holds the ids of the rules that are
-    /// off, or were off earlier in the current simulation. The page puts their switches at the top.</summary>
+    /// <summary>The ids of the protocol rules that the user interface lists first. A rule is included once it has been
+    /// switched off in the current simulation. It stays included if the user switches it on again.</summary>
     public IReadOnlyList<string> ShownRules { get; private set; } = [];
 
     /// <summary>The tutorial that is open, or null.</summary>
@@ -99,9 +100,9 @@ public sealed class Player
         Note = $"{message.Text} now waits, and the other steps of the run come first.";
     }
 
-    /// <summary>Switches a protocol rule on or off, and replays the simulated run with this change. Switching a rule
-    /// off may do no harm in this particular run. In that case the method returns a link for finding a run that does
-    /// fail; otherwise it returns null.</summary>
+    /// <summary>Switches a protocol rule on or off, and replays the user's simulated run. Normally returns null. But if
+    /// the rule is now off and the replay still violates no invariant, the method returns a URL. That URL opens an
+    /// example of a failure, or starts a search for one.</summary>
     public string? Switch(string rule)
     {
         var (intended, shown) = (_intended, ShownRules);

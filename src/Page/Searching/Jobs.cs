@@ -26,14 +26,15 @@ public static partial class Jobs
         return $"{run}&note={Uri.EscapeDataString(result.Explanation)}";
     }
 
-    /// <summary>Starts estimating the risk of an invariant violation at selected steps of a simulated run. The estimate
-    /// comes from continuing the run with random events. The run's events are encoded in the URL
-    /// <c>address</c>.</summary>
+    /// <summary>Starts estimating how the risk of an invariant violation changes during a simulated run. The URL
+    /// <c>address</c> describes the run. The estimator tries many random continuations from evenly spaced steps of the
+    /// run, and counts how many of them fail.</summary>
     [JSExport]
     public static void BeginOdds(string address) => _odds = Reports(Address.Parse(address)).GetEnumerator();
 
-    /// <summary>Simulates more random runs to improve the probability estimate started by <see cref="BeginOdds"/>.
-    /// Returns the new estimate, or null once enough runs have been simulated.</summary>
+    /// <summary>Returns a better estimate of the risk that a simulated run will violate an invariant. Each call tries
+    /// more random continuations of the run. Returns null once the estimation has finished. Call
+    /// <see cref="BeginOdds"/> first.</summary>
     [JSExport]
     public static string? NextOdds() => _odds!.MoveNext() ? $"{_odds.Current}" : null;
 

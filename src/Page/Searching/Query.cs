@@ -9,8 +9,7 @@ namespace Reference.Page.Searching;
 /// <param name="StartsNow">Whether the search starts as soon as its address is opened.</param>
 public sealed record Query(Scenario Scenario, ImmutableArray<string> Conditions, bool StartsNow = false)
 {
-    /// <summary>A user can search for a simulated run that meets certain conditions. This is the name of the condition
-    /// "an invariant is violated".</summary>
+    /// <summary>The search keyword for "find a simulated run that violates an invariant".</summary>
     public const string Broken = "broken";
 
     public static Query Parse(string address)

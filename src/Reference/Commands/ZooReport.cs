@@ -71,8 +71,8 @@ public sealed class ZooReport(bool printsRuns, string? folder)
                 + $"results there mean nothing");
     }
 
-    /// <summary>Checks that the correct code passes the simulations that expose the given bugs. Each simulation
-    /// searches for an invariant violation with ten times the default number of runs or states.</summary>
+    /// <summary>Runs the simulation of each given bug with the bug switched off, and prints whether any invariant is
+    /// violated. To be thorough, each search gets ten times its usual budget.</summary>
     public void CheckWithoutBug(IReadOnlyCollection<ZooBug> bugs)
     {
         foreach (var bug in bugs.Where(b => b.Engine == ZooBug.ByExplorer)) CheckWithoutBug(bug);

@@ -8,9 +8,9 @@ internal sealed class ClusterHistory
 {
     private const int RetentionMs = 5 * 60_000, MeasurementMs = 1000;
 
-    /// <summary>Limits the memory for past snapshots of the cluster. The size of a snapshot is the number of partitions
-    /// and client sessions in it. The history estimates the total size from the newest snapshot, and drops the oldest
-    /// snapshots when the estimate exceeds this limit.</summary>
+    /// <summary>Caps the number of partitions and client sessions in all stored snapshots of the cluster, to save
+    /// memory. For example, if the newest snapshot has 1,000 partitions and no sessions, about 50 snapshots are kept.
+    /// The oldest snapshots are dropped first.</summary>
     private const int MaxPartitionsAndSessions = 50_000;
 
     private readonly List<Entry> _entries = [];
@@ -56,8 +56,8 @@ internal sealed class ClusterHistory
             [.. newEntries.SelectMany(entry => entry.Events)]);
     }
 
-    /// <summary>One snapshot of the cluster. Each process logs its steps to a trace file, and <c>Traces</c> holds the
-    /// size of each file at the time of the snapshot.</summary>
+    /// <summary>A snapshot of the cluster at one moment. <c>Traces</c> holds the length of each process's trace file at
+    /// that moment, which shows how much of the trace had already been written.</summary>
     public sealed record Entry(ClusterMoment Moment, LoadPoint? Load, ClusterEvent[] Events,
         Dictionary<string, TracePrefix?> Traces);
 }

@@ -57,9 +57,9 @@ public static class ClusterInvariants
         && (older.LeaderEpoch < newer.LeaderEpoch
             || (older.LeaderEpoch == newer.LeaderEpoch && older.Leader == newer.Leader));
 
-    /// <summary>Returns whether the controller knows exactly the brokers that are registered in ZooKeeper. There is one
-    /// exception. A delayed write can replace a broker's registration with outdated data, and the controller is allowed
-    /// to ignore such a broker (CTRL-REBOOT-4).</summary>
+    /// <summary>Returns whether the controller's list of brokers matches the broker registrations in ZooKeeper. The
+    /// list is allowed to omit a broker whose registration the controller has overwritten by mistake
+    /// (CTRL-REBOOT-4).</summary>
     private static bool KnowsBrokers(ControllerState controller, MetadataStore store) =>
         controller.Brokers.Values.All(b => store.Read(MetadataKey.Broker(b.Id)).Node?.Czxid == b.Epoch.Value)
         && store.Entries.Where(e => e.Key.Kind == MetadataKind.Broker && !e.Value.IsOverwrittenRegistration())

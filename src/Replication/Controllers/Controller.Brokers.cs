@@ -101,9 +101,9 @@ public partial class Controller
         };
     }
 
-    /// <summary>Lets brokers lead and follow partitions again after a possible data loss. Each such broker has put a
-    /// loss report into its registration znode. This method deletes the report once the controller has removed the
-    /// broker from the affected ISRs.</summary>
+    /// <summary>Clears the reports of possible data loss from the brokers' registration znodes. The controller clears a
+    /// broker's report only after removing the broker from the ISRs of the affected partitions. Until the report is
+    /// cleared, the broker isn't allowed to lead or follow.</summary>
     [Rule("CTRL-REBOOT-2")]
     protected virtual Step ClearLossReports(ControllerState s) => s.Brokers.Values
         .Where(b => MayLackRecords(b) && CanClearReport(s, b.Id))
@@ -116,23 +116,23 @@ public partial class Controller
     protected virtual SetEntry ClearReport(RegisteredBroker broker) =>
         new(MetadataKey.Broker(broker.Id), WithoutLossReport(broker), broker.Version);
 
-    /// <summary>Returns a copy of a broker's registration that no longer reports possible data loss. The copy also
-    /// records which broker epoch it is meant for. If a copy for epoch 7 turns up in a znode of epoch 9, the controller
-    /// knows that a late write has overwritten the broker's new registration.</summary>
+    /// <summary>Returns a copy of a broker's registration that no longer reports possible data loss. If the broker
+    /// registers again while the controller is writing this copy to ZooKeeper, the write can overwrite the new
+    /// registration. The copy contains the old broker epoch, so the controller can detect this mistake later.</summary>
     protected static BrokerRegistration WithoutLossReport(RegisteredBroker broker) =>
         broker.Registration with { TailKept = true, Lost = LostLogs.None, ClearedFor = broker.Epoch };
 
-    /// <summary>Returns whether the controller can now delete the data-loss report from a broker's registration. The
-    /// controller must wait until ZooKeeper has stored the new leaders and ISRs of the broker's partitions. Call
-    /// <see cref="ElectLeaders"/> first, because that method starts to store them.</summary>
+    /// <summary>A broker that may have lost data reports this in its registration znode. This method returns whether
+    /// the controller can clear the report now. ZooKeeper must first have stored the new leaders and ISRs of the
+    /// broker's partitions. Call <see cref="ElectLeaders"/> before this method, so that those writes have been
+    /// started.</summary>
     private static bool CanClearReport(ControllerState s, BrokerId id) =>
         !s.Writes.Any(w => w is ClearLossReport m && m.Broker == id)
         && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.IsLoaded && !v.IsWriting));
 
-    /// <summary>Called when ZooKeeper confirms the controller's write that erases a report of data loss from a broker's
-    /// registration. The write contains the whole registration. If the broker registered again before the write
-    /// arrived, the write has put the old registration into the new znode. The controller can't trust that znode, so it
-    /// treats the broker as unregistered.</summary>
+    /// <summary>Called when the controller has rewritten a broker's registration znode to clear a report of data loss.
+    /// The broker may have registered again while the write was in flight. If so, the write has replaced the new
+    /// registration with outdated data, and the controller treats the broker as unregistered.</summary>
     [Rule("CTRL-REBOOT-4")]
     private Step OnReportCleared(ControllerState s, ClearLossReport m)
     {
@@ -149,9 +149,9 @@ public partial class Controller
     protected virtual bool IsLive(ControllerState s, BrokerId broker) =>
         s.Brokers.ContainsKey(broker) && !s.Doubted.Contains(broker);
 
-    /// <summary>Called when another broker refuses a connection, and therefore seems dead. If this broker is the
-    /// controller, it chooses new leaders for the dead broker's partitions. If this broker is on standby, it checks
-    /// whether the dead broker was the controller.</summary>
+    /// <summary>Handles a refused connection, which suggests that the broker at the other end is dead. The active
+    /// controller elects new leaders for the dead broker's partitions. A broker on standby checks whether the
+    /// controller is the one that died.</summary>
     [Rule("CTRL-DOUBT-1")]
     protected virtual Step OnConnectionRefused(ControllerState s, ConnectionRefused m)
     {
@@ -199,9 +199,8 @@ public partial class Controller
         .Aggregate(s, (s, p) =>
             Post(s, id, outbox => outbox.WithStop(new(p.Key, p.Value.State!.LeaderEpoch, Delete: false))));
 
-    /// <summary>For each partition with a replica on the given broker, applies <c>change</c> to the controller's data
-    /// about the partition. Also marks the partition, so that the controller later checks whether it needs a new
-    /// leader.</summary>
+    /// <summary>Schedules a leader check for every partition that has a replica on the given broker. Also updates the
+    /// controller's in-memory view of each of these partitions with the function <c>change</c>.</summary>
     private static ControllerState RecheckReplicas(
         ControllerState s, BrokerId id, Func<PartitionView, PartitionView> change) =>
         RecheckReplicas(s, id, (_, view) => change(view));

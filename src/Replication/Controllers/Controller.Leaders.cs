@@ -99,9 +99,9 @@ public partial class Controller
     private static bool HasNoCandidate(PartitionState state) =>
         state.Leader == BrokerId.None && state.Isr.IsEmpty && state.Elr.IsEmpty && state.LastKnown.IsEmpty;
 
-    /// <summary>Takes replicas that may have lost acknowledged records out of the ISR, and off the list of eligible
-    /// leader replicas (ELR). These replicas go on the list <c>LastKnown</c> instead, unless their logs are damaged.
-    /// The controller elects a leader from <c>LastKnown</c> only as a last resort.</summary>
+    /// <summary>Handles replicas that may have lost acknowledged records. Such a replica can't stay in the ISR or among
+    /// the eligible leader replicas (ELR). It becomes a last-resort candidate for leader (<c>LastKnown</c>) instead,
+    /// unless its log is damaged.</summary>
     [Rule("CTRL-REBOOT-1"), Rule("CTRL-DISK-1")]
     protected virtual (BrokerSet Isr, BrokerSet Elr, BrokerSet LastKnown) WithoutSuspects(
         PartitionView view, PartitionState current)
@@ -229,9 +229,9 @@ public partial class Controller
         return Read(again, m.Changes.Skip(failedIndex).Take(1).Select(c => MetadataKey.Partition(c.Partition)));
     }
 
-    /// <summary>Returns whether a change replaces a partition's leader. The controller needs to know this if it fails
-    /// to write the change to ZooKeeper. After a failed replacement, the partition must get a new leader epoch even if
-    /// the old leader stays.</summary>
+    /// <summary>Returns whether a planned change would replace a partition's current leader. The controller calls this
+    /// method when it has failed to write the change to ZooKeeper. After a failed attempt to replace a leader, the
+    /// controller must raise the leader epoch, even if it ends up keeping the old leader.</summary>
     [Rule("CTRL-BROKER-4")]
     private static bool ReplacesLeader(PartitionChange change, PartitionView view) =>
         view.State is { } old && old.Leader != change.State.Leader;

@@ -69,9 +69,9 @@ public partial class Controller
         return outbox;
     }
 
-    /// <summary>Returns true if the broker is the partition's leader and the leader epoch is about to change. A
-    /// restarted broker must not lead in its old epoch. So the controller waits for the new epoch before it sends the
-    /// broker a command for this partition.</summary>
+    /// <summary>Returns whether the broker leads the partition in a leader epoch that is about to end. If so, the
+    /// controller doesn't tell the broker to lead until the next epoch is stored. The reason is that a restarted leader
+    /// may have lost records, and must not reuse their offsets in the same epoch.</summary>
     [Rule("CTRL-BROKER-4")]
     protected virtual bool LeadsInEndingEpoch(RegisteredBroker broker, PartitionView view) =>
         view.State!.Leader == broker.Id && (view.NeedsNewEpoch || view.IsWriting);
@@ -162,9 +162,9 @@ public partial class Controller
     [Rule("CTRL-META-2")]
     protected virtual bool SendsMetadataFirst(Outbox outbox) => outbox.NeedsFirstMetadata;
 
-    /// <summary>Returns whether the controller is allowed to send metadata, which requires its own broker to be
-    /// registered. Metadata lists only registered brokers, and clients must be able to find the controller in
-    /// it.</summary>
+    /// <summary>Returns whether the controller is allowed to send cluster metadata to the brokers. The broker that runs
+    /// the controller must be registered first. An unregistered broker is missing from the metadata, so clients
+    /// couldn't find the controller.</summary>
     [Rule("CTRL-META-3")]
     protected virtual bool MaySendMetadata(ControllerState s) => s.Brokers.ContainsKey(settings.Me);
 

@@ -4,8 +4,8 @@ using Step =
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The rules by which the controller processes watch events from the ensemble, and the ensemble's responses to
-/// reads and writes.</summary>
+/// <summary>The part of the controller that handles messages from ZooKeeper: watch events, read results and write
+/// results.</summary>
 public partial class Controller
 {
     private Step OnChanged(ControllerState s, MetadataKey key)

@@ -21,9 +21,9 @@ public sealed partial record ControllerSeen(int ControllerEpoch, int Correlation
 /// own command (REPL-ROLE-2).</remarks>
 public class ControllerFence
 {
-    /// <summary>Checks whether a broker must obey a controller's request. The returned <c>Error</c> is
-    /// <see cref="ErrorCode.None"/> if the broker must obey. The returned <c>Seen</c> identifies the last request that
-    /// the broker has obeyed.</summary>
+    /// <summary>Decides whether a broker obeys a request from a controller, and returns <see cref="ErrorCode.None"/> if
+    /// it does. The broker remembers the last request that it obeyed, in order to reject outdated requests. The
+    /// returned <c>Seen</c> is that memory, updated to include this request if the broker obeys it.</summary>
     /// <param name="seen">The broker's memory of earlier requests.</param>
     /// <param name="request">The request.</param>
     /// <param name="correlation">The correlation id in the request's header.</param>

@@ -14,8 +14,8 @@ public readonly record struct BrokerKnowledge(BrokerId Id, BrokerSet Brokers,
         + $"and the commands {string.Join(' ', Commands.OrderBy(c => c.Key))}";
 }
 
-/// <summary>The conditions that a cluster must eventually meet once no new faults occur. The cluster must meet them
-/// even if the brokers that are no longer registered never come back.</summary>
+/// <summary>The conditions that a cluster must eventually meet after the faults have stopped. A broker that has lost
+/// its registration may stay down forever, and the cluster must still meet these conditions.</summary>
 public static class ControllerProgress
 {
     [Rule("CTRL-LIVE-1")]

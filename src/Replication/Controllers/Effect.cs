@@ -31,8 +31,8 @@ public sealed partial record List(MetadataKey Folder) : Effect
     public override string ToString() => $"list {Folder}";
 }
 
-/// <summary>The broker sends all operations to the ensemble in one transaction. If one operation fails, nothing is
-/// written. The broker reports the result to the state machine (see <see cref="Wrote"/>).</summary>
+/// <summary>A request to write to ZooKeeper. All operations go into one transaction, so either all of them take effect
+/// or none does. The result comes back as a <see cref="Wrote"/> message.</summary>
 /// <remarks>Several writes may be in flight. They take effect in order.</remarks>
 public sealed partial record Write(ImmutableArray<MetadataOperation> Operations) : Effect
 {
@@ -155,8 +155,9 @@ public sealed partial record JoinCluster(string Id) : Effect
     public override string ToString() => $"join cluster {Id}";
 }
 
-/// <summary>Tells the broker to save the machine's boot id in the data folder. If the id is the same after a broker
-/// crash, the machine hasn't rebooted, and unflushed records have survived (CTRL-REBOOT-2).</summary>
+/// <summary>A request to mark the broker's data folder as intact, including the unflushed tail of each log. The mark is
+/// the operating system's current boot id. If the broker crashes and later finds the boot id unchanged, the machine
+/// hasn't rebooted, so the unflushed records have survived (CTRL-REBOOT-2).</summary>
 public sealed partial record MarkTailKept : Effect
 {
     /// <inheritdoc/>

@@ -10,7 +10,8 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
 {
     public static readonly MetadataStore Empty = new(ImmutableSortedDictionary<MetadataKey, MetadataNode>.Empty, [], 0);
 
-    /// <summary>Starts a session. The id of the session is the zxid of the transaction that starts it.</summary>
+    /// <summary>Returns a copy of this simulated ZooKeeper state in which one more client session is open. The new
+    /// session's id is the copy's <c>Zxid</c>.</summary>
     public MetadataStore OpenSession() => this with { Zxid = Zxid + 1, Sessions = Sessions.Add(Zxid + 1) };
 
     /// <summary>Ends a session, and deletes the ephemeral znodes of this session.</summary>
@@ -27,8 +28,8 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
     public ImmutableArray<string> List(MetadataKey folder) =>
         [.. Entries.Keys.Where(k => FolderOf(k) == folder).Select(NameOf).Order(StringComparer.Ordinal)];
 
-    /// <summary>Carries out all operations of a write, or none of them. Returns the znodes after the write, the
-    /// response, and the keys of all changed znodes.</summary>
+    /// <summary>Simulates an atomic ZooKeeper write: either all operations succeed, or nothing changes. Returns three
+    /// values: the new state of the store, the response for the client, and the keys of the changed znodes.</summary>
     public (MetadataStore Store, Wrote Answer, ImmutableArray<MetadataKey> Changed) Write(
         long session, ImmutableArray<MetadataOperation> operations)
     {

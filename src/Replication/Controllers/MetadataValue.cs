@@ -13,8 +13,8 @@ public sealed partial record ControllerZnode(BrokerId Broker) : MetadataValue
 /// <summary>The content of the znode <c>/controller_epoch</c>, which stores the latest controller epoch.</summary>
 public sealed partial record ControllerEpochZnode(int Epoch) : MetadataValue
 {
-    /// <summary>The greatest possible controller epoch. No broker can raise it, so no broker can become the controller
-    /// any more.</summary>
+    /// <summary>The highest possible controller epoch. A new controller must raise the epoch, so no new controller can
+    /// be elected once ZooKeeper holds this value.</summary>
     public static readonly ControllerEpochZnode Max = new(int.MaxValue);
 
     /// <inheritdoc/>
@@ -58,14 +58,14 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores the list in the extra key <c>lost</c>.</remarks>
     public LostLogs Lost { get; init; } = LostLogs.None;
 
-    /// <summary>When the controller updates a broker's registration, it stores the broker's epoch here. An outdated
-    /// epoch shows that the update arrived too late, after the broker had registered again. The value is
-    /// <see cref="BrokerEpoch.Unknown"/> if the controller hasn't updated this registration.</summary>
+    /// <summary>When the controller clears a report of data loss, it stamps the registration with the broker's epoch.
+    /// This property holds that stamp, or <see cref="BrokerEpoch.Unknown"/> if there is none. A stamp with an earlier
+    /// epoch than the broker's current one shows that the controller has overwritten a newer registration.</summary>
     /// <remarks>The znode stores this epoch in the extra key <c>cleared_for</c>.</remarks>
     public BrokerEpoch ClearedFor { get; init; } = BrokerEpoch.Unknown;
 
-    /// <summary>True if this registration contains no report of data loss. A broker that reports a possible loss must
-    /// leave the affected ISRs before it can lead or follow again.</summary>
+    /// <summary>True if this registration contains no report of possible data loss. While this is false, the controller
+    /// doesn't let the broker lead or follow any partition.</summary>
     public bool ReportsNoLoss => TailKept && Lost.IsNone;
 
     /// <inheritdoc/>
@@ -130,8 +130,9 @@ public sealed partial record EmptyEntry : MetadataValue
 public sealed partial record MetadataNode(MetadataValue Value, int Version, long Czxid, long Owner, long Mzxid = 0)
     : IFingerprinted
 {
-    /// <summary>Returns whether the controller has overwritten this broker registration by mistake. This can happen if
-    /// the broker registers again while the controller's update of the old registration is still in flight.</summary>
+    /// <summary>Returns whether this znode holds a broker's old registration instead of its current one. The controller
+    /// rewrites a registration to clear a report of data loss. If the broker registers again while that write is in
+    /// flight, the old data can end up in the new znode.</summary>
     [Rule("CTRL-REBOOT-4")]
     public bool IsOverwrittenRegistration() =>
         Value is BrokerRegistration { ClearedFor: var epoch } && epoch != BrokerEpoch.Unknown && epoch.Value != Czxid;

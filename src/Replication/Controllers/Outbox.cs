@@ -11,7 +11,8 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
     public ImmutableSortedDictionary<PartitionId, StopOrder> Stops { get; init; } =
         ImmutableSortedDictionary<PartitionId, StopOrder>.Empty;
 
-    /// <summary>The unsent commands to lead or follow partitions.</summary>
+    /// <summary>The commands that the controller has yet to send to the broker. Each command makes the broker the
+    /// leader or a follower of one partition.</summary>
     [NotInFingerprint("each key is its order's partition", Part = "Key")]
     public ImmutableSortedDictionary<PartitionId, PartitionOrder> Orders { get; init; } =
         ImmutableSortedDictionary<PartitionId, PartitionOrder>.Empty;

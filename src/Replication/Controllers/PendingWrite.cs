@@ -11,9 +11,9 @@ public sealed partial record BecomeController(int Epoch, int EpochVersion) : Pen
 /// dead broker or to an earlier session of this broker.</summary>
 public sealed partial record RemoveController : PendingWrite;
 
-/// <summary>A change of one partition's state, such as a new leader or ISR. The controller writes only <c>State</c> to
-/// ZooKeeper. The flags and broker sets record why the change is needed, so that the controller can compute it again if
-/// the write fails.</summary>
+/// <summary>A new state for one partition, such as a new leader or ISR. The controller writes <c>State</c> to
+/// ZooKeeper. The four parameters after <c>State</c> are the reasons for the change. If the write fails, the controller
+/// needs these reasons to decide again.</summary>
 public readonly partial record struct PartitionChange(PartitionId Partition, PartitionState State, bool NeedsNewEpoch,
     bool WantsPreferred, BrokerSet Suspects, BrokerSet Lost) : IFingerprinted;
 
@@ -42,8 +42,8 @@ public sealed partial record RemoveTopic(string Topic, ImmutableArray<MetadataKe
 /// again.</summary>
 public sealed partial record RemoveNotifications(MetadataKey From) : PendingWrite;
 
-/// <summary>A broker that may have lost data says so in its registration znode. This pending write deletes that report
-/// from the znode. The controller sends the write after it has removed the broker from the affected ISRs.</summary>
+/// <summary>A ZooKeeper write in which the controller clears a broker's report of possible data loss from the broker's
+/// registration. The controller first removes the broker from the ISRs of the affected partitions.</summary>
 public sealed partial record ClearLossReport(BrokerId Broker, BrokerEpoch Epoch) : PendingWrite;
 
 /// <summary>A ZooKeeper write that was still in flight when this broker stopped being the controller. The broker

@@ -12,7 +12,7 @@ public enum RegistrarPhase
     /// registered.</summary>
     Looking,
 
-    /// <summary>The broker creates the cluster id.</summary>
+    /// <summary>The registering broker has found no cluster id in ZooKeeper, and is now creating one.</summary>
     Founding,
 
     /// <summary>The broker is deleting its outdated registration. A registration is outdated if it belongs to an

@@ -32,8 +32,8 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// loads the cluster's metadata, and is 0 afterwards.</summary>
     public long Mzxid { get; init; }
 
-    /// <summary>Whether the controller should try to make the preferred replica the leader. The controller tries only
-    /// once, at its next check of the partition.</summary>
+    /// <summary>True if a preferred leader election has been requested for this partition. The controller resets this
+    /// flag when it next decides on the partition's leader, even if the preferred replica can't take over.</summary>
     public bool WantsPreferred { get; init; }
 
     /// <summary>The replicas that may be missing acknowledged records. The controller must remove them from the ISR,

@@ -89,9 +89,9 @@ public partial class Coordinator
             : ApplyReplacement(s, group, former, i, i.NowMs)
                 .Then(after => PrepareRebalance(after, after.Groups[group.Name], i.NowMs));
 
-    /// <summary>Builds the record that stores a group's members, with a new member id for a static member that has
-    /// restarted. Several static members can restart at almost the same time. So the record also includes all other new
-    /// ids that are still waiting to be stored.</summary>
+    /// <summary>Builds the log record that saves a group's member list after a static member has restarted and received
+    /// a new member id. Other members may have just restarted too, and the writes of their new ids may still be in
+    /// flight. The record includes those ids as well, so that it doesn't undo the earlier writes.</summary>
     private static GenerationRecord WithNewIds(CoordinatorState s, Group group, JoinRequested i)
     {
         var earlier = s.Appends.Values.OfType<StoreReplacement>().Where(p => p.Group == i.Group).Select(p => p.Join);
@@ -133,9 +133,9 @@ public partial class Coordinator
             new SetSessionAlarm(group.Name, i.NewMember, nowMs + i.SessionTimeoutMs),
         ]);
 
-    /// <summary>Called when the coordinator has stored a new member id for a static member that restarted. Normally,
-    /// the coordinator now answers the member's JoinGroup request. But if the group has changed in the meantime, the
-    /// coordinator handles the request again from the start.</summary>
+    /// <summary>A restarted static member gets a new member id, which the coordinator writes to its log. This method
+    /// runs when that write has finished, and answers the member's JoinGroup request. If the write is already out of
+    /// date, for example because a rebalance has begun, the coordinator processes the request afresh instead.</summary>
     [Rule("GROUP-STATIC-1")]
     protected virtual Step OnReplacementStored(CoordinatorState s, Group? group, StoreReplacement p, long nowMs) =>
         group is { Phase: GroupPhase.Stable }

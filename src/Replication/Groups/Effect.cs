@@ -4,8 +4,8 @@ namespace Reference.Replication.Groups;
 /// in the given order.</summary>
 public abstract record GroupEffect;
 
-/// <summary>Asks the broker to read the coordinator's log from the start. The broker sends the coordinator the records
-/// in <see cref="RecordsRead"/> inputs, and then sends <see cref="LogRead"/> at the end of the log.</summary>
+/// <summary>The group coordinator's request to read its whole log. The records come back in <see cref="RecordsRead"/>
+/// messages. A final <see cref="LogRead"/> message marks the end of the log.</summary>
 public sealed record Load(int Epoch) : GroupEffect;
 
 /// <summary>The coordinator appends records to its log as one batch with acks=all. The result arrives as the input

@@ -21,8 +21,8 @@ public sealed record LogRead(int Epoch, long NowMs) : GroupInput;
 /// gets the results of its appends in the order in which it started them.</summary>
 public sealed record Appended(long Append, long NowMs) : GroupInput;
 
-/// <summary>The broker failed to write the records of an <see cref="Append"/> effect to the coordinator's log, or
-/// doesn't know whether the write succeeded.</summary>
+/// <summary>Tells the group coordinator that a write to its log has failed, or that the outcome of the write is
+/// unknown.</summary>
 public sealed record AppendFailed(long Append, GroupError Error, long NowMs) : GroupInput;
 
 /// <summary>The timer for the end of a member's session has fired. The coordinator then checks whether the session has

@@ -18,7 +18,9 @@ public sealed partial record Member(string Id, string? Instance, string ClientId
     int SessionTimeoutMs, int RebalanceTimeoutMs, ImmutableArray<GroupProtocol> Protocols, Opaque Assignment,
     long? JoinToken, long? SyncToken, long DeadlineMs) : IFingerprinted
 {
-    /// <summary>Returns the metadata that the member has sent for the given protocol.</summary>
+    /// <summary>Returns the metadata that the member has sent for one protocol. In a consumer group, a protocol is a
+    /// partition assignment strategy, such as <c>range</c>. A consumer's metadata is its encoded topic
+    /// subscription.</summary>
     public Opaque MetadataFor(string? protocol) => Protocols.FirstOrDefault(p => p.Name == protocol).Metadata;
 
     /// <summary>Whether a request of the member still waits for a response. During this time, the member's session
@@ -110,8 +112,8 @@ public sealed partial record StoreExpiry(string Group, ImmutableArray<TopicParti
 /// <summary>The phases of a coordinator.</summary>
 public enum CoordinatorPhase
 {
-    /// <summary>This broker isn't the coordinator, because it doesn't lead the partition with the coordinator's
-    /// log.</summary>
+    /// <summary>The coordinator is inactive, because this broker doesn't lead the partition of
+    /// <c>__consumer_offsets</c> that stores the coordinator's groups.</summary>
     Idle,
 
     /// <summary>The coordinator is still reading its log, so it doesn't serve its groups yet.</summary>

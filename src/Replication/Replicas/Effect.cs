@@ -82,9 +82,9 @@ public sealed partial record CheckpointHighWatermark(long Offset) : ReplicaEffec
     public override string ToString() => $"checkpoint hw {Offset}";
 }
 
-/// <summary>Asks the broker to search the leader's log for the sequence numbers of idempotent producers. The leader
-/// needs these numbers to check the produce request <c>Waiting</c>. The leader asks for nothing else until the broker
-/// has replied with a <see cref="ProducersRead"/> message.</summary>
+/// <summary>A request to scan the partition's log for the latest sequence numbers of idempotent producers. The leader
+/// needs these numbers to tell whether a produce request is a duplicate. The broker replies with a
+/// <see cref="ProducersRead"/> message.</summary>
 /// <param name="Waiting">The produce request whose sequence numbers the leader can't check yet.</param>
 /// <remarks>The replica gets no other input until the broker replies. Otherwise, a later batch could overtake the
 /// waiting batch.</remarks>

@@ -46,8 +46,8 @@ public sealed partial record ProduceReceived(long Token, int Records, Acks Acks,
         $"PRODUCE #{Token} {Records} records acks {Acks}{(Idempotent is { } batch ? $" of {batch}" : "")}";
 }
 
-/// <summary>Gives a partition's leader the sequence numbers of idempotent producers, as found in the leader's own log.
-/// The leader has asked for these numbers in order to check a waiting produce request.</summary>
+/// <summary>The result of scanning a partition's log for the latest sequence numbers of idempotent producers. With
+/// these numbers, the leader can tell whether a waiting produce request is a duplicate.</summary>
 /// <param name="Producers">The result of <see cref="Replica.ProducersIn"/> for all batches in the log.</param>
 /// <param name="Waiting">The producer's request that <see cref="ReadProducers"/> named.</param>
 public sealed partial record ProducersRead(Producers Producers, ProduceReceived Waiting) : ReplicaInput
@@ -156,8 +156,8 @@ public sealed partial record IsrWriteFailed(LeaderEpoch LeaderEpoch) : ReplicaIn
     public override string ToString() => $"ISR WRITE FAILED in epoch {LeaderEpoch}";
 }
 
-/// <summary>The leader has read the partition state from the metadata store. None of the leader's earlier ISR writes
-/// can take effect after this read.</summary>
+/// <summary>Contains a partition's state, which the leader has just read from ZooKeeper. Before the read, the broker
+/// has made sure that none of the leader's earlier attempts to change the ISR can still take effect.</summary>
 /// <param name="LeaderEpoch">The leader epoch that <see cref="ReadState"/> named.</param>
 /// <param name="State">The partition state, or null if the partition no longer exists.</param>
 public sealed partial record StateRead(LeaderEpoch LeaderEpoch, PartitionState? State) : ReplicaInput

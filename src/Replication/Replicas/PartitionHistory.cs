@@ -135,8 +135,9 @@ public sealed partial record PartitionHistory(
             && step.After.Leaders.Values.SelectMany(l => l).Distinct().Skip(1).Any()),
     ];
 
-    /// <summary>Returns whether a record is in the log of every running leader whose leader epoch is at least
-    /// <c>promise.Epoch</c>. A record that was deleted by retention counts as present.</summary>
+    /// <summary>A <c>Promise</c> describes a record that a leader has acknowledged or has sent to a consumer. This
+    /// method returns whether every running leader of the same or a later epoch still has that record. A record that
+    /// retention has deleted counts as present.</summary>
     private bool IsKept(Promise promise) => Replicas.All(r =>
         !r.IsUp || r.State.Lead is null || r.State.Partition!.LeaderEpoch < promise.Epoch
         || promise.Offset < r.State.Log.Start || r.At(promise.Offset) == promise.Record);

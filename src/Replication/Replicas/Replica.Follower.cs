@@ -91,14 +91,14 @@ public partial class Replica
         new(s with { Log = new(LeaderEpochs.Empty, start, start, start, start), HighWatermark = start },
             WithCheckpoint(s, start, new TruncateFully(start)));
 
-    /// <summary>Returns the disk operations that truncate a follower's log to <c>end</c>. If the high watermark on disk
-    /// is above <c>end</c>, the first operation lowers the high watermark. Otherwise, new records could wrongly count
-    /// as committed after a crash.</summary>
+    /// <summary>Returns the disk operations that truncate a follower's log to offset <c>end</c>. A checkpointed high
+    /// watermark above <c>end</c> is lowered first. If it stayed that high, new records could wrongly count as
+    /// committed after a crash.</summary>
     private static ImmutableArray<ReplicaEffect> WithCheckpoint(ReplicaState s, long end, ReplicaEffect cut) =>
         end < s.Log.CheckpointedHighWatermark ? [new CheckpointHighWatermark(end), cut] : [cut];
 
-    /// <summary>The leader has every record in the follower's log, so the follower starts to fetch more
-    /// records.</summary>
+    /// <summary>Makes the follower start fetching. Called once the follower's log contains nothing that differs from
+    /// the leader's log.</summary>
     protected Step StartFetching(ReplicaState s) => FetchNext(s with
     {
         Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.LogsAgree),
@@ -131,9 +131,10 @@ public partial class Replica
             .Then(FetchNext);
     }
 
-    /// <summary>Called when the follower fetches from the leader's start offset, and that offset is in the middle of a
-    /// batch. This can happen after a DeleteRecords request. A follower can copy only whole batches. So the follower
-    /// discards its log, and starts a new log at the first offset of that batch.</summary>
+    /// <summary>Discards the follower's log, and starts a new log at the beginning of a fetched batch. A follower can
+    /// copy only whole batches, but a DeleteRecords request can make the leader's log start in the middle of one. For
+    /// example, if the leader's log starts at 45 in a batch with offsets 40 to 49, the follower's new log starts at
+    /// 40.</summary>
     [Rule("REPL-TRUNC-4")]
     private Step ResetLogToBatch(ReplicaState s, FetchAnswered i, long baseOffset) =>
         ResetLog(s, baseOffset).Then(next => OnFetchAnswered(next, i with { Offset = baseOffset }));
@@ -168,9 +169,10 @@ public partial class Replica
         return true;
     }
 
-    /// <summary>Appends fetched batches to the follower's log, and notes the start offset of each new leader epoch. A
-    /// gap left by compaction belongs to the later epoch. For example, if epoch 4 ends with offset 39, epoch 5 starts
-    /// at offset 40 even if its first batch is at offset 45.</summary>
+    /// <summary>Appends fetched batches to the follower's log, and notes the offset at which each new leader epoch
+    /// starts. If compaction has left a gap between two epochs, the gap counts as part of the later epoch. For example,
+    /// if offsets 40 to 44 are missing and the new epoch's first batch starts at 45, the follower notes offset
+    /// 40.</summary>
     private static Step AppendBatches(ReplicaState s, ImmutableArray<Batch> batches)
     {
         if (batches.IsEmpty) return new(s, []);

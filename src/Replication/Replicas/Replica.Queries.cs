@@ -103,8 +103,8 @@ public partial class Replica
     protected virtual ReplicaError FetchEpochError(ReplicaState s, LeaderEpoch epoch) =>
         epoch == LeaderEpoch.None ? ReplicaError.FencedLeaderEpoch : EpochError(s, epoch);
 
-    /// <summary>Checks a request for the end offset of an epoch. Returns an error if this replica isn't the leader, or
-    /// if the sender reports a different current leader epoch.</summary>
+    /// <summary>Validates an OffsetsForLeaderEpoch request. Returns an error if this replica isn't the leader. Also
+    /// returns an error if the sender and this replica disagree about the partition's current leader epoch.</summary>
     [Rule("REPL-FENCE-2")]
     protected virtual ReplicaError EpochEndRequestError(ReplicaState s, LeaderEpoch epoch) => EpochError(s, epoch);
 

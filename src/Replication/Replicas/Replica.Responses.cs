@@ -83,8 +83,9 @@ public partial class Replica
     private static Step RefuseProduce(ReplicaState s, ProduceReceived i, ReplicaError error) =>
         new(s, i.Acks == Acks.None ? [] : [new AnswerProduce(i.Token, error, -1)], Ignored: $"refused: {error}");
 
-    /// <summary>Answers the first <c>count</c> produce requests in the queue <c>waiting</c>. The argument <c>rest</c>
-    /// is the leader's new state, from which the caller has already removed these requests.</summary>
+    /// <summary>Answers the first <c>count</c> produce requests in the queue <c>waiting</c>. This method doesn't remove
+    /// the requests from the queue. The caller must do that beforehand, and pass the leader's updated state as
+    /// <c>rest</c>.</summary>
     private static Step Respond(Step step, Sequence<Waiter> waiting, int count, ReplicaError error, Leadership rest)
     {
         var before = step.Effects.Length;

@@ -39,8 +39,9 @@ public partial class Replica
     [Rule("REPL-ROLE-2")]
     protected virtual bool IsStale(ReplicaState s, LeaderEpoch epoch) => epoch < s.EnteredEpoch;
 
-    /// <summary>Returns whether the replica is allowed to become the partition's leader. A replica that may have lost
-    /// records normally isn't. It must first leave the ISR, copy all committed records, and rejoin.</summary>
+    /// <summary>Returns whether this replica is allowed to become the partition's leader. Normally, a replica that may
+    /// have lost records must catch up first: it leaves the ISR, copies all committed records, and rejoins the
+    /// ISR.</summary>
     /// <remarks>As an exception, such a replica may lead if no other replica is in the ISR or eligible. Even then, the
     /// replica needs a new leader epoch. In its old epoch, the replica would give the offsets of lost records to other
     /// records.</remarks>

@@ -2,7 +2,8 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies when the controller responds to a client's request about topics.</summary>
+/// <summary>The part of the controller's specification that says when a client must get a response. It covers requests
+/// to create topics, to delete topics and to add partitions.</summary>
 internal sealed partial class ControllerModel
 {
     private static readonly Requirement Answers = new("CTRL-TOPIC-5",

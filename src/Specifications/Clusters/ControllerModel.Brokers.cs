@@ -14,9 +14,9 @@ internal sealed partial class ControllerModel
     private ImmutableArray<KnownBroker> _brokers = [];
     private BrokerSet _unreachable = [];
 
-    /// <summary>A broker's registration znode can warn that the broker may have lost data. The controller later sends a
-    /// write to ZooKeeper to erase the warning. For each broker, this map holds the broker epoch that the latest of
-    /// these writes was meant for.</summary>
+    /// <summary>When the controller asks ZooKeeper to clear a broker's report of data loss, this map remembers the
+    /// broker's epoch. When ZooKeeper confirms the write, the controller uses this epoch to notice whether the broker
+    /// has registered again in the meantime.</summary>
     private ImmutableDictionary<BrokerId, BrokerEpoch> _clearedIn = ImmutableDictionary<BrokerId, BrokerEpoch>.Empty;
 
     private KnownBroker? Find(BrokerId id)
@@ -68,9 +68,9 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Specifies what the controller must do when it discovers a broker. It must connect to the broker, and
-    /// queue the cluster's metadata and the broker's role in each partition. If the broker leads a partition that is
-    /// about to get a new leader epoch, the controller leaves out that role.</summary>
+    /// <summary>Specifies what the controller must do when it discovers a broker. The controller must connect to the
+    /// broker, send it the cluster's metadata, and tell it which partitions to lead or follow. However, the controller
+    /// doesn't tell the broker to lead a partition whose leader epoch is about to change.</summary>
     private void ConnectTo(RegisteredBroker broker)
     {
         _required.Add(Connections, new ConnectBroker(broker));

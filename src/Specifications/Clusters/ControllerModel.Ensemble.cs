@@ -15,8 +15,8 @@ internal sealed partial class ControllerModel
     /// topics.</summary>
     private ImmutableArray<Request> _topicWrites = [];
 
-    /// <summary>A read or write (<c>Effect</c>) that the controller has sent to ZooKeeper. <c>Effect</c> is null if the
-    /// controller has resigned since then, and must ignore ZooKeeper's response.</summary>
+    /// <summary>Remembers a read or write that the controller has sent to ZooKeeper. When the controller resigns, the
+    /// test sets <c>Effect</c> to null, which means that the controller must ignore the response.</summary>
     private sealed record Request(Effect? Effect, CallId? Client = null, string? RemovedTopic = null);
 
     private bool IsReading => _unanswered.Select(r => r.Effect).Concat(_required.Effects).Any(e => e is Read or List);

@@ -53,9 +53,9 @@ internal sealed partial class ControllerModel
             : election.Next(p.State, p.Reasons, p.Preferred);
     }
 
-    /// <summary>A new partition can start with an ISR of several brokers that are all shutting down (CTRL-LEAD-2). The
-    /// controller is allowed to postpone shrinking that ISR. Returns true if partition <c>p</c> is in this situation
-    /// and the controller has chosen to postpone.</summary>
+    /// <summary>Returns whether the controller has put off shrinking the ISR of the new partition <c>p</c>. The
+    /// controller is allowed to do so if the partition's first ISR has several brokers, and all of them are shutting
+    /// down (CTRL-LEAD-2).</summary>
     private bool IsPostponed(KnownPartition p) =>
         p.State is { Version: 0, Isr.Count: > 1 } first && first.Isr.IsSubsetOf(_stopping)
         && !_actual.OfType<Write>().Any(write => write.Operations.Any(o => o.Key == Znodes.State(p.Id)));

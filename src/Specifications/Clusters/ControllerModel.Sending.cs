@@ -19,8 +19,9 @@ internal sealed partial class ControllerModel
     private void QueueStop(BrokerId id, KnownPartition p, bool delete) =>
         Queue(id, new(UpdateKind.Stop, stop: new(p.Id, p.LeaderEpoch, delete)));
 
-    /// <summary>Records a partition's new state. Unless the topic is being deleted, also queues metadata for all
-    /// brokers and commands for the partition's replicas.</summary>
+    /// <summary>Records a partition's new state, and queues the messages that announce it. Every broker gets the new
+    /// metadata, and the partition's replicas also get a command. If the topic is being deleted, no messages are
+    /// queued.</summary>
     private void Publish(KnownPartition p)
     {
         Update(p);

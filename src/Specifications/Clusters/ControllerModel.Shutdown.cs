@@ -25,10 +25,10 @@ internal sealed partial class ControllerModel
         }
     }
 
-    /// <summary>Specifies when the controller must answer a broker's request to shut down: as soon as ZooKeeper has
-    /// stored the new states of the broker's partitions. There is one exception, for a partition that is being created
-    /// or deleted. If the controller is still reading that partition's state from ZooKeeper, the answer is allowed to
-    /// wait for the read.</summary>
+    /// <summary>Specifies when the controller answers a broker that wants to shut down. The controller first reads and
+    /// writes the states of the broker's partitions in ZooKeeper, and must answer as soon as it has finished. It is
+    /// allowed to answer earlier in one case: all that remains is to read partitions that are being created or
+    /// deleted.</summary>
     private void RequireShutdownAnswers()
     {
         foreach (var request in _shutdowns)

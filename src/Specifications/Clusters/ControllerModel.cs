@@ -56,8 +56,8 @@ internal sealed partial class ControllerModel(ControllerSettings settings)
         }
     }
 
-    /// <summary>After each input, the controller must continue its unfinished work, such as leader elections and topic
-    /// deletions. This method adds that work to the list of actions that the test requires.</summary>
+    /// <summary>Makes the test expect the controller to continue its unfinished work, such as leader elections and
+    /// topic deletions. The controller must do this after every input.</summary>
     private void RequirePendingWork()
     {
         if (Phase == ControllerPhase.Loading && !IsReading) Activate();

@@ -9,8 +9,9 @@ public sealed partial class ControllerWorld
     private static readonly Requirement ReportsArrive = new("CTRL-REBOOT-4",
         "when the controller first accepts a registration, the broker's report of lost records is unchanged");
 
-    /// <summary>A copy of each registration that a broker has written to ZooKeeper. When the controller first accepts
-    /// a registration, the test compares that registration with the copy, and then removes the copy.</summary>
+    /// <summary>The broker registrations that the controller hasn't accepted yet, exactly as the brokers wrote them to
+    /// ZooKeeper. The test uses them to check that a broker's report of data loss reaches the controller
+    /// unchanged.</summary>
     private ImmutableDictionary<BrokerEpoch, BrokerRegistration> _unseen =
         ImmutableDictionary<BrokerEpoch, BrokerRegistration>.Empty;
 
@@ -51,9 +52,9 @@ public sealed partial class ControllerWorld
         Remove(Znodes.Broker(id));
     }
 
-    /// <summary>Registers a broker that has started, restarted or lost its ZooKeeper session. A registration can warn
-    /// the controller that the broker has lost records. A warning that hasn't been cleared carries over to the new
-    /// registration.</summary>
+    /// <summary>Registers a broker in ZooKeeper after the broker has started, restarted or lost its session. If the
+    /// broker's previous registration reported data loss, the new registration repeats the report, unless the
+    /// controller has cleared it.</summary>
     private void Register(BrokerId id)
     {
         Unregister(id);

@@ -54,8 +54,8 @@ public sealed partial class ControllerWorld
         });
     }
 
-    /// <summary>Tests a race in which several inputs reach the controller before ZooKeeper has answered its last
-    /// request. The controller must take all these inputs into account when it next updates a partition.</summary>
+    /// <summary>Tests a race: the controller receives several inputs while it is waiting for a response from ZooKeeper.
+    /// The controller must take all these inputs into account when it next updates a partition.</summary>
     private void RaceWithEnsemble()
     {
         for (var rounds = Dice.AnyOf(0, 0, 3); rounds > 0; rounds--)
@@ -64,8 +64,9 @@ public sealed partial class ControllerWorld
         foreach (var id in Random.Replicas(Dice.Below(3))) Give(new ConnectionRefused(id, EpochOf(id)));
     }
 
-    /// <summary>Sends the broker under test some requests that only a controller can serve, although the broker might
-    /// not be the controller. Then sends it a response that matches no pending request.</summary>
+    /// <summary>Tests how a broker handles unexpected input. First, the broker receives requests that are meant for the
+    /// controller, whether or not it is the controller. Then the broker receives a response that matches none of its
+    /// pending requests.</summary>
     private void SendUnexpectedInput()
     {
         AskAboutTopics();

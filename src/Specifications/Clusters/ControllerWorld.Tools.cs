@@ -64,8 +64,8 @@ public sealed partial class ControllerWorld
         if (_deletesTopics) Put(Znodes.Deletion(topic), new EmptyEntry());
     }
 
-    /// <summary>Simulates an admin tool that creates a topic or adds a partition. Usually the tool also writes the new
-    /// partition's state, as if it were restoring a backup.</summary>
+    /// <summary>Simulates an admin tool that writes directly to ZooKeeper to create a topic or add a partition. With a
+    /// probability of 2/3, the tool also writes a random leader and ISR for the new partition.</summary>
     private void WriteTopic(string name)
     {
         var old = AssignmentOf(name)?.Partitions ?? [];

@@ -21,8 +21,8 @@ internal sealed record KnownPartition(PartitionId Id, ImmutableArray<BrokerId> R
     /// the partition.</summary>
     public bool NeedsRead { get; init; } = true;
 
-    /// <summary>The zxid of the last change to the partition's state znode, as far as the controller has read it.
-    /// ZooKeeper calls this number the mzxid.</summary>
+    /// <summary>The zxid of the last change to the partition's state znode (ZooKeeper's mzxid). The value comes from
+    /// the controller's latest read of this znode, so it can be out of date.</summary>
     public long Mzxid { get; init; }
 
     public ElectionReasons Reasons { get; init; } = ElectionReasons.None;

@@ -7,8 +7,9 @@ namespace Reference.Specifications.Clusters;
 /// <param name="CanHappen">Returns whether the event is possible now. Null means that it is always possible.</param>
 internal sealed record RandomEvent<TWorld>(string Name, Action<TWorld> Happen, Func<TWorld, bool>? CanHappen = null);
 
-/// <summary>Converts a table of events into <c>Move</c> values for a simulation. The events are numbered from 1,
-/// because 0 stands for the start of a run.</summary>
+/// <summary>Helpers for a simulation that defines its possible events in an array. The helpers list the events that can
+/// happen now, and carry out a chosen event. Events are numbered from 1, because 0 stands for the start of a
+/// run.</summary>
 internal static class RandomEvents
 {
     public static IReadOnlyList<string> Kinds<T>(this ImmutableArray<RandomEvent<T>> events) =>

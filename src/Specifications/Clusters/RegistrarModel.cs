@@ -40,9 +40,9 @@ internal sealed class RegistrarModel(RegistrarSettings settings, string? cluster
 
     private MetadataKey OwnKey => Znodes.Broker(settings.Me);
 
-    /// <summary>Applies an input to a copy of this model of a broker's registration. Compares the model's prediction
-    /// with <c>step</c>, which is what the broker under test did. Returns the copy and the violated requirement, if
-    /// any.</summary>
+    /// <summary>Checks that a broker has reacted correctly to one input while registering in ZooKeeper. <c>step</c> is
+    /// the broker's actual reaction. Returns an updated copy of this object, and the requirement that the broker has
+    /// violated, if any.</summary>
     public (RegistrarModel Model, Broken? Broken) After(Input input, Step<RegistrarState, Effect> step)
     {
         var next = (RegistrarModel)MemberwiseClone();

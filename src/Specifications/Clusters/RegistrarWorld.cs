@@ -126,9 +126,9 @@ public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, I
         Give(new AlarmFired(new RegistrationDue()));
     }
 
-    /// <summary>Changes the broker's znode at random, without the broker's knowledge. If the znode exists, the method
-    /// deletes it, or imitates the controller and resets the fields that report data loss. If the znode is missing, the
-    /// method sometimes registers another broker under the same id.</summary>
+    /// <summary>Tampers with the broker's registration znode, without telling the broker. If the znode exists, it is
+    /// either deleted or rewritten without any report of data loss. If the znode doesn't exist, another broker
+    /// sometimes registers under the same id.</summary>
     private void ChangeRegistration()
     {
         if (_ensemble[OwnKey] is { Value: BrokerRegistration old, Czxid: var epoch })

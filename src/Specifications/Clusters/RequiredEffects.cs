@@ -3,9 +3,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Collects the effects that a specification requires after one input, and compares them with the actual
-/// effects. The comparison ignores the order of effects, how reads are batched, and the wording of error
-/// messages.</summary>
+/// <summary>Lists the actions (effects) that a broker must take after one input, and compares them with what the broker
+/// really did. The order of actions and the wording of error messages don't matter. Reading several znodes at once
+/// counts the same as reading them one by one.</summary>
 internal sealed class RequiredEffects
 {
     private static readonly Requirement NothingElse = new("CTRL", "a broker does only what a rule requires");

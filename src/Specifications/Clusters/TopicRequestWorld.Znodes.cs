@@ -17,8 +17,8 @@ public sealed partial class TopicRequestWorld
     /// once.</summary>
     private bool _canTryHugeTopic;
 
-    /// <summary>Tests the size limit for znodes by trying to create a huge topic. As JSON, the topic's replica
-    /// assignment is one byte below the limit, exactly at it, or one byte above it.</summary>
+    /// <summary>Tests that a new topic is refused if its replica assignment is too large for a znode. The method builds
+    /// an assignment whose size is within one byte of the limit.</summary>
     private void CreateHugeTopic()
     {
         _canTryHugeTopic = false;

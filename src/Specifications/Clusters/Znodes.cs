@@ -36,9 +36,10 @@ internal static class Znodes
     public static BrokerRegistration WithoutLoss(this BrokerRegistration registration) =>
         registration with { TailKept = true, Lost = new([]) };
 
-    /// <summary>Returns a copy of a broker's registration that no longer reports possible data loss. The copy also
-    /// records which broker epoch it is meant for. If a copy for epoch 7 turns up in a znode of epoch 9, the controller
-    /// knows that a late write has overwritten the broker's new registration.</summary>
+    /// <summary>Returns a copy of a broker's registration that no longer reports data loss. The controller writes this
+    /// copy to ZooKeeper. If the broker has registered again in the meantime, the write can overwrite the new
+    /// registration by mistake. The copy contains the old broker epoch (<c>epoch</c>), so anyone who reads the znode
+    /// can detect this mistake.</summary>
     public static BrokerRegistration ClearedIn(this BrokerRegistration registration, BrokerEpoch epoch) =>
         registration.WithoutLoss() with { ClearedFor = epoch };
 

@@ -15,8 +15,9 @@ internal sealed record CheckedServer(Peer Core, NodeState State, ServerModel Mod
 
     public TakenStep LastStep { get; private init; }
 
-    /// <summary>The next snapshot event to give to the server. While the server is writing a snapshot, this is
-    /// <c>SnapshotTaken</c>. At all other times, it is <c>SnapshotWanted</c>.</summary>
+    /// <summary>The input that the test uses to start or finish a snapshot on this server. If no snapshot is in
+    /// progress, <c>SnapshotWanted</c> asks the server to start one. Otherwise, <c>SnapshotTaken</c> tells the server
+    /// that the snapshot is finished.</summary>
     public Input NextSnapshotInput => Snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
     /// <summary>Creates a server from the data on a disk. The server's first input must be <see

@@ -47,9 +47,9 @@ internal sealed partial class DataWorld
         byte Bit() => (byte)Dice.Below(2);
     }
 
-    /// <summary>Builds sample objects for testing our handwritten <c>Equals</c> methods, one object per type.
-    /// <c>parts</c> is a list of zeros and ones. Every object uses all of these numbers for its field values, so
-    /// different lists produce unequal objects.</summary>
+    /// <summary>Builds sample objects of several types, to test our handwritten <c>Equals</c> methods. The objects'
+    /// fields are filled from <c>parts</c>, a list of zeros and ones. Changing any number in the list changes every
+    /// object.</summary>
     private static object[] ValuesOf(ImmutableArray<byte> parts) =>
     [
         new Payload(parts.ToArray()),

@@ -2,8 +2,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that the ensemble recovers during a period without faults. During this period, no timer fires
-/// early.</summary>
+/// <summary>Checks that the ensemble recovers once the faults stop. During this check, the simulation fires a timer
+/// only when the servers have no other work to do.</summary>
 internal sealed partial class EnsembleWorld
 {
     private const string Recovered = "the ensemble recovers";

@@ -42,8 +42,8 @@ internal sealed class RandomMessages(Dice dice, ServerModel receiver, int sender
     private Notification MatchingBallot() => Ballot(receiver.Vote, receiver.Round,
         receiver.Vote.Candidate.Value == sender ? Standing.Leading : Standing.Looking);
 
-    /// <summary>Returns an election message that names an existing leader. The named leader is never the receiver of
-    /// the message.</summary>
+    /// <summary>Returns an election message in which the sender claims to be the leader, or to follow a leader. The
+    /// claimed leader is never the server under test.</summary>
     private Notification BallotNamingLeader()
     {
         var leader = receiver.Others.Last();

@@ -48,8 +48,9 @@ internal sealed partial class ServerModel
     private bool IsEligible(int server) =>
         server == self || (Links.Contains(server) && Ballots.GetValueOrDefault(server)?.Standing != Standing.Joining);
 
-    /// <summary>Returns whether a received vote proposes this server as leader, but credits it with a more recent
-    /// history than it really has (ZAB-ELECT-7). Votes from earlier election rounds don't count.</summary>
+    /// <summary>Returns whether a vote for this server exaggerates how up to date the server's log is (ZAB-ELECT-7).
+    /// This can happen if the server has lost transactions in a crash. Returns false for a vote from an earlier
+    /// election round.</summary>
     private bool OverstatesHistory(Notification ballot) =>
         ballot.Round >= Round && ballot.Vote.Candidate.Value == self && Rank(ballot.Vote).CompareTo(Rank(OwnVote)) > 0;
 

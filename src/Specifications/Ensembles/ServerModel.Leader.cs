@@ -10,9 +10,9 @@ internal sealed partial class ServerModel
     public static long Acknowledged(Transcript dialog) =>
         MayVote(dialog) ? dialog.Latest<Ack>()?.Zxid.Value ?? dialog.Latest<AckNewLeader>()?.LastZxid.Value ?? 0 : 0;
 
-    /// <summary>Returns whether the leader counts a follower towards a quorum. Normally it does. But if the follower
-    /// has lost its data, the leader doesn't count it until the follower has sent an ACK message
-    /// (ZAB-VOTE-4).</summary>
+    /// <summary>Returns whether the leader counts a follower towards a quorum. A follower that has lost its data
+    /// doesn't count at first. Such a follower acknowledges transactions only after it has regained its right to vote,
+    /// so the leader counts it from its first ACK message onwards (ZAB-VOTE-4).</summary>
     public static bool MayVote(Transcript dialog) => dialog.Latest<CEpoch>()!.HasVote || dialog.Has<Ack>();
 
     private IEnumerable<int> Followers(Func<Transcript, bool> matches) =>
@@ -54,9 +54,10 @@ internal sealed partial class ServerModel
         if (message is AckEpoch && IsEpochRefused()) EndTerm();
     }
 
-    /// <summary>Returns whether the leader must give up because less than a quorum supports its new epoch (ZAB-DISC-9).
-    /// The leader decides this only after a quorum has answered its NEWEPOCH message. If a connected voter hasn't
-    /// answered yet, the leader counts it as a supporter.</summary>
+    /// <summary>Returns whether a new leader must give up because too few servers have promised to join its epoch
+    /// (ZAB-DISC-9). The leader first waits until a quorum has replied to NEWEPOCH. It then gives up if even the
+    /// missing replies couldn't complete a quorum of promises. It expects replies only from connected followers that
+    /// have the right to vote.</summary>
     private bool IsEpochRefused()
     {
         var voters = Followers(MayVote).ToLookup(follower => DialogWith(follower).Has<AckEpoch>());

@@ -61,7 +61,8 @@ internal sealed partial class ServerModel
         Send(follower, new NewLeader(Term.Epoch, new(Log.Last)));
     }
 
-    /// <summary>Proposes a transaction, or steps down if the epoch has no zxid left (ZAB-BCAST-1 and 2).</summary>
+    /// <summary>Makes the leader propose a transaction to its followers (ZAB-BCAST-1). If the transaction counter in
+    /// the zxid has reached its maximum, the leader steps down instead (ZAB-BCAST-2).</summary>
     private void Broadcast(Payload transaction)
     {
         var zxid = new Zxid(Zxids.Next(Log.Last, Term.Epoch));

@@ -62,9 +62,9 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         if ((Kind)move.Kind is Kind.ValidMessage or Kind.Disk) TryFatalMessage();
     }
 
-    /// <summary>Tests a message that must make the server stop leading or following. The method tries the message on a
-    /// clone of the server, so that the run can go on. If the clone reacts wrongly, the method sends the message to the
-    /// real server, to make the run fail.</summary>
+    /// <summary>Checks that the server stops leading or following when it receives a fatal message. To keep the
+    /// simulation going, the method tests this on a throwaway copy of the server. If the test fails, the method repeats
+    /// it on the original server, so that the failure is reported.</summary>
     private void TryFatalMessage()
     {
         if (Broken is not null || Model.Links.IsEmpty || Model.Phase is Phase.Election or Phase.Broadcast) return;

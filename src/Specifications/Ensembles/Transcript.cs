@@ -1,7 +1,7 @@
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Remembers the latest event of each type. For example, the transcript of one connection holds the latest ACK
-/// message on that connection.</summary>
+/// <summary>A collection that keeps only the latest object of each type. The tests use it to remember the latest
+/// messages on a connection, such as the latest ACK, and a server's latest disk writes.</summary>
 internal sealed class Transcript(ImmutableArray<object> events)
 {
     public static Transcript Empty { get; } = new([]);
@@ -12,8 +12,8 @@ internal sealed class Transcript(ImmutableArray<object> events)
 
     public bool Has<T>() where T : class => Latest<T>() is not null;
 
-    /// <summary>Returns whether the transcript contains an event of type <c>TFirst</c>, but none of type
-    /// <c>TSecond</c>.</summary>
+    /// <summary>Returns whether an event of type <c>TFirst</c> has already happened, but an event of type
+    /// <c>TSecond</c> hasn't happened yet. For example, NEWEPOCH has been sent, but ACKEPOCH hasn't arrived.</summary>
     public bool IsBetween<TFirst, TSecond>() where TFirst : class where TSecond : class =>
         Has<TFirst>() && !Has<TSecond>();
 }

@@ -3,7 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that a follower's messages never mislead its leader about whether the follower may vote.</summary>
+/// <summary>Checks that a follower sends nothing that its leader could wrongly count towards a quorum. For example, a
+/// follower that has lost its data has no right to vote, and must not promise to join the leader's epoch.</summary>
 internal static class VotingRights
 {
     private static readonly Requirement

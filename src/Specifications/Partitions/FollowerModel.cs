@@ -23,9 +23,9 @@ internal sealed record FollowerModel(BrokerId Broker, long? InIsrAtMs,
     public bool WasCaughtUpSince(long timeMs) => InIsrAtMs >= timeMs
         || Enumerable.Range(0, Fetches.Length).Any(at => Fetches[at].Request.NowMs >= timeMs && WasCaughtUpAt(at));
 
-    /// <summary>Returns whether the follower was caught up when the leader received the fetch with index <c>at</c>.
-    /// Suppose that the leader's log ended at offset 40 at that moment. The follower was caught up if this fetch or its
-    /// next fetch asks for offset 40 or higher.</summary>
+    /// <summary>Returns whether the follower was caught up at the time of the request <c>Fetches[at]</c>. Suppose that
+    /// the leader's log ended at offset 40 when this request arrived. The follower counts as caught up if it asked for
+    /// offset 40 or higher, either in this request or in the following one.</summary>
     private bool WasCaughtUpAt(int at) =>
         Fetches.Skip(at).Take(2).Any(fetch => fetch.Request.Offset >= Fetches[at].LeaderEnd);
 }

@@ -23,8 +23,8 @@ internal sealed record LogModel(long Start, ImmutableArray<LeaderEpoch> Records,
 
     public LogModel Enter(LeaderEpoch epoch) => epoch == LastEpoch ? this : this with { EmptyEpoch = epoch };
 
-    /// <summary>Appends a batch of records to the log. Compaction can leave unused offsets before the batch. This class
-    /// stores a leader epoch for every offset, so it labels the unused offsets with the batch's epoch too.</summary>
+    /// <summary>Extends the log up to the last offset of the given batch, and assigns the batch's leader epoch to every
+    /// new offset. The new offsets include any gap that compaction has left before the batch.</summary>
     public LogModel Append(Batch batch) =>
         new(Start, Records.AddRange(Enumerable.Repeat(batch.Epoch, (int)(batch.LastOffset + 1 - End))));
 

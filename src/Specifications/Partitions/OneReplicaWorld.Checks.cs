@@ -51,9 +51,9 @@ internal sealed partial class OneReplicaWorld
         if (Broken is null && _model is { Leads: true, StoreRequest: null }) CheckFutureLag();
     }
 
-    /// <summary>Tests which followers the leader would remove from the ISR if all fetches stopped now. The method fires
-    /// the leader's lag timer at a random future time, and compares the reaction with the specification. It works on a
-    /// copy of the leader's state.</summary>
+    /// <summary>Checks that the leader would remove the right followers from the ISR if they all stopped fetching now.
+    /// The method pretends that a random amount of time has passed, and lets the leader look for lagging followers. The
+    /// real state of the leader doesn't change.</summary>
     private void CheckFutureLag()
     {
         var timer = new AlarmFired(ReplicaAlarm.LagCheck, _nowMs + Dice.Below((int)ReplicaModel.MaxLagMs + 2));

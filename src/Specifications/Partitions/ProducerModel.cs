@@ -2,8 +2,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Specifies which batches an idempotent producer can send next, given all batches in a log
-/// (REPL-IDEM).</summary>
+/// <summary>Specifies how a leader checks a new batch from an idempotent producer. The batches that the producer
+/// already has in the log determine which sequence number must come next (rule REPL-IDEM-1).</summary>
 internal sealed class ProducerModel(ImmutableArray<ProducerBatch> log, long producerId)
 {
     /// <summary>The maximum number of batches that a producer can have in flight. The producer may resend any of these

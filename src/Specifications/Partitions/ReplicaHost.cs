@@ -2,7 +2,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>A simulated broker that carries out the effects of one replica.</summary>
+/// <summary>A simulated broker that hosts one replica. The broker does what the replica asks for, such as writing to
+/// disk, setting a timer or sending a fetch.</summary>
 internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
 {
     /// <summary>The timers that the replica has set, and that haven't fired yet.</summary>

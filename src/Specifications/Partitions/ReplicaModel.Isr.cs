@@ -6,9 +6,9 @@ namespace Reference.Specifications.Partitions;
 /// <summary>Models how a correct leader changes the ISR that is stored in ZooKeeper (REPL-ISR).</summary>
 internal sealed partial record ReplicaModel
 {
-    /// <summary>The leader doesn't always know which ISR is stored in ZooKeeper, for example while it is writing a new
-    /// ISR. At such times, this field holds the brokers that might be in the stored ISR. Before the leader commits a
-    /// record, it waits for these brokers as well as for the last known ISR.</summary>
+    /// <summary>The brokers that might be in the ISR while the leader is unsure what ZooKeeper has stored. For example,
+    /// the leader may be waiting for ZooKeeper to confirm a new ISR. To be safe, the leader commits a record only when
+    /// these brokers have it, in addition to the members of the last confirmed ISR.</summary>
     private BrokerSet _possibleIsr = [];
 
     /// <summary>The leader's unanswered request to ZooKeeper, or null if there is none.</summary>

@@ -39,8 +39,8 @@ internal sealed partial record ReplicaModel
     public bool IsIncomplete { get; private set; }
 
     /// <summary>Whether the replica may have lost acknowledged records, for example in a crash. While this flag is set,
-    /// the replica refuses to become the leader, except as a last resort. The flag is cleared when the replica becomes
-    /// the leader, or learns that it is no longer a candidate for leadership.</summary>
+    /// the replica agrees to become the leader only if there is no other candidate. The flag is cleared when the
+    /// replica becomes the leader, or learns that it is no longer a candidate.</summary>
     public bool MayLackRecords { get; private set; }
 
     public ReplicaSettings Settings { get; private set; }
@@ -53,13 +53,12 @@ internal sealed partial record ReplicaModel
     /// <summary>Whether the replica can't go on until its log is flushed to disk.</summary>
     public bool NeedsFlush => Phase is ReplicaPhase.Leading or ReplicaPhase.Fetching && AckLimit < Log.End;
 
-    /// <summary>The offset below which records count as stored on this replica, so that they may be acknowledged
-    /// (REPL-ACK-4).</summary>
+    /// <summary>The replica is allowed to acknowledge only records below this offset (REPL-ACK-4). By default, this is
+    /// the end of the log. With flush.messages=1, it is the end of the flushed part of the log.</summary>
     private long AckLimit => Settings.Acknowledges == AcknowledgementPoint.Flushed ? Flushed : Log.End;
 
-    /// <summary>Returns whether the given effect, such as a truncation, is exempt from the comparison of a replica's
-    /// actual and expected effects. The simulation checks an exempt effect by inspecting the broker and its files
-    /// afterwards.</summary>
+    /// <summary>Returns whether the test checks a replica's action only by its outcome. For example, the test doesn't
+    /// look at a request to truncate the log. Instead, it inspects the broker and its files afterwards.</summary>
     public static bool IsCheckedByResult(ReplicaEffect effect) =>
         effect is WriteEpoch or AppendFetched or Truncate or TruncateFully or MoveLogStart or Flush or StopFetching;
 

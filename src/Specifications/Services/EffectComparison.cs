@@ -16,9 +16,10 @@ internal static class EffectComparison
 
     private enum Receiver { Client, Server, Timer, Zab }
 
-    /// <summary>Builds a simplified proposal, so that the test can compare proposals without looking at their znode
-    /// changes. The result has the given header. If the leader refused the write, the result contains the error.
-    /// Otherwise it contains an empty placeholder operation (<c>Barrier</c>).</summary>
+    /// <summary>Builds a simplified proposal for comparing a server with its specification. If the leader has refused
+    /// the client's write, the proposal contains the error (<c>refusal</c>). Otherwise the proposal contains a
+    /// placeholder (<c>Barrier</c>) instead of the real operation, because the comparison ignores znode
+    /// changes.</summary>
     public static Propose Proposal(Header header, Fail? refusal) =>
         new(new(header, (Operation?)refusal ?? new Barrier()));
 

@@ -2,7 +2,8 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>A transaction in the model's log, with the state that every server must have after applying it.</summary>
+/// <summary>One transaction of a simulated ZooKeeper ensemble, together with the znodes and sessions that every server
+/// must have after applying the transaction.</summary>
 /// <param name="Zxid">The zxid of the transaction.</param>
 /// <param name="Header">Says which client and server asked for the transaction, and when.</param>
 /// <param name="Written">The znodes after the transaction, and the response to the client.</param>

@@ -110,9 +110,9 @@ internal sealed class RandomRequests(Dice dice, Specification data, ClientModel 
     private Request DataOrChildren() => dice.OneIn(2) ? new GetDataRequest(Path(), !dice.OneIn(3))
         : new GetChildrenRequest(Path(), !dice.OneIn(3), dice.OneIn(2));
 
-    /// <summary>Creates a random SetWatches request, which a client sends after reconnecting. To test boundary cases,
-    /// the method takes the zxid of a random znode's last change, and puts that zxid or an adjacent one into the
-    /// request.</summary>
+    /// <summary>Creates a random SetWatches request. A reconnecting client sends this request with the last zxid that
+    /// it has seen, so that the server can report missed changes. To catch off-by-one errors, the method picks a zxid
+    /// just before, at or just after a change to a random znode.</summary>
     private SetWatchesRequest SetWatches()
     {
         var (path, znode) = dice.AnyIn(data.Znodes);

@@ -11,8 +11,8 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     /// <summary>The sessions whose activity this server hasn't reported to the leader yet.</summary>
     private ImmutableArray<SessionId> _touched = [];
 
-    /// <summary>This server's copy of the ensemble's transaction log, including uncommitted proposals. The simulation
-    /// refreshes the copy whenever this server handles an input.</summary>
+    /// <summary>The transaction log of the whole simulated ensemble, including uncommitted proposals. The simulation
+    /// passes in the latest version of this log each time this server handles an input.</summary>
     public ImmutableArray<LogEntry> Log { get; private set; } = log;
 
     /// <summary>The index of the last log entry that this server has applied.</summary>

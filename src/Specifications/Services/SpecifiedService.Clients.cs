@@ -45,9 +45,9 @@ internal sealed partial class SpecifiedService
         (_lastDraws, _lastNewSession) = (draws, id);
     }
 
-    /// <summary>Simulates a client that connects to the server <c>node</c> and tries to resume an old session. The
-    /// session may have ended. Normally, the leader confirms whether a session is still valid. Sometimes this method
-    /// forges the leader's confirmation, possibly with a wrong session id.</summary>
+    /// <summary>Simulates a client that connects to the server <c>node</c> and tries to resume an old session, which
+    /// may have ended. Sometimes the method also injects a fault: it sends the server a forged message from the leader,
+    /// saying that the session is valid. The forged message can even carry the wrong session id.</summary>
     private void ContinueSession(int node, ConnectRequested request, AnswerConnect old)
     {
         var isWrong = Dice.OneIn(4);
@@ -68,8 +68,8 @@ internal sealed partial class SpecifiedService
             Give(node, new Requested(client.Id, ++_requests, draw(new(Dice, _log[^1].Data, client)), Now));
     }
 
-    /// <summary>Picks a random client of the given server. Occasionally, the client's session isn't confirmed yet, or
-    /// its connection is already closed.</summary>
+    /// <summary>Picks a random client of the given server. To test error handling, the method occasionally picks a
+    /// client whose session isn't confirmed yet, or whose connection is already closed.</summary>
     private ClientModel AnyClient(int node)
     {
         var clients = _servers[node].Model.Clients;

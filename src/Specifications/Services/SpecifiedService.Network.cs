@@ -26,9 +26,9 @@ internal sealed partial class SpecifiedService
         Give(node, new Received(from, oldest.Message, Now));
     }
 
-    /// <summary>Injects a fault by delivering a copy of a recent message to the server <c>node</c>, which may be the
-    /// wrong receiver. The method picks a random sender for the copy, and sometimes changes the message to name another
-    /// session.</summary>
+    /// <summary>Injects a fault: the server <c>node</c> receives a copy of a message that was recently sent to any of
+    /// the servers. The copy appears to come from a random server. Sometimes the method also alters the copy, so that
+    /// it refers to a random recent session.</summary>
     private void RepeatMessage(int node)
     {
         SessionId? other = _recentSessions.IsEmpty || Dice.OneIn(2) ? null : Dice.AnyIn(_recentSessions).Session;

@@ -38,8 +38,8 @@ public interface IJute
 /// <summary>A record of ZooKeeper's protocol.</summary>
 public interface IRecord
 {
-    /// <summary>Passes each field of the record to <c>jute</c>, in the order in which the fields are sent. The type
-    /// <c>TJute</c> determines whether the fields are read, written or measured.</summary>
+    /// <summary>Calls a visitor for each field of this record, in the order of ZooKeeper's wire format (Jute).
+    /// Depending on its type, the visitor reads the fields, writes them, or adds up their sizes in bytes.</summary>
     void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct;
 }
 

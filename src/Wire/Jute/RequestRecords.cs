@@ -80,8 +80,8 @@ public struct ReadRecord : IRecord
     }
 }
 
-/// <summary>The body of requests with a path and a number. For <c>delete</c> and <c>check</c>, the number is the
-/// expected version of the znode.</summary>
+/// <summary>A request body that consists of a znode path and one integer, whose meaning depends on the request. In a
+/// <c>delete</c> or <c>check</c> request, the integer is the version that the znode must have.</summary>
 /// <remarks>For <c>checkWatches</c> and <c>removeWatches</c>, it is the type of the watches.
 /// For <c>addWatch</c>, it is the mode of the watch.</remarks>
 public struct PathAndNumber : IRecord

@@ -23,8 +23,9 @@ public static class Apis
     public static readonly Api<MetadataRequest, MetadataResponse> Metadata =
         new(ApiKey.Metadata, 0, 8, Versions.Parse("9+"));
 
-    /// <summary>The LeaderAndIsr API. Since version 4, its requests can contain tagged fields. This implementation uses
-    /// such fields to send the eligible leader replicas and the broker epochs.</summary>
+    /// <summary>The API with which the controller tells a broker which partitions to lead or follow. In version 4, this
+    /// project adds two tagged fields to Kafka's request: the replicas outside the ISR that are eligible to lead, and
+    /// the broker epochs of the leaders and followers.</summary>
     public static readonly Api<LeaderAndIsrRequest, LeaderAndIsrResponse> LeaderAndIsr =
         new(ApiKey.LeaderAndIsr, 3, 4, Versions.Parse("4+"));
 

@@ -55,8 +55,9 @@ public sealed class LeaderAndIsrPartition
     public int[] RemovingReplicas = [];
     public bool IsNew;
 
-    /// <summary>The eligible leader replicas (KIP-966). Kafka's protocol doesn't have this field, and other
-    /// implementations ignore it.</summary>
+    /// <summary>The replicas outside the ISR that can still safely become leader (eligible leader replicas, KIP-966).
+    /// This project adds the field to the LeaderAndIsr request as a tagged field, which other implementations
+    /// ignore.</summary>
     public int[] Elr = [];
 
     public static Layout<LeaderAndIsrPartition> Layout { get; } = new()

@@ -42,7 +42,8 @@ internal enum EntryKind
     /// initial state. State machines are numbered from 0, in the order in which they start.</summary>
     Start = 1,
 
-    /// <summary>A trace entry for one step of a state machine. The entry has four parts: the machine's number, the
-    /// step's input, hashes of the step's results, and the type names of the step's effects.</summary>
+    /// <summary>A trace entry for one step of a state machine. The entry says which state machine took the step, and
+    /// with which input. It also holds a hash of the new state, a hash of the step's outputs (effects), and the type
+    /// name of each output.</summary>
     Step = 2,
 }

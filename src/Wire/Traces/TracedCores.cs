@@ -47,8 +47,8 @@ public static class TracedCores
         CountItems = s => s.Lead?.Producers?.States.Count ?? 0,
     };
 
-    /// <summary>Describes how to trace and replay the controller's state machine. A trace stores the
-    /// <see cref="ControllerSettings"/>.</summary>
+    /// <summary>Describes how to record and replay the controller's state machine. A replay creates a fresh controller
+    /// with the <see cref="ControllerSettings"/> that are stored in the trace.</summary>
     public static readonly TracedCore<ControllerState, Replication.Controllers.Input, Replication.Controllers.Effect>
         ClusterController = new("controller",
             header => (ControllerState.Initial, new Controller((ControllerSettings)header[0]).Take),

@@ -16,8 +16,8 @@ namespace Reference.Worlds.Breaking;
 public sealed record Comparison(
     string World, string Mutant, Exploration Reduced, Exploration Unreduced, string? Difference)
 {
-    /// <summary>Whether the comparison of two searches, one with state-space reductions and one without, is
-    /// inconclusive because a search stopped before it had visited all states.</summary>
+    /// <summary>True if we can't tell whether the optimized search and the full search find the same invariant
+    /// violations. This happens when one of the searches stops before it has visited all states.</summary>
     public bool IsUndecided { get; private init; }
 
     /// <summary>Checks that state-space reductions don't change which invariants an injected bug violates. To do so,
@@ -67,8 +67,8 @@ public sealed record Comparison(
 /// <param name="Explore">Explores the simulation with the injected bug.</param>
 public sealed record ComparedMutant(string World, string Name, ExploreMutant Explore)
 {
-    /// <summary>The known bugs that are used to compare two kinds of exhaustive search: a full search, and a faster
-    /// search that skips redundant states.</summary>
+    /// <summary>The known bugs that serve as test cases for the optimized search, which skips redundant states. With
+    /// each bug injected, the optimized search must find the same invariant violations as a full search.</summary>
     public static IEnumerable<ComparedMutant> FromZoo => ZooBugs.All
         .Where(bug => bug.Explore is not null)
         .Select(bug => new ComparedMutant(bug.World, $"{bug.Id} {bug.Name}", bug.Explore!));

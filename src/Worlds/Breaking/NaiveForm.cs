@@ -151,8 +151,8 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
         return type.CreateType();
     }
 
-    /// <summary>Returns the given state unchanged, with no effects. A deliberate bug uses this result to make a state
-    /// machine's method do nothing.</summary>
+    /// <summary>Returns the result of a state machine step that does nothing: the state stays the same, and there are
+    /// no effects. To inject a bug, we can replace a method's real result with this one.</summary>
     public static Step<TState, TEffect> Nothing<TState, TEffect>(TState s) => new(s, []);
 
     /// <summary>Stands in for an input handler whose protocol rule is switched off. Ignores the input: the state stays

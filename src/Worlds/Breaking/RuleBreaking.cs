@@ -63,9 +63,9 @@ public static partial class RuleBreaking
     [GeneratedRegex(@"\b([A-G])(\d+)(?: to [A-G](\d+))?\b")]
     private static partial Regex Named();
 
-    /// <summary>Returns the ids of the protocol rules that a known bug breaks. A bug is written as a subclass that
-    /// overrides methods, and each method's <c>[Rule]</c> attributes give the ids. If a bug has several subclasses,
-    /// only the first is examined.</summary>
+    /// <summary>Returns the ids of the protocol rules that a known bug breaks. We inject a bug by overriding methods of
+    /// the correct code, so the ids come from the <c>[Rule]</c> attributes of those methods. If the overrides are
+    /// spread over several classes, only the first class counts.</summary>
     public static ImmutableArray<string> RulesBrokenBy(ZooBug bug)
     {
         var type = typeof(ZooBugs).Assembly.GetTypes()

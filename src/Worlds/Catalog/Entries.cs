@@ -39,7 +39,7 @@ public static class Entries
     public static Func<PeerSettings, Peer> PeerFactory(Variant variant) =>
         settings => variant.Rules.New<Peer>(settings);
 
-    /// <summary>Creates the catalog entry for a simulated partition that has no controller. The simulation itself
+    /// <summary>Defines a named simulation of one Kafka partition. No controller takes part: the simulation itself
     /// chooses the partition's leaders.</summary>
     public static WorldEntry Isr(string name, IsrSetup limits)
     {
@@ -92,8 +92,8 @@ public static class Entries
     }
 }
 
-/// <summary>Configures how a simulated ZAB server reads its disk after a restart. The simulation has to imitate this
-/// step, because the production code for it isn't part of the state machine.</summary>
+/// <summary>Says how a simulated ZAB server treats its files when it restarts. A real server loads its files in storage
+/// code that simulations don't run, so this class stands in for that code.</summary>
 public class Recovery
 {
     /// <summary>Whether a restarted server calls fsync on the data that it has read from its files, as the rule

@@ -208,8 +208,8 @@ public static class ExploredWorlds
         // A ZabSetup caches state machines. Each run gets a copy of the ZabSetup, so that runs don't share the cache.
         (_, reduced) => ZabWorld.Start(setup with { Reduced = reduced }));
 
-    /// <summary>Creates the catalog entry for a simulation of one partition. The simulation appoints leaders directly,
-    /// without a controller.</summary>
+    /// <summary>Defines a named simulation of one Kafka partition, for exhaustive search. No controller takes part: the
+    /// simulation itself appoints the leaders.</summary>
     private static ExploredWorld Of(string name, string about, IsrSetup setup) => Reducible(name, about, setup.Brokers,
         request => Explore(request,
             () => IsrWorld.Start(setup with { Reduced = request.Reduced, Seed = request.Seed, Narrates = false })),

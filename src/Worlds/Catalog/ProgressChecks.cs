@@ -79,7 +79,8 @@ public static class ProgressChecks
         .. Recoveries.Select(Simulated),
     ];
 
-    /// <summary>Looks up a simulation by name in <see cref="Recoveries"/>.</summary>
+    /// <summary>Returns the simulation with the given name from the list <see cref="Recoveries"/>. The simulations in
+    /// that list test recovery from faults.</summary>
     public static WorldEntry Recovery(string name) => Recoveries.Single(world => world.Name == name);
 
     private static ProgressCheck Simulated(WorldEntry world) => new(world, (rules, seed) =>

@@ -18,8 +18,8 @@ namespace Reference.Worlds.Catalog;
 /// <remarks>Most known bugs run in these simulations, or in smaller forms of them.</remarks>
 public static class WorldCatalog
 {
-    /// <summary>All simulations of the main catalog. The command <c>walk</c>, which makes random runs, accepts the name
-    /// of any of them.</summary>
+    /// <summary>The main simulations that we test with random runs. To run one, pass its name to the command
+    /// <c>walk</c>.</summary>
     public static ImmutableArray<WorldEntry> All { get; } =
     [
         Entries.Ensemble("zab", new(3, Crashes: 3, Breaks: 3, Proposals: 5, Snapshots: 2, s => new(s))),

@@ -18,16 +18,16 @@ public static class Areas
         Producers = "Producers", Controllers = "Controllers", Groups = "Consumer groups";
 }
 
-/// <summary>The guarantee that an exhaustive search of a simulation gives if the search finds no invariant
+/// <summary>Says how much we can conclude when an exhaustive search of a simulation finds no invariant
 /// violation.</summary>
 public enum Proof
 {
-    /// <summary>Means that an exhaustive search gives no guarantee, because the search can't reliably tell the
-    /// simulation's states apart and may skip some. Such a simulation is meant for random runs only.</summary>
+    /// <summary>An exhaustive search of this simulation proves nothing. The search may mistake a new state for one that
+    /// it has already visited, and skip it. Test the simulation with random runs instead.</summary>
     Nothing,
 
-    /// <summary>Means that a successful exhaustive search proves the invariants for every possible run of the
-    /// simulation. The search may skip states, but only states that don't matter for the invariants.</summary>
+    /// <summary>If an exhaustive search finds no violation, the invariants hold in every possible run of the
+    /// simulation. The search may skip redundant states, but this never hides a violation.</summary>
     Invariants,
 
     /// <summary>The search has visited every reachable state of the simulation.</summary>
@@ -65,8 +65,8 @@ public abstract record WorldEntry(string Name, string Area, ImmutableArray<Type>
     /// is injected and a state machine throws an exception, the simulation reports an invariant violation.</summary>
     public abstract Stage Make(Rules rules, ImmutableArray<string> invariants, string? mutant);
 
-    /// <summary>Creates the simulation without an exception handler, so that exceptions from its state machines reach
-    /// the caller.</summary>
+    /// <summary>Creates the simulation that this catalog entry describes. If the protocol code throws an exception
+    /// during a run, the simulation doesn't catch it.</summary>
     public abstract Stage Unguarded(Variant variant, string? mutant = null);
 
     /// <summary>Explores the states of the simulation. The search stops early if it finds an invariant violation or

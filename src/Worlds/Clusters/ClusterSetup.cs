@@ -68,8 +68,8 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
     public bool Checks(string invariant) => Partition.Checks(invariant);
 
-    /// <summary>Returns a copy of these settings with correct, bug-free code for the controllers, for broker
-    /// registration, and for the brokers' check that rejects stale controller requests.</summary>
+    /// <summary>Returns a copy of this cluster setup without injected bugs in three components. They are the
+    /// controller, broker registration, and the brokers' check for stale controller requests.</summary>
     internal ClusterSetup WithoutBugs()
     {
         var correct = new ClusterSetup(Rules.Correct, Partition, Controllers);

@@ -63,9 +63,9 @@ public sealed partial record ClusterWorld
         return this with { _broken = broken };
     }
 
-    /// <summary>Checks the invariants after a simulated event. ZooKeeper and the replicas are simulated separately. So
-    /// this method first copies the partition state and the broker registrations from the simulated ZooKeeper to the
-    /// simulation of the replicas.</summary>
+    /// <summary>Checks the invariants after a simulated event. The checks of the replicas work with their own copy of
+    /// ZooKeeper's data: the partition state and the broker registrations. This method brings that copy up to date
+    /// first.</summary>
     private ClusterWorld FinishMove(ClusterWorld before)
     {
         var replicas = _replicas;

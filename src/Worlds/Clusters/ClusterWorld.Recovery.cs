@@ -19,9 +19,9 @@ public sealed partial record ClusterWorld
     private IEnumerable<PartitionState?> KnownStates =>
         Enumerable.Range(0, _brokers.Length).Select(i => _replicas.Broker(i).State.Partition);
 
-    /// <summary>Adds a recovery test to this simulation, and returns the result. The test restarts all stopped brokers,
-    /// and delays one broker's requests to ZooKeeper for a while. In the end, all brokers must agree on the partition's
-    /// leader.</summary>
+    /// <summary>Returns a version of this simulation that also tests whether the cluster recovers from faults. The test
+    /// restarts all stopped brokers, and delays one broker's requests to ZooKeeper for a while. In the end, all brokers
+    /// must agree on the partition's leader.</summary>
     public Recovering<ClusterWorld> WithRecovery() => new(this, Recover, variants: _brokers.Length);
 
     private static void Recover(RecoveryRun<ClusterWorld> run)

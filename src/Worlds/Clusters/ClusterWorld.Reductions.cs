@@ -44,9 +44,10 @@ public sealed partial record ClusterWorld
         return null;
     }
 
-    /// <summary>Returns whether a controller's ZooKeeper request only reads or watches znodes that never change in this
-    /// simulation. If the request is a watch and the next request in the controller's queue (<c>all</c>) is a read, the
-    /// method checks the znodes of both requests.</summary>
+    /// <summary>Returns whether a controller's request only reads or watches znodes that never change in this
+    /// simulation. The list <c>all</c> is the controller's queue of requests. If a watch in the queue is directly
+    /// followed by a read, this method checks the znodes of both, because the simulation can execute both in one
+    /// step.</summary>
     private bool ReadsConstants(Effect request, Sequence<Effect> all) => request switch
     {
         Watch watch => watch.Keys.All(IsConstant)

@@ -80,9 +80,9 @@ public sealed partial record ClusterWorld
             .UpdateStore(Stored.EndSession(session) with { Zxid = Stored.Zxid }, gone);
     }
 
-    /// <summary>Lets the simulated ZooKeeper execute the oldest pending request from the controller on broker <c>i</c>.
-    /// If the controller watches a znode and then immediately reads it, ZooKeeper executes both requests in one
-    /// step.</summary>
+    /// <summary>Lets the simulated ZooKeeper execute the next queued request from the controller on broker <c>i</c>.
+    /// The queue can start with the two requests "watch znode X" and "read znode X". ZooKeeper executes such a pair in
+    /// one step.</summary>
     private ClusterWorld ServeController(int i)
     {
         var broker = Broker(i);
@@ -385,8 +385,9 @@ public sealed partial record ClusterWorld
         return (ErrorCode)refused;
     }
 
-    /// <summary>Removes the useless requests among those in flight. A request is useless if its recipient is down or
-    /// would refuse it, and no controller is waiting for the response.</summary>
+    /// <summary>Removes controller requests from the simulated network if they can have no effect. A request stays if a
+    /// controller is waiting for its response. Any other request is removed if the receiving broker is down or would
+    /// refuse it.</summary>
     /// <remarks>The remaining requests get new, small correlation ids.</remarks>
     private ClusterWorld DropUselessRequests()
     {

@@ -11,7 +11,8 @@ namespace Reference.Worlds.Ensembles;
 /// <param name="Importance">How important it is to show this action in a diagram.</param>
 internal sealed record Consequence(string Verb, string Rest, string Text = "", Importance Importance = Importance.None)
 {
-    /// <summary>A short phrase to display after the server's name, such as "commits 1.1".</summary>
+    /// <summary>Says in a few words what the server does, such as "steps down" or "wins the election". The phrase is
+    /// displayed after the server's name.</summary>
     public string Brief => $"{(Verb == "apply" ? "applies" : $"{Verb}s")} {Rest}";
 
     public static IEnumerable<Consequence> Of(NodeState before, Step step) => OfRole(before, step).Concat(OfData(step));

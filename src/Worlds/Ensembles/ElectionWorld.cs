@@ -37,8 +37,8 @@ public sealed partial record ElectionWorld(
     public static ProgressProperty<ElectionWorld> Ends { get; } =
         Liveness.ElectionsEnd.Of<ElectionWorld>(w => w.Servers.Select(s => s.State).OfType<NodeState>());
 
-    /// <summary>If true, server 3 can crash without warning during the simulated election, like a machine that loses
-    /// power. One server that is voting for server 3 notices the crash. The remaining server doesn't.</summary>
+    /// <summary>If true, the simulation can crash server 3 during the election of three servers. Only one of the two
+    /// survivors notices the crash, and this is always a server that is voting for server 3.</summary>
     [NotInFingerprint("the same in every state of a run")]
     public bool FailsSilently { get; init; }
 

@@ -39,8 +39,9 @@ public sealed partial record HealWorld(
     [NotInFingerprint("a search ends when a recovery fails")]
     private (HealResult Recovery, ulong? Seed)? Failure { get; init; }
 
-    /// <summary>The ensemble state from which the simulation continues. A recovery test runs on a copy of the ensemble,
-    /// and the copy is normally discarded. If the copy fails to recover, this property returns the copy.</summary>
+    /// <summary>The state of the servers to which the next simulated event applies. Usually this is just the value of
+    /// the property <c>Ensemble</c>. But if the servers have just tried and failed to recover from faults, the
+    /// simulation continues from the end of that failed attempt.</summary>
     private ZabWorld Current => Failure?.Recovery.World ?? Ensemble;
 
     /// <inheritdoc/>

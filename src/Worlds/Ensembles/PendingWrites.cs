@@ -8,8 +8,9 @@ namespace Reference.Worlds.Ensembles;
 /// or a returning server could end a stall, and so hide a bug.</remarks>
 public static class PendingWrites
 {
-    /// <summary>The maximum number of time steps that the leader may take to commit its pending writes. In one time
-    /// step, each connection delivers one message.</summary>
+    /// <summary>After the faults stop, the simulation runs for 20 time steps (rounds) to let the followers catch up.
+    /// The leader must then commit its pending writes within the next 20 time steps. In one time step, each server
+    /// receives at most one message from each other server.</summary>
     private const int Rounds = 20;
 
     /// <summary>Creates a simulated ensemble of three servers. The servers hold no election: the simulation appoints

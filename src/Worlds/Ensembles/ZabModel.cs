@@ -4,8 +4,8 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>The state of a simulated ensemble as a list of numbers. Each number stands for a server, a connection or
-/// another part of the state.</summary>
+/// <summary>The state of a simulated ensemble, packed into an array of integers. For example, one integer is an index
+/// into a table of server states, and another is an index into a table of connection states.</summary>
 [InlineArray(17)]
 public struct ZabVector
 {
@@ -42,7 +42,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     private sealed record CachedStep(
         int Next, (int Peer, int PacketId)[] Links, LocalStep Step, Broken? Broken, ulong Reached, int StepView);
 
-    /// <summary>A record of one step of a server, reduced to the fields that the invariant checks read.</summary>
+    /// <summary>Wraps one step of a server's state machine for hashing. The hash covers only the data that matters to
+    /// the invariants, so steps that differ in other details count as equal.</summary>
     /// <remarks>If a new invariant looks at another field, add that field here.</remarks>
     private sealed class StepView(
         int node, [NotInFingerprint("only the fields that the checker reads count")] LocalStep step) : IFingerprinted
@@ -141,11 +142,11 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// <inheritdoc/>
     public ulong Fingerprint(in State state) => state.Hash;
 
-    /// <summary>A line of statistics that counts the distinct server states, connection states, messages and histories
-    /// found during the exploration.</summary>
+    /// <summary>One line of statistics about the search's lookup tables. For example, it says how many distinct server
+    /// states and messages the search has seen.</summary>
     public string Sizes =>
         $"{_servers.Count:N0} servers, {_links.Count:N0} links, {_packets.Count:N0} messages, "
-        + $"{_histories.Count:N0} histories, {_stepViews.Count:N0} sights";
+        + $"{_histories.Count:N0} histories, {_stepViews.Count:N0} step views";
 
     /// <inheritdoc/>
     public void Expand(in State state, Successors<State> to)
@@ -300,7 +301,8 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         public readonly bool OnlyWrites(int to, int from) =>
             ZabMoves.OnlyWrites(Server(to), StepOnArrival(to, from).Step);
 
-        /// <summary>Returns how server <c>to</c> reacts to the next packet from server <c>from</c>.</summary>
+        /// <summary>Computes what a server does when its next packet arrives: its new state and the messages that it
+        /// sends. The parameters are the indexes of the receiver and the sender. The result is cached.</summary>
         private readonly CachedStep StepOnArrival(int to, int from)
         {
             var link = Current.Parts[LinkSlot(to, from)];
@@ -377,9 +379,9 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             return local;
         }
 
-        /// <summary>Returns whether a server's step can change the recorded history of the run
-        /// (<c>EnsembleHistory</c>). Other steps can't violate the invariants that compare servers with each
-        /// other.</summary>
+        /// <summary>Some invariants compare servers with each other, using a record of what all servers have done
+        /// (<c>EnsembleHistory</c>). Returns whether the given step of a server can change this record. If it can't,
+        /// those invariants needn't be checked again.</summary>
         private static bool IsObserved(LocalStep step) => step.Core is var (before, input, taken)
             && (input is not Received || taken.Ignored is null)
             && (input is Started or Persisted or SnapshotTaken or AlarmFired

@@ -99,7 +99,8 @@ public static class ZabMoves
         "snapshot done", "name", "follow",
     ];
 
-    /// <summary>The names of the limits that can cut a simulated run short, as reports show them.</summary>
+    /// <summary>A simulated run is limited in its number of epochs, crashes and so on. This list gives each limit a
+    /// name for use in reports.</summary>
     public static readonly IReadOnlyList<string> Limits =
         ["rounds", "epochs", "proposals", "crashes", "breaks", "time-outs", "lost disks"];
 
@@ -174,9 +175,9 @@ public static class ZabMoves
         }
     }
 
-    /// <summary>Returns whether the simulation takes two shortcuts together. First, an oracle picks the leaders, so
-    /// there are no elections. Second, the simulation omits redundant events, such as a broken connection that has the
-    /// same effect as a timeout.</summary>
+    /// <summary>Returns true if the simulation is simplified in both of the following ways. It appoints leaders instead
+    /// of holding elections ("oracle"). It also leaves out events that duplicate other events ("reduced"): for example,
+    /// it breaks no connections, because a timeout has the same effect.</summary>
     internal static bool IsReducedOracle(ZabSetup setup) => setup is { Scope: ZabScope.Oracle, Reduced: true };
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)

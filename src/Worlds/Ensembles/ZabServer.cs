@@ -71,9 +71,9 @@ public sealed partial record ZabServer(
     NodeState? State, Durable Disk, Sequence<Entry> DiskSnapshot, Sequence<Write> Pending, int Alarms,
     Sequence<Entry> Applied, (Zxid Zxid, Sequence<Entry> Content)? Snapshot, bool Joined = false) : IFingerprinted
 {
-    /// <summary>The transactions that are really on the disk, or null if the server's files are fully flushed. When a
-    /// server's process crashes, its last writes can remain in the page cache. A later power failure would lose those
-    /// writes.</summary>
+    /// <summary>The transactions that would survive a power failure, if the server's files contain unflushed writes. A
+    /// crashed process can leave such writes in the page cache. Null if nothing is unflushed, because the files then
+    /// survive in full.</summary>
     /// <remarks>Data that the server read from the page cache may not be on the disk yet.</remarks>
     public History? Synced { get; init; }
 
@@ -231,9 +231,9 @@ public sealed partial record ZabServer(
             new(vote, State.Round, from == vote.Candidate ? Standing.Leading : Standing.Looking);
     }
 
-    /// <summary>Lets a simulation skip the election for a server that isn't allowed to vote. The method pretends that
-    /// every other server has already told this server who the leader is. Returns this server's new state.</summary>
-    /// <remarks>All other servers say that they have a leader.</remarks>
+    /// <summary>Returns this server's state as if all its peers had told it who the leader is. A server without the
+    /// right to vote must learn the leader from its peers. Simulations that skip elections use this method to fake
+    /// those messages.</summary>
     private NodeState WithKnownLeader(ZabSetup setup, int i, int leader) => State! with
     {
         Ballots = setup.Members.Remove(new(i + 1)).ToImmutableSortedDictionary(

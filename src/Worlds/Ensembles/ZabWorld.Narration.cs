@@ -94,7 +94,8 @@ public sealed partial record ZabWorld
         }
     }
 
-    /// <summary>Describes the state machine step that is recorded in <c>Steps[at]</c>.</summary>
+    /// <summary>Returns the diagram entries for one step of a server: the input that the server received, and what it
+    /// did in response. The parameter <c>at</c> is the step's index in <c>Steps</c>.</summary>
     private IEnumerable<RankedEvent> ServerEvents(int at, Move move)
     {
         var (id, state, input, step) = Steps[at].Latest!.Value;
@@ -145,9 +146,9 @@ public sealed partial record ZabWorld
         RankedEvent NoteOf(string text, string? brief = null) => RankedEvent.Of(Note, id.Value, text, brief);
     }
 
-    /// <summary>Shows in the sequence diagram that a server has broken a protocol rule. Usually the diagram gets a text
-    /// note. If the server sent an acknowledgement too early, the diagram can get an arrow for that message
-    /// instead.</summary>
+    /// <summary>Creates the diagram entry "RULE BROKEN HERE" for a server that has broken a protocol rule. The entry is
+    /// usually a text note. But if the server acknowledged data before writing it to disk, and the acknowledgement has
+    /// arrived, the entry is a message arrow.</summary>
     private RankedEvent DeviationEvent(Deviation deviation, int at)
     {
         var (node, text) = (Steps[at].Latest!.Value.Node, $"RULE BROKEN HERE: {deviation.Describe()}");

@@ -11,9 +11,9 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// disk. The server stays down until the user restarts it.</summary>
     internal const int Killed = 3, PowerCut = 4, Wiped = 5;
 
-    /// <summary>A user can let a simulated leader and follower run several steps at once. These two constants say when
-    /// to stop. <c>UntilIdle</c> stops when both servers have nothing left to do. <c>UntilPromised</c> stops when the
-    /// follower has accepted the leader's epoch.</summary>
+    /// <summary>A user can fast-forward the exchange of messages between a simulated leader and a follower. With
+    /// <c>UntilIdle</c>, the exchange runs until both servers have nothing left to do. With <c>UntilPromised</c>, it
+    /// runs until the follower has accepted the leader's epoch.</summary>
     private const int UntilIdle = 1, UntilPromised = 2;
 
     /// <summary>The maximum number of message deliveries and disk writes that are combined into one step. Without a
@@ -129,9 +129,9 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     /// every server that lost its disk earlier must have recovered.</summary>
     private bool SurvivesEmptyDisk => Servers.Length > 2 && Servers.All(server => server.Disk.HasVote);
 
-    /// <summary>Returns a number that tells the simulation what a crash does to a server's disk. If the server has 3
-    /// pending writes, the numbers 0 to 3 say how many of them reach the disk. The number 4 is then a special code: a
-    /// power failure destroys all 3 writes, and also older data that was only in the page cache.</summary>
+    /// <summary>Returns how many of a server's pending disk writes survive the given crash. A power failure can destroy
+    /// all pending writes and also older data that was never flushed. The method signals this extra loss with an
+    /// impossible result: for example, it returns 4 when only 3 writes are pending.</summary>
     private int KeptWrites(Move crash) => crash.Other switch
     {
         Killed => Servers[crash.Owner].Pending.Count,

@@ -140,7 +140,8 @@ public sealed partial record ZabWorld(
         return reached;
     }
 
-    /// <summary>This bit is set in <c>Reached</c> if a server has lost unfinished writes in a crash.</summary>
+    /// <summary>The bit mask for the coverage goal "a server loses unfinished disk writes in a crash". A simulated run
+    /// sets one bit for each goal that it reaches.</summary>
     public static ulong LostWritesGoal => 1ul << EnsembleHistory.Goals.Length;
 
     /// <summary>Removes the parts of a run's history that no invariant needs any more. This reduces the number of

@@ -6,8 +6,8 @@ namespace Reference.Worlds.Groups;
 /// the restart.</summary>
 internal static class AbandonedRequests
 {
-    /// <summary>The request id that marks a request as abandoned. Nobody receives the response to such a
-    /// request.</summary>
+    /// <summary>When a group member restarts, the simulation overwrites the ids of its pending requests with this
+    /// value. No member uses this id, so the coordinator's responses to those requests reach nobody.</summary>
     public const long Token = -1;
 
     /// <summary>Marks some of the coordinator's pending requests as abandoned, so that nobody receives a response to

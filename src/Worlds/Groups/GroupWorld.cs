@@ -49,8 +49,9 @@ public sealed record GroupWorldMember(
     bool IsUp, int IdCount, ImmutableSortedDictionary<TopicPartition, long> Positions,
     (TopicPartition Partition, long Offset)? PendingCommit) : IFingerprinted
 {
-    /// <summary>Adds a group member's state to the hash that identifies a state of the simulation. The member's last
-    /// request id is left out, because it can't affect the rest of the run.</summary>
+    /// <summary>Adds this group member to the hash <c>f</c>, which a search uses to recognize situations that it has
+    /// already visited. The id of the member's last request isn't hashed, because it can't affect the rest of the
+    /// run.</summary>
     public void AddTo(ref Fingerprint f)
     {
         f.Add(State with { Request = 0 });

@@ -7,8 +7,8 @@ namespace Reference.Worlds.Groups;
 
 public sealed partial record TimedGroup
 {
-    /// <summary>Two kinds of simulation event that only an interactive user can trigger. <c>Wait</c> lets time pass, so
-    /// that heartbeats are sent and timers fire. <c>Restart</c> restarts a crashed consumer.</summary>
+    /// <summary>The event <c>Wait</c> lets simulated time pass, so that heartbeats are sent and timers fire. The event
+    /// <c>Restart</c> restarts a crashed consumer. Both events happen only when a user picks them.</summary>
     private const int Wait = CrashPending + 1, Restart = CrashPending + 2;
 
     /// <summary>The maximum number of timers that fire in one clock tick. Without a limit, an injected bug that keeps

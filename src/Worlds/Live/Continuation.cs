@@ -66,9 +66,9 @@ public sealed class Continuation
 
     private LogPosition[] ReportedEntries(LogCopy copy) => [.. _kept.Where(e => copy.Has(e, _committed.Contains(e)))];
 
-    /// <summary>Returns the log entries that the server <c>copy</c> probably has. The server's own report may be out of
-    /// date, so the other servers' reports are used to correct it. For example, a leader must have every entry that it
-    /// has sent to a follower.</summary>
+    /// <summary>Estimates which entries one server has in its log. The data that we fetched from that server may be out
+    /// of date, so the estimate also uses data from the other servers. For example, if a follower has an entry of the
+    /// current epoch, the leader must have that entry too.</summary>
     private LogPosition[] InferredEntries(LogCopy copy)
     {
         var longest = _log.Copies.MaxBy(other => other.Last)!;

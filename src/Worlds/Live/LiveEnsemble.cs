@@ -67,8 +67,9 @@ public sealed class LiveEnsemble(ShortLog log)
     private static History HistoryOf(IEnumerable<int> epochs) => new(Zxid.Zero,
         [.. epochs.GroupBy(e => e).SelectMany(same => EnsembleWorlds.Disk(same.Key, same.Count()).History.Entries)]);
 
-    /// <summary>Copies the list of committed transactions from the real ensemble into a simulation, and returns the
-    /// updated simulation. The invariant checks use the list to detect the loss of a committed transaction.</summary>
+    /// <summary>Returns a copy of the simulation that knows which transactions are already committed. The simulation
+    /// starts from the logs of a running ZooKeeper ensemble, so these commits happened before its first step. The
+    /// invariant checks must know them to notice if one is lost.</summary>
     private ZabWorld WithCommitted(ZabWorld world)
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;
@@ -98,9 +99,9 @@ public sealed class LiveEnsemble(ShortLog log)
         _ => world,
     };
 
-    /// <summary>Keeps a simulation from getting ahead of the real ensemble that it imitates. Returns false if a
-    /// simulated server has more transactions than the real server, in memory or on disk. Only logs that have reached
-    /// the current epoch are compared.</summary>
+    /// <summary>Returns false if a simulated server has more transactions than the real server that it imitates, either
+    /// in memory or on disk. A simulated log is checked only if it already contains a transaction from the real
+    /// ensemble's latest epoch.</summary>
     private bool IsWithinRealLogs(ZabWorld world)
     {
         return _members.All(i => world.Servers[i] is not { State: { } state } server

@@ -55,9 +55,9 @@ public sealed class LivePartition(ShortLog log)
             copy.IsUp ? [stored] : [], [], [], [], null, null);
     }
 
-    /// <summary>Returns what clients are assumed to have seen before the simulation starts: every committed record was
-    /// acknowledged to a producer and read by a consumer. Losing a committed record in the simulation therefore
-    /// violates an invariant.</summary>
+    /// <summary>Returns the initial list of acknowledged records and consumed records. We assume that every record
+    /// committed before the simulation starts was both acknowledged and consumed. So the invariant checks will notice
+    /// if one of these records is lost.</summary>
     private IsrHistory InitialHistory()
     {
         var informed = log.Copies.MaxBy(copy => copy.Committed)!;

@@ -9,8 +9,9 @@ namespace Reference.Worlds.Live;
 /// <summary>Creates simulations that start from the observed state of a real cluster.</summary>
 public static class LiveWorlds
 {
-    /// <summary>Returns the simulation whose initial state is encoded in <c>name</c>. Returns null if the name doesn't
-    /// have the format of <see cref="ShortLog.Name"/>.</summary>
+    /// <summary>Returns a simulation that starts from the logs of a real cluster. The parameter <c>name</c> is a short
+    /// text that encodes those logs (see <see cref="ShortLog.Name"/>). Returns null if the text can't be
+    /// parsed.</summary>
     public static WorldEntry? Find(string name) => ShortLog.Parse(name) is { } log
         ? (log.IsEnsemble ? Ensemble(log) : Partition(log)) with { Proof = Proof.Invariants } : null;
 

@@ -10,9 +10,8 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
 {
     public const string EnsembleName = "ensemble";
 
-    /// <summary>Says which broker leads the partition in the current term, and which replicas are in sync. The answer
-    /// comes from the broker with the most recent information. Null for ZooKeeper's transaction log, which isn't a
-    /// partition.</summary>
+    /// <summary>The partition's leader and in-sync replicas. If the brokers disagree about them, the newest version
+    /// wins. Null if this log belongs to the ZooKeeper ensemble instead of a partition.</summary>
     [JsonIgnore]
     public PartitionStatus? Term => Copies.Select(copy => copy.Term).Aggregate(PartitionStatus.Newer);
 
@@ -25,7 +24,8 @@ public sealed record ReplicatedLog(string Name, LogCopy[] Copies)
     [JsonIgnore]
     public LogCopy? Leader => Copies.FirstOrDefault(copy => copy.Role == CopyRole.Leads && copy.Epoch == Epoch);
 
-    /// <summary>The last entry that any server knows to be committed.</summary>
+    /// <summary>The highest commit position among all servers: at least one server knows that this entry is
+    /// committed.</summary>
     [JsonIgnore]
     public LogPosition Committed => Copies.Max(copy => copy.Committed)!;
 
@@ -59,8 +59,9 @@ public sealed record LogCopy(int Id, CopyRole Role, int Epoch, LogPosition[] End
     /// log.</summary>
     public static LogCopy Unknown(int id) => new(id, CopyRole.Waits, -1, [], LogPosition.None, LogPosition.None);
 
-    /// <summary>Returns whether this server has the given log entry. Snapshots and log retention delete old entries. So
-    /// a committed entry also counts as present if the server's log starts in a later epoch than the entry's.</summary>
+    /// <summary>Returns whether this server has the given log entry. A server may have deleted old committed entries,
+    /// because of a snapshot or log retention. Those entries count as present too. We assume that a committed entry was
+    /// deleted in this way if its epoch is older than every epoch in the server's log.</summary>
     public bool Has(LogPosition entry, bool isCommitted) =>
         Ends.Any(end => end.Epoch == entry.Epoch && end.Number >= entry.Number)
         || (isCommitted && Ends is [var first, ..] && entry.Epoch < first.Epoch);

@@ -19,8 +19,8 @@ public sealed record ShortLog(int Leader, int MinInSync, ShortCopy[] Copies)
 
     public int Epoch => Copies.Max(copy => copy.Epoch);
 
-    /// <summary>A simulation can start from a few log entries that were copied from a running cluster. This property is
-    /// the name of that simulation. The name encodes every server's entries, and can be used in a URL.</summary>
+    /// <summary>Encodes the servers' shortened logs as a text that fits in a URL. The text also serves as the name of
+    /// the simulation that starts from these logs.</summary>
     public string Name => $"{Prefix}{Leader + 1}.{MinInSync}" + string.Concat(Copies.Select(c =>
         $"-{(int)c.Role}.{(int)c.Eligibility}.{c.Epoch}.{c.Synced}.{c.Committed}"
         + string.Concat(c.Entries.Select(epoch => $".{epoch}"))));

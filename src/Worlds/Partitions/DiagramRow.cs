@@ -39,8 +39,8 @@ internal sealed record Cause(Choice Choice, params ImmutableArray<DiagramRow> Ro
         return new(choice, new DiagramRow(node, does, IsFault: choice.IsFault));
     }
 
-    /// <summary>Creates the description of an event that a diagram shows as an arrow, such as the delivery of a
-    /// message.</summary>
+    /// <summary>Describes something that happens to a message, such as its delivery or its loss. The result holds a
+    /// sentence for the user, and an arrow for the sequence diagram.</summary>
     public static Cause Of(MessageInFlight message, string sentence, ChoiceKind kind = ChoiceKind.Deliver) =>
         new(new(kind, message.To, sentence, kind is ChoiceKind.Deliver or ChoiceKind.Drop ? message.From : 0),
             new DiagramRow(message.To, message.Text, message.From, IsFault: kind == ChoiceKind.Drop));

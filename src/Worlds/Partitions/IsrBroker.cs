@@ -45,8 +45,8 @@ public sealed partial record IsrBroker(
     /// <summary>The fetch request that the broker would send to its leader now.</summary>
     public FollowerFetch Fetch => new(State.Partition!.LeaderEpoch, State.Log.End, new(BrokerEpoch));
 
-    /// <summary>Returns true if the broker has the given record at the given offset, or had it there and lost it in its
-    /// last power failure.</summary>
+    /// <summary>Returns true if the broker's log has the given record at the given offset. Also returns true if the
+    /// broker's last power failure erased the record from that offset.</summary>
     public bool HasOrLost(long offset, HistoryRecord record) =>
         At(Records, offset) == record || At(Lost, offset - LostFrom) == record;
 
@@ -132,8 +132,9 @@ public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArra
             CheckInvariants(setup, i, before, step.State), line);
     }
 
-    /// <summary>Clears a simulated follower's pending request and response when the follower moves to a new leader
-    /// epoch. Its last fetch request may still reach the old leader, but the response will be ignored.</summary>
+    /// <summary>Makes a simulated follower stop waiting for its old leader when a new leader epoch begins. A fetch
+    /// request that is already in the network can still reach the old leader, but the follower won't get a
+    /// response.</summary>
     private static IsrBroker LeaveEpoch(IsrSetup setup, IsrBroker before, IsrBroker next) =>
         next with { LateFetches = LateFetchesOf(setup, before), Request = null, Response = null };
 

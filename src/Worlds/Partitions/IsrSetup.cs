@@ -47,8 +47,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     /// <summary>The seed of the fingerprints.</summary>
     public ulong Seed { get; init; }
 
-    /// <summary>Decides whether a restarted broker stays in the ISR. In a real cluster, the controller makes this
-    /// decision.</summary>
+    /// <summary>The simulation's stand-in for the controller. This object decides whether a restarted broker stays in
+    /// the ISR.</summary>
     /// <remarks>A subclass can inject a bug into this decision.</remarks>
     public Oracle Oracle { get; init; } = new();
 

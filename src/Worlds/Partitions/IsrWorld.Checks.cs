@@ -29,7 +29,8 @@ public sealed class IsrCaches(int brokers, ulong seed)
     /// memory.</summary>
     public Interned<PartitionState> Stored { get; } = new(seed);
 
-    /// <summary>The histories of the simulated runs. Equal histories are stored only once, to save memory.</summary>
+    /// <summary>A pool of client histories. A client history lists the records that producers saw acknowledged and that
+    /// consumers read. The pool stores equal histories only once, to save memory.</summary>
     public Interned<IsrHistory> Histories { get; } = new(seed);
 
     /// <summary>Caches the result of passing an input to a broker, so that each combination of broker state and input
@@ -39,8 +40,9 @@ public sealed class IsrCaches(int brokers, ulong seed)
     /// <summary>Caches the results of invariant checks that look at one replica or at a pair of replicas.</summary>
     public SharedMemo<Breach?> Checks { get; } = new();
 
-    /// <summary>A cache for the results of simulated consumer reads. Each result has two parts: the history of all data
-    /// that clients have received so far, and the invariant that the read violated, if any.</summary>
+    /// <summary>Caches the outcome of letting a simulated consumer read from a leader. <c>Observed</c> is the updated
+    /// list of everything that clients have seen. <c>Breach</c> is the invariant violation that the read revealed, or
+    /// null.</summary>
     public SharedMemo<(Part<IsrHistory> Observed, Breach? Breach)> Reads { get; } = new();
 }
 
@@ -165,9 +167,9 @@ public sealed partial record IsrWorld
                 f => f.Broker == Id(i) && f.EndOffset == late.Fetch.From && f.BrokerEpoch == late.Fetch.BrokerEpoch);
     }
 
-    /// <summary>Reads all committed records from the leader on broker <c>i</c>, and checks that they match what
-    /// consumers read earlier. Also checks that <c>end</c>, the end offset that the leader reports to consumers, hasn't
-    /// decreased.</summary>
+    /// <summary>Simulates a consumer that reads all committed records from broker <c>i</c>, the leader. Reports a
+    /// violation if an earlier read found a different record at the same offset. Also reports a violation if the
+    /// leader's end offset (<c>end</c>) is lower than one that consumers were told before.</summary>
     private (Part<IsrHistory> Observed, Breach? Breach) ReadAndCheck(int i, IsrHistory observed, long end)
     {
         var state = Broker(i).State;

@@ -7,9 +7,9 @@ namespace Reference.Worlds.Partitions;
 /// and may for example crash a broker after the run has reached its maximum number of crashes.</summary>
 public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<IsrWorld>
 {
-    /// <summary>This constant is a marker that a simulated fetch request can carry in its field <c>Move.Other</c>. A
-    /// simulated run normally limits how often followers join the ISR. The marker exempts the request from that
-    /// limit.</summary>
+    /// <summary>A simulated run lets followers join the ISR only a limited number of times. A user can choose a special
+    /// fetch event that ignores this limit. The special event has this constant in its field
+    /// <c>Move.Other</c>.</summary>
     private const int MayJoin = 1;
 
     private static readonly ImmutableArray<int> OfferedOrder =
@@ -42,9 +42,9 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
 
     internal IComparableWorld<IsrWorld> Comparable => this;
 
-    /// <summary>Whether the user is now allowed to make one broker lose records, for example by cutting its power. All
-    /// replicas must be in the ISR, and must have recovered from any earlier data loss. If the simulation is set up to
-    /// cause a number of power failures by itself, they must all have happened already.</summary>
+    /// <summary>Whether the user may now make one broker lose records, for example by cutting its power. True only if
+    /// three conditions hold. All replicas are in the ISR. No replica is still recovering from data loss. The
+    /// simulation has no power failures of its own left to inject.</summary>
     internal bool ToleratesLoss =>
         (CrashesLeft == 0 || Setup.OnlyKills) && _brokers.All(b => b.Value.KeptTail) && History.IsFullyReplicated();
 
@@ -90,9 +90,9 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         };
     }
 
-    /// <summary>A simulation limits the number of faults and elections in a run. It raises these limits temporarily
-    /// when a user picks an event by hand. This method lowers them again after the event, using the earlier state
-    /// <c>before</c>.</summary>
+    /// <summary>A simulated run allows only a certain number of faults and elections. When a user chooses the next
+    /// event by hand, the simulation raises these limits temporarily. This method lowers the limits again after the
+    /// event. It takes the old limits from the previous state (<c>before</c>).</summary>
     internal IsrWorld RestoreLimits(IsrWorld before, Move move) => WithEarlierLoss(before, move) with
     {
         Setup = before.Setup with { Records = Setup.Records },
@@ -102,9 +102,9 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         Breach = Breach ?? (before.Breach is null ? null : CheckAll()),
     };
 
-    /// <summary>The simulation remembers which records each broker has lost, because the invariant checks need to know.
-    /// When a user kills a broker's process, the simulation clears that broker's list as a side effect. This method
-    /// restores the list.</summary>
+    /// <summary>Each simulated broker has a list of the records that it lost in its last power failure. The invariant
+    /// checks need this list, but killing the broker's process empties the list as a side effect. So after a user kills
+    /// a broker, this method restores the list from the previous state (<c>before</c>).</summary>
     private IsrWorld WithEarlierLoss(IsrWorld before, Move move)
     {
         if (move.Kind != Crash || IsPowerLoss(move) || CrashesLeft < before.CrashesLeft) return this;

@@ -31,8 +31,8 @@ public sealed partial record IsrWorld
         return (this with { Trail = [] }).Apply(leader, taken, Setup.Narrates ? $"client→{leader + 1}" : "");
     }
 
-    /// <summary>Sends ZooKeeper's response to broker <c>i</c>, and removes the broker's oldest pending ZooKeeper
-    /// request. If the broker is down, the response is lost.</summary>
+    /// <summary>Answers the oldest request that broker <c>i</c> has sent to ZooKeeper. The request leaves the queue,
+    /// and <c>answer</c> starts on its way to the broker. If the broker is down, the answer is lost.</summary>
     internal IsrWorld QueueStoreAnswer(int i, ReplicaInput answer)
     {
         var broker = Broker(i);
@@ -67,8 +67,8 @@ public sealed partial record IsrWorld
         }, "");
     }
 
-    /// <summary>Returns a copy of the simulation in which the restarted broker <c>i</c> is no longer suspected of
-    /// having lost records.</summary>
+    /// <summary>Returns a copy of the simulation in which broker <c>i</c> has its "may have lost records" flag cleared.
+    /// A power failure sets this flag, because it can destroy the tail of the broker's log.</summary>
     /// <remarks>The broker stays trusted if its process is killed later, because a kill loses no records.</remarks>
     internal IsrWorld WithTailKept(int i) =>
         Broker(i).KeptTail ? this : With(i, Broker(i) with { KeptTail = true }, "");

@@ -39,9 +39,9 @@ public sealed partial record IsrWorld
     private IsrWorld With(int i, IsrBroker broker, string line) =>
         this with { _brokers = _brokers.SetItem(i, _caches.Brokers.Of(broker)), Trail = Setup.Narrates ? [line] : [] };
 
-    /// <summary>Passes an input to the replica on broker <c>i</c>, and caches the result. The cache looks only at the
-    /// broker's state and at <c>key</c>, not at the input. So for the same broker state, different inputs need
-    /// different keys.</summary>
+    /// <summary>Passes an input to the replica on broker <c>i</c>, and caches the result. The parameter <c>key</c>
+    /// stands for the input in the cache. For any one state of the broker, the caller must never use the same key for
+    /// two different inputs.</summary>
     private IsrWorld StepReplica(int i, Move key, Func<IsrBroker, IsrBroker> drop, Func<IsrBroker, ReplicaInput> input,
         string from)
     {

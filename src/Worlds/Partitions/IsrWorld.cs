@@ -146,8 +146,9 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         if (given.Answer.Error == ReplicaError.None) moves.Add(new(Fetch, i, 0, 1));
     }
 
-    /// <summary>Lists the possible events between a follower and its leader when state-space reduction is off. A
-    /// request and its response then arrive in separate events.</summary>
+    /// <summary>Lists what can happen next between a follower and its leader: a request arrives, a response arrives, or
+    /// the follower retries. Only the detailed simulation uses this method. The faster one treats a request and its
+    /// response as a single event.</summary>
     private void AddStepwiseMoves(int i, IsrBroker broker, List<Move> moves)
     {
         if (broker.Leader is not (>= 0 and var leader)) return;

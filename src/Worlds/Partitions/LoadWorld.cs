@@ -100,8 +100,9 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
         return f.Value;
     }
 
-    /// <summary>Whether the simulated clock can advance. The follower must fetch at least twice per
-    /// <c>replica.lag.time.max.ms</c>, so the clock stops whenever a fetch is due.</summary>
+    /// <summary>Whether the simulated clock may advance. The simulation models a healthy follower, which fetches on
+    /// time. So once half of <c>replica.lag.time.max.ms</c> has passed since the last fetch, the clock waits for the
+    /// next fetch.</summary>
     private bool CanTick => _ticksLeft > 0 && _now - _fetchedAt < LagTicks / 2;
 
     private LoadWorld StepLeader(ReplicaInput input)

@@ -4,12 +4,13 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Finds out what a step has done, by comparing the partition before and after the step.</summary>
+/// <summary>This part of the type creates the diagram rows for one step of a simulated partition. It finds out what to
+/// draw by comparing the states before and after the step.</summary>
 internal readonly partial record struct PartitionDiagram
 {
     /// <summary>Compares two states of a partition, and returns one row of a sequence diagram for each change, such as
-    /// an appended record. Set <c>alwaysReads</c> if the simulated consumer reads after every step. The consumer's
-    /// reads are then marked as unimportant.</summary>
+    /// an appended record. A consumer that reads after every step would clutter the diagram. So if <c>alwaysReads</c>
+    /// is true, the diagram hides all reads except those that an injected bug caused.</summary>
     public IEnumerable<DiagramRow> Changes(PartitionHistory before, PartitionHistory after, bool alwaysReads) =>
     [
         .. StoreChanges(before.Stored, after.Stored),

@@ -4,8 +4,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Numbers the participants in a diagram of a simulated partition, and describes common events. With n
-/// brokers, the brokers are 1 to n, the ZooKeeper ensemble is n + 1, and the client is n + 2.</summary>
+/// <summary>Helps to draw a simulated partition as a sequence diagram. Each participant in the diagram has a number.
+/// For example, with 3 brokers, the brokers are 1 to 3, the ZooKeeper ensemble is 4, and the client is 5.</summary>
 internal readonly partial record struct PartitionDiagram(int Brokers)
 {
     public int Ensemble => Brokers + 1;

@@ -39,8 +39,9 @@ public sealed partial record ProducerWorld : IPlayable<ProducerWorld>, IComparab
             _restarts = Math.Min(_restarts, after._restarts),
         };
 
-    /// <summary>Returns a copy of the simulation that allows at least one more fault of each type, even if the run has
-    /// used up its quota. If <c>kind</c> is <c>Send</c>, the copy also allows the producer one more write.</summary>
+    /// <summary>Returns a copy of the simulation that allows at least one more fault of each type. A simulated run also
+    /// limits how many records the producer can send. If <c>kind</c> is <c>Send</c>, the copy allows at least one more
+    /// record too.</summary>
     private ProducerWorld WithRaisedLimits(int kind) => this with
     {
         _setup = kind == Send ? _setup with { Records = Math.Max(_setup.Records, _next + 1) } : _setup,

@@ -3,7 +3,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Shows the state and the events of the simulation to a user.</summary>
+/// <summary>A simulation of an idempotent producer. This file has the methods that display the simulation to a
+/// user.</summary>
 public sealed partial record ProducerWorld
 {
     private const int Producer = 1, Leader = 2, Follower = 3;

@@ -40,8 +40,9 @@ public sealed class Renaming(ImmutableArray<int> to)
 
     private BrokerSet Of(BrokerSet set) => BrokerSet.Of(set.Select(Of));
 
-    /// <summary>Translates a broker epoch when the simulated brokers swap ids. A broker's first epoch equals its id, so
-    /// if broker 1 becomes broker 2, epoch 1 becomes epoch 2. Later epochs stay unchanged.</summary>
+    /// <summary>Returns the value that a broker epoch has after the simulated brokers are renumbered. In the
+    /// simulation, broker 1 starts with epoch 1, broker 2 with epoch 2, and so on. These initial epochs are renumbered
+    /// along with their brokers. All later epochs keep their values.</summary>
     private long Of(long epoch) => epoch >= 1 && epoch <= to.Length ? to[(int)epoch - 1] + 1 : epoch;
 
     private ReplicaState Of(ReplicaState s) => s with

@@ -44,8 +44,8 @@ public sealed partial record ReplicaWorld
         return IsAcknowledged(record.Value) ? WithGoal(SimulatedProducer.Repeated) : this;
     }
 
-    /// <summary>Updates the test coverage statistics when a broker becomes leader. The case of interest is a change of
-    /// leader while some broker's log holds a batch that isn't acknowledged yet.</summary>
+    /// <summary>Called when a broker becomes leader. For test coverage, records whether the run has reached this
+    /// situation: leadership moves to a different broker while some log still holds an unacknowledged batch.</summary>
     private ReplicaWorld NoteFailover(int leader) =>
         !Leaders.IsEmpty && !Leaders.Values.Last().Contains(Id(leader))
             && Brokers.SelectMany(b => SimulatedProducer.BatchesIn(b.Records))

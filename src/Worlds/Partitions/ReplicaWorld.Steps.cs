@@ -181,9 +181,9 @@ public sealed partial record ReplicaWorld
         return world with { LastReportedEnd = end, MaxReportedEnd = Math.Max(MaxReportedEnd, end) };
     }
 
-    /// <summary>Returns whether a consumer would learn something new by asking broker <c>i</c> for the partition's end
-    /// offset. This is true if the answer would differ from the last answer that a consumer got. Always false if the
-    /// broker isn't the current leader according to ZooKeeper.</summary>
+    /// <summary>Returns true if broker <c>i</c> would report a new end offset to consumers. "New" means different from
+    /// the end offset that was last reported, by whichever broker. Returns false unless ZooKeeper lists broker <c>i</c>
+    /// as the current leader.</summary>
     private bool HasNewEndOffset(int i) =>
         Brokers[i].State is { Lead: not null, Partition: { } partition } state
         && partition.LeaderEpoch == Stored.LeaderEpoch

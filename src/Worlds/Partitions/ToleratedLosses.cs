@@ -2,8 +2,9 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>Decides when a simulated broker may lose records, and which ones, without endangering acknowledged data.
-/// Interactive simulations use these methods to limit the power failures that a user can cause.</summary>
+/// <summary>Limits the power failures that a user can cause in an interactive simulation, so that acknowledged data
+/// stays safe. One method says whether a broker may lose records now. The other says how many records the broker must
+/// keep.</summary>
 internal static class ToleratedLosses
 {
     /// <summary>Returns true if all replicas are in the ISR and no replica is still recovering from data

@@ -32,7 +32,8 @@ public sealed record Scenario(string World, string Off = "")
     /// simulation.</summary>
     public IReadOnlyList<string> Rules => WrongVersions.RulesIn(Entry);
 
-    /// <summary>The conditions that a user can combine in a search for a run.</summary>
+    /// <summary>The search filters that this simulation offers, such as "two servers lead". A user combines filters to
+    /// find a simulated run in which these things happen.</summary>
     public IReadOnlyList<Condition> Conditions => Condition.In(Entry);
 
     /// <summary>The known bug that this scenario reproduces. Null unless exactly one bug is injected and the simulation
@@ -93,9 +94,9 @@ public sealed record Scenario(string World, string Off = "")
     private Scenario? Without(string rule) => WrongVersions.Of(rule, Entry)
         .Select(version => With([.. Versions, version])).FirstOrDefault(scenario => scenario.CanStart());
 
-    /// <summary>Looks up this scenario's simulation by name. The method first tries the simulations that start from a
-    /// real cluster's logs, and then the catalog of all simulations. The attribute <c>NoInlining</c> keeps the runtime
-    /// from building that catalog earlier than necessary.</summary>
+    /// <summary>Returns the simulation whose name is in the property <c>World</c>. The result is either a simulation
+    /// that starts from the logs of a real cluster, or an entry in the catalog of predefined simulations. Inlining is
+    /// disabled so that the catalog isn't built before it is needed.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WorldEntry OtherEntry() => LiveWorlds.Find(World) ?? WorldCatalog.Find(World)
         ?? throw new InvalidDataException($"there is no simulation with the name {World}");

@@ -13,8 +13,8 @@ internal static class WrongVersions
     public static ZooBug Bug(string id) =>
         ZooBugs.Find(id) ?? throw new InvalidDataException($"there is no bug with the number {id}");
 
-    /// <summary>Returns the hand-written bug with the given id. Returns null if the id belongs to an automatically
-    /// generated bug.</summary>
+    /// <summary>Returns the hand-written bug whose id is <c>version</c>, such as "B2". Returns null if <c>version</c>
+    /// is the id of an automatically generated bug.</summary>
     public static ZooBug? BugOf(string version) => IsGenerated(version) ? null : Bug(version);
 
     public static string RuleOf(string version) => BugOf(version)?.Rule ?? version.Split('/')[0];
@@ -27,8 +27,8 @@ internal static class WrongVersions
     }
 
     /// <summary>Returns the ids of all deliberate bugs that break the given protocol rule and can be injected into the
-    /// given simulation. Hand-written bugs come first, starting with those that were written for this
-    /// simulation.</summary>
+    /// given simulation. The list starts with the bugs that we wrote by hand for this simulation. Next come the other
+    /// hand-written bugs, and then the automatically generated ones.</summary>
     public static IEnumerable<string> Of(string rule, WorldEntry world)
     {
         var bugs = ZooBugs.Each.Where(bug => bug.Rule == rule && bug.Fits(world));
@@ -37,9 +37,9 @@ internal static class WrongVersions
         foreach (var version in Generated(rule, world)) yield return version;
     }
 
-    /// <summary>The parameter <c>version</c> is the id of a deliberate bug that breaks a protocol rule. If that bug is
-    /// hand-written, this method returns the id of an automatically generated bug that breaks the same rule. If the bug
-    /// isn't hand-written, or the rule has no generated bug, the method returns the original id.</summary>
+    /// <summary>Swaps a hand-written bug for an automatically generated bug that breaks the same protocol rule. Both
+    /// <c>version</c> and the result are bug ids. The id comes back unchanged if its bug is already a generated one, or
+    /// if no replacement exists.</summary>
     public static string AsGenerated(string version, WorldEntry world) =>
         IsGenerated(version) ? version : Generated(RuleOf(version), world).FirstOrDefault(version);
 

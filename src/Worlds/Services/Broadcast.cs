@@ -71,8 +71,9 @@ public sealed partial record Broadcast(Sequence<Delivered> Log, int Committed, i
         return this with { Queues = queues.MoveToImmutable() };
     }
 
-    /// <summary>Begins a new epoch. Of the uncommitted transactions, the first <c>kept</c> are committed, and the rest
-    /// are discarded.</summary>
+    /// <summary>Begins a new epoch with the given leader. The parameter <c>kept</c> says how many of the uncommitted
+    /// transactions survive, counted from the oldest. The survivors are committed, and the others are
+    /// discarded.</summary>
     public Broadcast BeginEpoch(int leader, int kept) => this with
     {
         Log = Log.RemoveLast(Outstanding - kept),

@@ -112,9 +112,9 @@ internal sealed partial class ServiceVerdicts
         return (reply, ClientHistoryAfter(index));
     }
 
-    /// <summary>A server can send several responses to clients in one step. Returns the first response that violates an
-    /// invariant, and its index among the step's outputs. The callback <c>isBrokenAfter(n)</c> must say whether the
-    /// first n outputs contain a violation.</summary>
+    /// <summary>Finds the first wrong response that a server sent to a client in this step. Returns the response and
+    /// its index in the step's list of effects. To find it, the method calls <c>isBrokenAfter(n)</c> for n = 1, 2, …,
+    /// which must say whether the first n effects violate the invariant.</summary>
     private (Reply Reply, int Index) FirstWrongReply(Func<int, bool> isBrokenAfter)
     {
         var (index, effect) = seen.Step.Effects.Index().First(e => isBrokenAfter(e.Index + 1));

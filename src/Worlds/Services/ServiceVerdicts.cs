@@ -183,8 +183,9 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, ObservedStep s
     private IEnumerable<string> Facts(Specification data) =>
         Blocks(data).Append($"{data.Znodes["/"].Creations} as the number for the next znode");
 
-    /// <summary>Describes the znodes and sessions in which <c>data</c> differs from <c>other</c>, for example "/a v2"
-    /// or "no session 1".</summary>
+    /// <summary>Describes <c>data</c> for a user by saying how it differs from <c>other</c>. For example, "/a v2" means
+    /// that only <c>data</c> has the znode /a at version 2. "no session 1" means that only <c>other</c> has session
+    /// 1.</summary>
     private string Contrast(Specification data, Specification other) => Words.List(
         Facts(data).Except(Facts(other)),
         Words.List(Facts(other).Except(Facts(data)).Select(fact => $"no {fact}"), Words.List(Blocks(data))));

@@ -67,8 +67,9 @@ internal sealed class ServiceView(int servers, IEnumerable<Delivered> log, Func<
             Memory = session == SessionId.None ? [] : [new(BlockKind.Other, Name(session))],
         };
 
-    /// <summary>Returns the time left until a session expires, as a fraction of <c>longestMs</c> between 0 and 1.
-    /// Returns null for <c>SessionId.None</c>. Sessions don't expire while the ensemble has no leader.</summary>
+    /// <summary>Returns how much time a session has left, on a scale from 0 (expired) to 1 (<c>longestMs</c> or more).
+    /// While the ensemble has no leader, sessions can't expire, so every open session gets 1. Returns null for
+    /// <c>SessionId.None</c>.</summary>
     public static double? SessionLeft(SessionId session, ServerState leader, long nowMs, int longestMs)
     {
         if (session == SessionId.None) return null;

@@ -7,9 +7,9 @@ namespace Reference.Worlds.Services;
 
 public sealed partial record ServiceWorld
 {
-    /// <summary>The kinds of event that occur only when a user picks them: drop a message, stop a server, cut its
-    /// power, and start it again. This simulation treats a power cut like a stop: the server loses nothing on
-    /// disk.</summary>
+    /// <summary>These four constants are the events that only a user can trigger. The user can drop a message, stop a
+    /// server, cut a server's power, or restart a server. In this simulation, a power cut loses nothing on disk, so it
+    /// acts like a stop.</summary>
     private const int Drop = Tick + 1, Stop = Tick + 2, CutPower = Tick + 3, StartAgain = Tick + 4;
 
     /// <summary>A bit mask of the servers that the user has stopped.</summary>
@@ -127,8 +127,8 @@ public sealed partial record ServiceWorld
         return move.Kind != Tick && IsDown(move.Owner) || move.Kind is Commit or Elect && 2 * absent >= Servers.Length;
     }
 
-    /// <summary>Returns the index of the follower that gets disconnected when the given message is dropped. In this
-    /// simulation, dropping a message always breaks the connection between a leader and a follower.</summary>
+    /// <summary>In this simulation, dropping a message breaks the connection between the leader and a follower. Returns
+    /// the index of that follower.</summary>
     private int ServerThatLeaves(Move drop) => Leads(drop.Owner) ? drop.Other : drop.Owner;
 
     /// <summary>Clears the invariant violations of earlier steps, so that they don't affect the checks of the next
@@ -148,9 +148,9 @@ public sealed partial record ServiceWorld
         },
     };
 
-    /// <summary>Returns whether an invariant violation carries over from this simulation state to the state
-    /// <c>next</c>. This is the case if the invariant concerns a single server, and that server hasn't
-    /// changed.</summary>
+    /// <summary>Call this method when one server's state violates an invariant. Returns true if that server is
+    /// unchanged in <c>next</c>, so that the violation still exists. Always false for an invariant that isn't about a
+    /// single server.</summary>
     private bool IsStillBrokenIn(ServiceWorld next) =>
         Verdicts?.Server - 1 is { } i && ReferenceEquals(Servers[i], next.Servers[i])
         && Invariants.OfServers.Any(invariant => invariant.Rule == Broken!.Invariant && !invariant.Holds(Servers[i]));

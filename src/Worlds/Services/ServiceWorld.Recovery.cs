@@ -38,8 +38,9 @@ public sealed partial record ServiceWorld
         AwaitEndOfSessions(run);
     }
 
-    /// <summary>Connects client <c>c</c> to each server in turn, and sends a write through each server. This tests that
-    /// every server accepts the client, even though the client has already seen the newest zxid elsewhere.</summary>
+    /// <summary>Tests that every server accepts client <c>c</c>, by connecting to each server in turn and sending a
+    /// write. A server refuses a client that has seen a newer zxid than its own. So the test also shows that each
+    /// server catches up.</summary>
     private static void UseEveryServer(RecoveryRun<ServiceWorld> run, int c)
     {
         var node = run.World.Servers.Length + c;

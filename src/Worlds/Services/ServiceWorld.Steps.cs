@@ -138,8 +138,8 @@ public sealed partial record ServiceWorld
         return world.With((lost > 0 ? Goal(0) : 0) | (kept > 0 ? Goal(1) : 0) | (leftOut >= 0 ? Goal(2) : 0));
     }
 
-    /// <summary>Makes server <c>i</c> give up its role. The server is either a follower or an outdated
-    /// leader.</summary>
+    /// <summary>Makes server <c>i</c> inactive. If the server is a follower, it stops following its leader. If the
+    /// server is still leading an old epoch, it steps down.</summary>
     private ServiceWorld AfterLeaderLoss(int i)
     {
         var spent = IsStale(i) ? Spent : Spent with { Losses = Spent.Losses + 1 };

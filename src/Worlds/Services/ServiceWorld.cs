@@ -45,11 +45,12 @@ public sealed partial record ServiceWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    /// <summary>The messages that clients received in the last event.</summary>
+    /// <summary>The messages that clients received during the most recent step of the simulation.</summary>
     [NotInFingerprint("it belongs to the last move, and the next move doesn't read it")]
     public ImmutableArray<(int Client, Effect Effect)> ToClients { get; private init; } = [];
 
-    /// <summary>The request that a client sent in the last event, or null.</summary>
+    /// <summary>If a client sent a request during the most recent step of the simulation, this is that request.
+    /// Otherwise null.</summary>
     [NotInFingerprint("it belongs to the last move, and the next move doesn't read it")]
     public Request? LastRequest { get; private init; }
 

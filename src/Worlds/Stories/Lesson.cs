@@ -23,8 +23,8 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// protocol fail.</summary>
     public required string Question { get; init; }
 
-    /// <summary>The hint that a tutorial shows after a wrong answer to its final question, that is, when the user
-    /// chooses an event that does no harm.</summary>
+    /// <summary>A tutorial ends by asking the user which event would make the protocol fail. This hint appears if the
+    /// user gives a wrong answer.</summary>
     public required string Hint { get; init; }
 
     /// <summary>The closing text, which explains how the correct protocol prevents the failure shown in the
@@ -36,8 +36,9 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// <summary>Returns the explanation of the given tutorial step. Step 0 is the initial state.</summary>
     public string TextAt(int step) => step == 0 ? Opening : Steps[step - 1].Text;
 
-    /// <summary>Returns whether the user has answered the tutorial's question correctly. The answer is a simulation
-    /// step, and is correct if it violates the same invariant as the tutorial's own solution.</summary>
+    /// <summary>A tutorial ends by asking the user to pick an event that makes the protocol fail. Returns whether the
+    /// user's pick is right. An event is right if it violates the same invariant as the tutorial's own
+    /// solution.</summary>
     public bool IsAnsweredBy(Moment chosen) =>
         chosen.Broken is { } broken && broken.Invariant == chosen.Before!.After(Moves.Last())?.Broken?.Invariant;
 }

@@ -6,10 +6,9 @@ namespace Reference.Worlds.Zoo;
 /// runs check invariants at all.</summary>
 public static class Canaries
 {
-    /// <summary>To test the invariant checks themselves, a simulation can be given an invariant that is false on
-    /// purpose. This field is the violation that the checks must then report. If they never report it, they aren't
-    /// working.</summary>
-    /// <remarks>The deliberately false invariant says that no run reaches a coverage goal.</remarks>
+    /// <summary>A fake invariant violation, which tests the search for bugs. We plant this violation in a state that is
+    /// easy to reach. A search that doesn't report it isn't working.</summary>
+    /// <remarks>The violation appears as soon as a run reaches any coverage goal.</remarks>
     public static readonly Broken Violation =
         new("CANARY", "no goal is ever reached", "a goal was reached, as expected");
 }

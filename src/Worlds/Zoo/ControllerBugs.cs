@@ -28,8 +28,9 @@ public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(se
     /// <inheritdoc/>
     protected override bool IsSameIncarnation(RegisteredBroker known, RegisteredBroker found) => true;
 
-    /// <summary>Returns the ZooKeeper write with which the controller clears a broker's "may have lost data" flag. This
-    /// override contains a deliberate bug: the write doesn't say which broker epoch it is meant for.</summary>
+    /// <summary>After a restart, a broker can report in its ZooKeeper registration that it may have lost data. This
+    /// method returns the controller's write that clears the report. The deliberate bug: the write omits the broker
+    /// epoch, so nobody notices if it arrives late and overwrites a newer registration.</summary>
     protected override SetEntry ClearReport(RegisteredBroker broker) =>
         base.ClearReport(broker) with { Value = WithoutLossReport(broker) with { ClearedFor = BrokerEpoch.Unknown } };
 }

@@ -60,8 +60,9 @@ public class InitialHistoryByLength(PeerSettings settings) : Peer(settings)
     private static long Length(IEnumerable<Zxid> epochEnds) => epochEnds.Sum(end => (long)end.Counter);
 }
 
-/// <summary>Bug A12: a leader proposes a new epoch before it has written the epoch to disk. If this server crashes, it
-/// forgets the epoch, and can accept the same epoch from another leader.</summary>
+/// <summary>Bug A12: a server wins an election, and proposes a new epoch before it has written the epoch to disk. A
+/// crash can make the server forget its proposal. After the restart, the server can follow a different leader that
+/// proposes the same epoch.</summary>
 /// <remarks>Source: ZOOKEEPER-1291.</remarks>
 public class LeaderPromisesLast(PeerSettings settings) : Peer(settings)
 {

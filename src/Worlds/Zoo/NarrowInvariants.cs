@@ -26,9 +26,8 @@ public static class NarrowInvariants
     /// one bug.</summary>
     public static bool UsesNarrowInvariant(this ZooBug bug) => bug.Invariants.Any(All.Contains);
 
-    /// <summary>A <see cref="ZooBug"/> describes a known bug and the test that detects it. Some of these tests check an
-    /// invariant that was written for just one bug. This method swaps such a test for one that looks for real harm,
-    /// such as lost data, and returns the updated description.</summary>
+    /// <summary>The tests for some known bugs check an invariant that was written just to catch that one bug. For such
+    /// a bug, this method returns a different test, which looks for real harm such as lost data.</summary>
     public static ZooBug DetectedByHarm(this ZooBug bug) => bug.Id switch
     {
         "A6" => bug.In(FiveServers, BySimulation, "ZAB-LIVE-1"),

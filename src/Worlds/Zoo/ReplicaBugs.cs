@@ -31,8 +31,9 @@ public class ReadsAboveHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeM
     public override long ReadableUpTo(ReplicaState s) => s.Log.End;
 }
 
-/// <summary>Bug D2: a follower asks only once where its log diverges from the leader's, although several requests can
-/// be necessary. If the leader's log lacks the follower's last epoch, the follower keeps divergent records.</summary>
+/// <summary>Bug D2: a follower truncates its log after just one OffsetsForLeaderEpoch request, although several
+/// requests can be necessary. Suppose that the follower's last records are from epoch 3, and the leader has no records
+/// from epoch 3. The follower can then keep records that the leader doesn't have.</summary>
 /// <remarks>Source: KIP-279, KAFKA-6361.</remarks>
 public class EpochLookupWithoutTail(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {

@@ -77,8 +77,8 @@ public class TruncateTooMuch(PeerSettings settings) : Peer(settings)
     }
 }
 
-/// <summary>Bug B6: a follower removes wrong transactions from its memory, but not from its disk. After a restart,
-/// these transactions are back.</summary>
+/// <summary>Bug B6: when the leader tells a follower to truncate its log, the follower truncates only its copy in
+/// memory. The discarded transactions stay on disk, and come back after a restart.</summary>
 /// <remarks>Source: ZOOKEEPER-1489, -3701.</remarks>
 public class TruncateForgottenOnCrash(PeerSettings settings) : Peer(settings)
 {

@@ -42,11 +42,10 @@ public sealed record Effort(long Runs, long States, int Workers = 0)
 public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray<CoreClass> Classes,
     WorldEntry Simulation, string Engine, params ImmutableArray<string> Invariants)
 {
-    /// <summary>The value of <c>Engine</c> for bugs that are found by random simulated runs.</summary>
+    /// <summary>The name of the search tool that looks for a bug by making random simulated runs.</summary>
     public const string BySimulation = "walk";
 
-    /// <summary>The value of the property <c>Engine</c> for bugs that are found by an exhaustive search of a
-    /// simulation's states.</summary>
+    /// <summary>The name of the search tool that looks for a bug by visiting all states of a simulation.</summary>
     public const string ByExplorer = "explorer";
 
     /// <summary>The name of the class that contains the bug.</summary>
@@ -62,17 +61,18 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
     /// value isn't a file path.</summary>
     public string File => $"{World}:{Id}";
 
-    /// <summary>The cost of exploring one state while searching for the bug, relative to the cost in a typical
-    /// simulation.</summary>
+    /// <summary>How expensive it is to search this known bug's simulation. For example, 4 means that each state takes
+    /// about four times as much work as in a typical simulation.</summary>
     public int StateCost { get; init; } = 1;
 
-    /// <summary>The number of steps to copy from a saved run before the search for this bug begins. This head start
-    /// lets the interactive search on the project's web site find hard bugs in reasonable time.</summary>
+    /// <summary>Some bugs take too long to find in a web browser. For those, the web site replays the beginning of a
+    /// recorded run that shows the bug, and searches from there. This property is the number of steps to
+    /// replay.</summary>
     public int HeadStart { get; init; }
 
-    /// <summary>A function that looks for this bug by exhaustive search. The caller chooses whether the search skips
-    /// redundant states. Null unless the bug's simulation declares that such skipping is safe
-    /// (<see cref="Proof.Invariants"/>).</summary>
+    /// <summary>A function that looks for this bug by exhaustively searching the bug's simulation. The caller can tell
+    /// the search to skip redundant states. The property is null unless the simulation declares that skipping states
+    /// never hides an invariant violation (see <see cref="Proof.Invariants"/>).</summary>
     public ExploreMutant? Explore => Simulation.Proof != Proof.Invariants
         ? null
         : (invariants, reduced, bounds) =>
@@ -120,9 +120,9 @@ public sealed record ZooBug(string Id, string Rule, string Title, ImmutableArray
         ? ResultOf(ExploreWorld(variant, seed, BoundsOf(effort)), seed)
         : ResultOf(Simulation.Unguarded(variant).Simulate(seed, effort.Runs));
 
-    /// <summary>Runs an exhaustive search of the simulation that belongs to this bug. Some simulations skip elections
-    /// and start all servers in the same state. In those, it doesn't matter which server leads first, so the search
-    /// saves time by trying only server 1.</summary>
+    /// <summary>Searches all states of the simulation that reproduces this bug. If the simulation appoints its leaders
+    /// and all servers start out alike, the search always makes server 1 the first leader. Any other first leader would
+    /// give the same runs with different server ids.</summary>
     private Exploration ExploreWorld(Variant variant, ulong seed, Bounds bounds) =>
         Simulation.ModelSetup?.Invoke(variant) is { Scope: ZabScope.Oracle, Disks: [], LateServers: [] } setup
             ? Explorer.Run(new ZabModel(setup with { FirstLeaderIsFixed = true }, seed), bounds)

@@ -64,8 +64,8 @@ public static class ZooWorlds
         () => "the recovery of an ensemble: 3 servers that must soon serve clients again, at most 2 crashes",
         3, v => LivenessWorlds.Restart(Entries.PeerFactory(v), v.Invariants), typeof(Peer));
 
-    /// <summary>Creates a simulated ensemble whose servers run every phase of ZAB. Every heartbeat and every alarm is a
-    /// separate event.</summary>
+    /// <summary>Creates a simulated ensemble whose servers run every phase of ZAB. The simulation treats every
+    /// heartbeat and every timer expiry as a separate event.</summary>
     public static WorldEntry Detailed(int crashes, int breaks, int proposals, int snapshots = 0, int servers = 3,
         uint lastCounter = uint.MaxValue) =>
         Entries.Ensemble(

@@ -43,8 +43,8 @@ public sealed class Growth(LocalClusterFixture fixture)
             k => Assert.InRange(k.Select(r => r.Key.Partition).Distinct().Count(), 1, 2));
     }
 
-    /// <summary>Sends numbered records for each key until the test stops the producer. The brokers must acknowledge
-    /// every record.</summary>
+    /// <summary>Runs a producer until the test stops it. The producer uses a fixed set of record keys, and sends the
+    /// values 0, 1, 2 and so on under each key. The test fails unless the brokers acknowledge every record.</summary>
     private async Task Produce(string topic, int producerId,
         ConcurrentDictionary<(int, long), (string, int)> acknowledged, CancellationToken stop)
     {

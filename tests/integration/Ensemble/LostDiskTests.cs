@@ -93,8 +93,8 @@ public sealed class LostDiskTests
             await EnsembleTests.RetryAsync(() => client.SetDataAsync("/n", Blob.Of(Encoding.ASCII.GetBytes($"{i}"))));
     }
 
-    /// <summary>Checks that the server <c>emptied</c>, which had lost its data, is a voter again. The test stops one of
-    /// the other two servers, and expects a write to succeed.</summary>
+    /// <summary>Checks that a server has regained its right to vote after losing its data. The test stops one of the
+    /// other two servers, so a write can succeed only if the recovered server counts towards the quorum.</summary>
     private static async Task AssertVotesAgainAsync(Cluster cluster, int emptied, ZooKeeperClient client)
     {
         await cluster.WaitForLeaderAsync();

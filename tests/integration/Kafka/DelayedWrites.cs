@@ -9,9 +9,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests that a delayed ZooKeeper write doesn't affect a new topic with the same name as a deleted one. While
-/// the network delays a write from broker 2, a client deletes the topic and recreates it with its replica on broker
-/// 1.</summary>
+/// <summary>Tests that a delayed ZooKeeper write for a deleted topic can't damage a new topic with the same name. In
+/// each test, the network holds back a broker's write while a client deletes the topic and creates it again.</summary>
 [Trait("Rule", "CTRL-DELETE-4")]
 public sealed class DelayedWrites
 {
@@ -32,9 +31,9 @@ public sealed class DelayedWrites
             while (await Alter(client, TopicResource, "t") == ErrorCode.UnknownTopicOrPartition) await Task.Yield();
         }));
 
-    /// <summary>Tests a ZooKeeper write that arrives late, and returns the final content of <c>znode</c>. The callback
-    /// <c>causeWrite</c> makes a broker send a write that contains the string <c>text</c>. The network holds this write
-    /// back until the test has deleted and recreated the topic, but for at most about a second.</summary>
+    /// <summary>Makes a broker write to ZooKeeper, and delays that write while topic <c>t</c> is deleted and created
+    /// again. The delay lasts about a second at most. Returns the final content of the given znode. The callback
+    /// <c>causeWrite</c> triggers the write, and the network recognizes the write by the string <c>text</c>.</summary>
     private static async Task<string> ReadAfterDelay(string text, string znode, Func<ClusterClient, Task> causeWrite)
     {
         // The fetch requests of broker 1 never arrive, so broker 2 soon removes broker 1 from each ISR.
@@ -81,8 +80,9 @@ public sealed class DelayedWrites
             Configs = [new() { Name = "cleanup.policy", Value = cleanupPolicy }],
         });
 
-    /// <summary>Sends broker 2 an IncrementalAlterConfigs request that contains no changes. The request makes the
-    /// broker read the settings from ZooKeeper and write them back.</summary>
+    /// <summary>Triggers a ZooKeeper write on broker 2, which is the broker with the delayed writes. The method asks
+    /// broker 2 to alter the settings of a topic or broker, but lists no changes. Broker 2 reads those settings and
+    /// writes them back unchanged.</summary>
     private static async Task<ErrorCode> Alter(ClusterClient client, sbyte type, string name)
     {
         var request = new IncrementalAlterConfigsRequest { Resources = [new() { Type = type, Name = name }] };

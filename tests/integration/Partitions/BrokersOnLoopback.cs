@@ -63,8 +63,9 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
         lock (_states) return _states[id];
     }
 
-    /// <summary>Stores a partition's new leader and ISR, as a controller does. Then sends them to each broker that is
-    /// running and is listed in the argument <paramref name="replicas"/>. Returns each broker's error code.</summary>
+    /// <summary>Plays the controller's part in a leader change. Saves the partition's new leader and ISR in memory, and
+    /// sends a LeaderAndIsr request to each running broker that has a replica. Returns each broker's error
+    /// code.</summary>
     public async Task<Dictionary<int, ErrorCode>> SetLeader(
         PartitionId id, int leader, int epoch, int[] isr, int[] replicas)
     {

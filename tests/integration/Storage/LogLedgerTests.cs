@@ -23,7 +23,8 @@ public class LogLedgerTests : LogOnDisk
         else folder.Abandon();
     }
 
-    /// <summary>Appends two records that are so large that they need a segment of their own.</summary>
+    /// <summary>Appends one batch of two records. The batch takes more than half a segment, so each call fills a
+    /// separate segment.</summary>
     private static void AppendSegment(PartitionLog log, long offset)
     {
         log.Append(Batches.Of(offset, 0, 1, new string('x', Small.SegmentBytes / 2), "y"));
@@ -54,7 +55,8 @@ public class LogLedgerTests : LogOnDisk
         return (disk, () => File.WriteAllBytes(ledger, flushed));
     }
 
-    /// <summary>Destroys the named part of the log that has five segments.</summary>
+    /// <summary>Damages the test's five-segment log on disk. The argument says what to remove, for example "first
+    /// segment" or "last batch".</summary>
     private void Lose(string loss)
     {
         switch (loss)

@@ -233,9 +233,9 @@ public class CheckerTests
             _checker.Records.Acknowledge(producer, numbers[offset], partition: 0, offset);
     }
 
-    /// <summary>Pretends that a consumer has read a partition from offset 0, and reports the records to the checker.
-    /// Each record carries a serial number from its producer. <c>numbers</c> lists these serial numbers in the order in
-    /// which the consumer read them.</summary>
+    /// <summary>Pretends that a consumer has read some records from a partition, and passes them to the code under
+    /// test. The producer numbers its records. For example, if <c>numbers</c> is 0, 2, 1, the consumer reads record 0,
+    /// then record 2, then record 1.</summary>
     private void ReadBack(int producer, params int[] numbers)
     {
         var reading = _checker.Records.BeginReading("the leaders");

@@ -44,8 +44,9 @@ public static class CoyoteProcesses
             [setup.Name, "--disk", $"{setup.Disk}", .. setup.Canary ? ["--canary"] : (string[])[]],
             strategy, iterations, seed, processes);
 
-    /// <summary>Tests the ensemble server's production code with Microsoft Coyote, inside the current process. As soon
-    /// as Coyote finds a bug, a report is written to the file <c>json</c>, if one is given.</summary>
+    /// <summary>Uses Microsoft Coyote to look for concurrency bugs in our ZooKeeper server, without starting a child
+    /// process. <c>json</c> is an optional file path. As soon as Coyote finds a bug, the method writes a report to that
+    /// file.</summary>
     public static CoyoteReport ExploreInProcess(
         HostSetup setup, string strategy, uint iterations, uint seed, string? json)
     {

@@ -24,8 +24,8 @@ public class FingerprintTests
     /// contents).</summary>
     public static TheoryData<string> Types => [.. Fingerprinted.Keys];
 
-    /// <summary>The names of the base classes of all types that have a fingerprint (a hash of their
-    /// contents).</summary>
+    /// <summary>The names of the base classes to test. A class is listed if one of its subclasses can compute a
+    /// fingerprint (a hash of the object's contents).</summary>
     public static TheoryData<string> BaseTypes =>
         [.. Fingerprinted.Values.SelectMany(BaseTypesOf).Select(t => t.FullName!).Distinct()];
 

@@ -57,10 +57,9 @@ public class TrialTests
     private static ControlRun Control(Func<Check, Outcome> answer) =>
         ControlRun.Make(new FakeWorker(answer), [new(Method.Walk, "world")], [new(Method.UnitTest, "test")], 10);
 
-    /// <summary>Runs a mutation test in which stubs replace the real simulations and unit tests. Each stub gets its
-    /// result from the function <c>withMutant</c>. The parameter <c>reaching</c> lists the stubs that pretend to cover
-    /// the mutated code. Returns the names of the stubs that ran, followed by the verdict, such as
-    /// "Survived".</summary>
+    /// <summary>Tries out the mutation testing tool on fake tests. <c>reaching</c> says which fake tests claim to
+    /// execute the mutated code. <c>withMutant</c> decides whether each fake test passes or fails. Returns the names of
+    /// the fake tests that ran, followed by the tool's verdict, such as "Survived".</summary>
     private static string Try(Func<Check, Outcome> withMutant, params Method[] reaching)
     {
         var control = Control(check => Passes() with { Visits = [reaching.Contains(check.Method) ? 1 : 0] });

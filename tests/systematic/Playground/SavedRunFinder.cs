@@ -8,8 +8,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>Looks for an example of a failing simulated run for each known bug. For each protocol rule that no known
-/// bug breaks, it injects a bug into the rule's code and looks for a failing run too.</summary>
+/// <summary>Searches for simulated runs that show why each protocol rule is needed. In each run, a bug makes the system
+/// fail. The class uses all known bugs, and injects an artificial bug for any rule that has no known bug.</summary>
 public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter log)
 {
     public const string File = "src/Worlds/Playground/SavedRuns.txt";
@@ -19,9 +19,10 @@ public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter
     private readonly List<Counterexample> _traces = [.. Directory.GetFiles(Path.Combine(root, "spec/traces"))
         .Select(System.IO.File.ReadAllText).Select(Counterexample.Parse)];
 
-    /// <summary>Updates the file <c>SavedRuns.txt</c>, which holds failing example runs for known bugs and for disabled
-    /// protocol rules. Runs that still fail are kept. If a bug has no failing run, the method searches for one. For a
-    /// rule, it searches only if the rule's id starts with one of the <c>prefixes</c>.</summary>
+    /// <summary>Updates <c>SavedRuns.txt</c>, a file of simulated runs that show how bugs make the system fail. The
+    /// method keeps the runs that still fail, and searches for the missing ones. It always searches for runs of known
+    /// bugs. It searches for a run that breaks a protocol rule only if the rule's id starts with one of the
+    /// <c>prefixes</c>.</summary>
     public void Write(string[] prefixes)
     {
         foreach (var bug in ZooBugs.All)
@@ -57,8 +58,9 @@ public sealed class SavedRunFinder(string root, TimeSpan timePerRule, TextWriter
         .Where(run => run.Found is { Broken.Invariant: not Thrown.InvariantId })
         .Select(run => Shortened(run.Stage, run.Found!)).FirstOrDefault();
 
-    /// <summary>Injects bugs into the code of the given protocol rule, and tests each one by replaying simulated runs
-    /// that have exposed other bugs. Those runs reach rare situations faster than random runs do.</summary>
+    /// <summary>Injects one bug at a time into the given protocol rule, and replays the saved runs to see whether any
+    /// of them fails. The saved runs were found for other bugs, but they reach rare situations faster than random runs
+    /// do.</summary>
     private IEnumerable<(Stage Stage, Finding? Found)> KnownRuns(string rule) =>
         from run in _runs.DistinctBy(run => (run.World, run.Moves)).OrderBy(run => run.Moves.Length)
         from stage in Stages(rule,

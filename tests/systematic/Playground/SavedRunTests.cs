@@ -3,8 +3,9 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Playground;
 
-/// <summary>The project's web page replays saved runs to show the damage from a known bug or a disabled protocol rule.
-/// These tests check that the saved runs are up to date. To update them, use the command <c>runs</c>.</summary>
+/// <summary>The project's web page replays saved simulation runs to show what goes wrong when the protocol has a bug.
+/// These tests check that the saved runs are up to date. To update the runs, use
+/// <c>dotnet run -c Release --project tests/systematic -- runs</c>.</summary>
 public class SavedRunTests
 {
     [Fact]

@@ -62,8 +62,8 @@ internal abstract class Scene
 
     protected static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
 
-    /// <summary>Runs the simulation until only timeouts remain possible. If a text is given, the simulation stops as
-    /// soon as this text appears in the trace.</summary>
+    /// <summary>Runs the simulation until nothing more can happen without a timeout. If <c>until</c> is given, the
+    /// simulation stops as soon as that text appears in the trace.</summary>
     private void Deliver(string? until = null)
     {
         var start = _trace.Count;

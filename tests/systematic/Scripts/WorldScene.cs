@@ -8,8 +8,9 @@ internal abstract class WorldScene<TWorld>(TWorld world) : Scene where TWorld : 
 {
     protected TWorld World { get; private set; } = world;
 
-    /// <summary>Returns the priority of a simulated event. The event with the lowest number happens first. Returns null
-    /// if the event must wait for a timeout, or until the test script requests it.</summary>
+    /// <summary>Decides the order in which simulated events happen automatically: the event with the lowest number goes
+    /// first. Null means that the event doesn't happen automatically, because it needs a timeout or a command from the
+    /// test script.</summary>
     protected abstract int? Rank(string kind, Move move);
 
     /// <summary>Adds a simulated event to the trace.</summary>

@@ -7,9 +7,9 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Tests simulations that start from the state of a real cluster. The input of a test case describes each real
-/// server: its role, its current epoch, and where each epoch ends in its log. The expected output describes each
-/// simulated server: its role and its whole log.</summary>
+/// <summary>A simulation can start from the state of a real cluster. These tests check that the simulated servers match
+/// the real ones. Each test case gives the real servers' roles, current epochs and last log positions in each epoch. It
+/// then lists the roles and logs that the simulated servers must have.</summary>
 public sealed class ContinuationTests
 {
     [Theory]

@@ -6,7 +6,8 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Simulates ensembles and partitions with the correct rules. All invariants must hold.</summary>
+/// <summary>Runs simulations of ZooKeeper ensembles and of replicated Kafka partitions, with no injected bugs. All
+/// invariants must hold.</summary>
 public class WorldTests
 {
     [Theory]

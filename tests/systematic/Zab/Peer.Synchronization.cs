@@ -7,9 +7,9 @@ public class PeerSynchronizationTests
 {
     private static readonly Durable LeaderDisk = Disk(3, 3, Z(1, 1), Z(1, 2), Z(3, 1));
 
-    /// <summary>Gives a leader an ACKEPOCH message from a follower, and returns what the leader does in response. In
-    /// the message, <c>current</c> is the follower's current epoch, and <c>ends</c> lists the follower's last zxid in
-    /// each epoch.</summary>
+    /// <summary>Creates a leader, and returns the actions that it takes when a follower sends ACKEPOCH. The parameters
+    /// describe the follower: <c>current</c> is its current epoch, and <c>ends</c> contains the last zxid of each epoch
+    /// in its log.</summary>
     private static ImmutableArray<Effect> SyncEffects(int current, params Zxid[] ends) => Server(3).After(
         Leading(Server(3), LeaderDisk), One.Sends(new CEpoch(3)), new Persisted(1),
         One.Sends(new AckEpoch(true, current, ends[^1], [.. ends]))).Effects;

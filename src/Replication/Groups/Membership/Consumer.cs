@@ -28,8 +28,9 @@ public class GroupConsumer(ConsumerGroupSettings settings)
             _ => throw new ArgumentException($"A consumer can't handle the input {input}.", nameof(input)),
         };
 
-    /// <summary>A member joins its group only when its application polls for records. A poll shows that the application
-    /// has processed all earlier records, so the member can safely give up partitions.</summary>
+    /// <summary>Called when the application polls for records. The consumer normally waits for a poll before it joins
+    /// or rejoins its group. Rejoining can take partitions away from the consumer. That is safe during a poll, because
+    /// the application has processed all earlier records by then.</summary>
     [Rule("GROUP-MEMBER-1")]
     protected virtual Step OnPolled(ConsumerState s) => s switch
     {

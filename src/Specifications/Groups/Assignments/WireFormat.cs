@@ -56,7 +56,8 @@ internal static class WireFormat
         List(partitions.ToLookup(p => p.Topic, p => p.Partition), topic => [.. Text(topic.Key), .. List(topic, Int32)]);
 
     /// <summary>Decodes the fields of a consumer's subscription or assignment. <c>IsValid</c> becomes false if the
-    /// input is truncated, or if its version or the length of a list or string is negative.</summary>
+    /// bytes end too soon. It also becomes false if a version number, a list length or a string length is
+    /// negative.</summary>
     private sealed class Reader(Opaque bytes)
     {
         private readonly Queue<byte> _rest = new(bytes.Bytes);

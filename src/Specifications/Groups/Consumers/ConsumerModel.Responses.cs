@@ -62,9 +62,10 @@ internal sealed partial class ConsumerModel
         if (IsJoining) _awaited = null;
     }
 
-    /// <summary>Specifies what a consumer does when it can't reach its group coordinator (GROUP-MEMBER-8). If the
-    /// consumer was joining its group, it waits for the application's next poll. Otherwise it immediately starts a
-    /// search for the coordinator. No new search starts if the coordinator was already unknown.</summary>
+    /// <summary>Specifies what a consumer does when it can't reach its group coordinator (GROUP-MEMBER-8). A consumer
+    /// that is joining its group tries again at the application's next poll. A consumer that isn't joining looks for
+    /// the new coordinator immediately. If the consumer had already lost its coordinator, it doesn't start a second
+    /// search.</summary>
     private void LoseCoordinator()
     {
         if (IsJoining) _awaited = null;

@@ -34,7 +34,7 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
     public bool IsClosed { get; private set; }
 
     /// <summary>The actions that a correct consumer takes in response to the latest input, such as sending a heartbeat.
-    /// For a warning to the user, the list gives only a phrase that the real warning must contain.</summary>
+    /// If the consumer must warn the user, this list specifies only a part of the warning's text.</summary>
     public IReadOnlyList<ConsumerEffect> Effects => _effects;
 
     public ImmutableArray<long> Deadlines => [PollDueMs, _heartbeatDueMs, _sessionEndMs];
@@ -74,9 +74,9 @@ internal sealed partial class ConsumerModel(ConsumerGroupSettings settings)
         }
     }
 
-    /// <summary>Handles a poll by the application, which is the only time when a member starts to join its group
-    /// (GROUP-MEMBER-1). With eager rebalancing, the member gives up its partitions before it joins
-    /// (GROUP-MEMBER-7).</summary>
+    /// <summary>Specifies what a consumer does when its application polls for records. Only a poll makes the consumer
+    /// start to join its group (GROUP-MEMBER-1). With eager rebalancing, the consumer gives up its partitions before it
+    /// joins (GROUP-MEMBER-7).</summary>
     private void Poll()
     {
         _polledMs = _nowMs;

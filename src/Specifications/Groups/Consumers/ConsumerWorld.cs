@@ -103,9 +103,9 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         }
     }
 
-    /// <summary>Tests how the consumer behaves close to a deadline. The method sends the consumer a clock tick every
-    /// millisecond, starting 1 ms before the deadline. It chooses at random whether to send one, two or three
-    /// ticks.</summary>
+    /// <summary>Tests how the consumer behaves close to a deadline. The consumer gets a clock tick 1 ms before the
+    /// deadline. Depending on a random choice, it may get a second tick at the deadline, and a third tick 1 ms
+    /// later.</summary>
     private void TickAround(long deadlineMs)
     {
         var lastMs = Dice.Near(deadlineMs);

@@ -107,9 +107,9 @@ internal sealed partial class CoordinatorWorld
         Give(new AppendFailed(append.Number, Dice.AnyOf(GroupError.NotAvailable, GroupError.NotCoordinator), _nowMs));
     }
 
-    /// <summary>A group coordinator can restart or reload its log while some of its writes are still in progress. This
-    /// method adds a random number of these writes to the log, and drops the data of the others. The coordinator may
-    /// still get a late response to any of the writes.</summary>
+    /// <summary>Decides which unfinished log writes survive when the group coordinator restarts or reloads its log. The
+    /// writes up to a random point reach the log, and the later ones are lost. The coordinator may still get a late
+    /// response to any write, even a lost one.</summary>
     private void CutOffAppends()
     {
         _log = _log.AddRange(_appends.Take(Dice.Below(_appends.Length + 1)).SelectMany(append => append.Records));
@@ -133,8 +133,9 @@ internal sealed partial class CoordinatorWorld
         (_unread, _isLogInDoubt) = (_log, false);
     }
 
-    /// <summary>Simulates the next step of a group coordinator's startup. The broker becomes the coordinator, reads
-    /// some records from the log, or reaches the end of the log.</summary>
+    /// <summary>Simulates one step of a group coordinator's startup, so a complete startup takes several calls. During
+    /// startup, the broker is elected as the coordinator, and then reads the log piece by piece until the
+    /// end.</summary>
     private void ContinueLoading()
     {
         var epoch = _model.Epoch ?? -1;

@@ -116,7 +116,8 @@ internal sealed partial class CoordinatorWorld
     }
 
     /// <summary>Checks that a new coordinator would find all acknowledged offsets and assignments in the log. This
-    /// check finds a bug even if the model of a correct coordinator has the same bug.</summary>
+    /// check inspects the log itself, so it works even if the coordinator and its specification share a
+    /// mistake.</summary>
     private void CheckLog()
     {
         if (_isLogInDoubt || !_appends.IsEmpty || _model.Phase != CoordinatorPhase.Active) return;

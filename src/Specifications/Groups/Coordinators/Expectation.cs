@@ -20,7 +20,7 @@ internal sealed class Expectation(long nowMs, long lastAppend)
 
     public void Respond(GroupRequest request, GroupAnswer response) => Effects.Add(new Answer(request.Token, response));
 
-    /// <summary>Adds an expected response to the given request. The response contains an error code and no
+    /// <summary>Makes the test expect the coordinator to answer the given request with an error code and no
     /// data.</summary>
     public void Respond(GroupRequest request, GroupError error) => Respond(request, request switch
     {
@@ -32,7 +32,7 @@ internal sealed class Expectation(long nowMs, long lastAppend)
         _ => new GroupAnswer(error),
     });
 
-    /// <summary>Adds a log write with the given records to the list of the coordinator's expected actions. Returns this
+    /// <summary>Makes the test expect the coordinator to append the given records to its log. Returns the expected
     /// write.</summary>
     public Append Append(IEnumerable<GroupRecord> records)
     {

@@ -31,8 +31,9 @@ internal sealed partial class GroupModel
         Rebalance();
     }
 
-    /// <summary>Handles a JoinGroup request from an existing member (GROUP-JOIN-5). A rebalance starts only if the
-    /// member has changed its protocols, or is the leader of a stable group.</summary>
+    /// <summary>Handles a JoinGroup request from an existing member (GROUP-JOIN-5). A rebalance starts in only two
+    /// cases: the member has changed its assignment strategies or its subscription, or the member is the leader of a
+    /// stable group.</summary>
     private void Rejoin(MemberModel member, JoinRequested join)
     {
         var hasChanged = Print.Of(member.Protocols) != Print.Of(join.Protocols);

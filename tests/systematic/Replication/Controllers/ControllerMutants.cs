@@ -8,8 +8,8 @@ public class ControllerMutantTests
 {
     private const int MaxRuns = 100;
 
-    /// <summary>A controller with a bug: it reads a znode before it sets the watch, so it can miss a change (bug E4 of
-    /// the command <c>zoo</c>).</summary>
+    /// <summary>A controller with a deliberate bug: it reads a znode before it sets the watch, so it can miss a change.
+    /// Our collection of known bugs lists this bug as E4.</summary>
     private sealed class WatchAfterRead(ControllerSettings settings) : Controller(settings)
     {
         protected override ImmutableArray<Effect> WatchAndRead(Watch watch, Effect read) => [read, watch];

@@ -372,9 +372,9 @@ public sealed class SmallCluster
         Take(from, true, new Unanswered(id, sent.Request.BrokerEpoch));
     }
 
-    /// <summary>Tells the other running brokers that broker <c>id</c> has refused a connection. Standby controllers
-    /// always get this news. A broker in the controller role gets it only if broker <c>id</c> is in its list of
-    /// brokers.</summary>
+    /// <summary>Tells the other running brokers that broker <c>id</c> has refused a connection. A broker that is
+    /// standing by to replace the controller is always told. Any other broker, such as the controller itself, is told
+    /// only if it knows that broker <c>id</c> is registered.</summary>
     public void Refuse(BrokerId id)
     {
         foreach (var node in Nodes.Values.Where(n => n.IsUp && n.Id != id).ToArray())

@@ -233,7 +233,9 @@ public class MembershipTests
         Assert.Equal(Set(0), shares["a"]);
     }
 
-    /// <summary>Repeats the assignment of partitions until no member has to give up a partition.</summary>
+    /// <summary>Assigns partitions to a group's members, and returns the final result. The cooperative assignor needs
+    /// more than one rebalance to move a partition, because the old owner must first give it up. For this assignor, the
+    /// method repeats the rebalance until no member loses a partition.</summary>
     private static ImmutableSortedDictionary<string, ImmutableSortedSet<TopicPartition>> FinalAssignment(string name,
         ImmutableSortedDictionary<string, Subscription> group, ImmutableSortedDictionary<string, int> partitions)
     {

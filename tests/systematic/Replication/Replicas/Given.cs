@@ -35,8 +35,9 @@ internal static class Given
     public static ReplicaState Follower(ReplicaSettings? settings = null) =>
         Truncating(settings).After(new EpochEndAnswered(new(3), new(1), ReplicaError.None, new(new(1), 9)));
 
-    /// <summary>Builds the state of a follower that may have to truncate its log. The follower has asked its leader
-    /// where the last epoch in the follower's log ends.</summary>
+    /// <summary>Builds the state of a follower that is waiting to learn whether it must truncate its log. The follower
+    /// has sent the last epoch of its own log to the leader, and has asked where this epoch ends in the leader's
+    /// log.</summary>
     public static ReplicaState Truncating(ReplicaSettings? settings = null, ReplicaLog? log = null) =>
         Recovered(log ?? Log(5, At(1, 0)), settings).After(new LeaderAndIsrReceived(State(2, 3, All), All, 1000));
 
