@@ -79,8 +79,8 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     /// <summary>The address on which the broker listens, or null if the broker hasn't started yet.</summary>
     public IPEndPoint? Endpoint { get; private set; }
 
-    /// <summary>The object that the admin port asks for the broker's status. While the broker is starting, the object
-    /// reports only how far the startup has come.</summary>
+    /// <summary>The object that provides the broker's status to the admin port. While the broker is starting, the
+    /// object reports only how far the startup has come.</summary>
     public IMonitored Monitored { get; private set; } =
         new StartingBroker(settings.BrokerId, "connecting to the ensemble");
 

@@ -20,7 +20,7 @@ public sealed class RegisterChecker(Findings findings)
     /// <summary>The highest version of the znode that any client has seen in a response.</summary>
     public int Newest => Volatile.Read(ref _newest);
 
-    /// <summary>Records that a client is about to write the znode. Returns the unique value to write.</summary>
+    /// <summary>Notes that a client is about to write the znode. Returns the unique value to write.</summary>
     /// <param name="expected">The version that the write must replace, or <see cref="AnyVersion"/>.</param>
     public int BeginWrite(int expected)
     {
@@ -43,7 +43,7 @@ public sealed class RegisterChecker(Findings findings)
         }
     }
 
-    /// <summary>Records that the ensemble has refused a write because the znode didn't have the expected
+    /// <summary>Notes that the ensemble has refused a write because the znode didn't have the expected
     /// version.</summary>
     public void Refuse(int value)
     {

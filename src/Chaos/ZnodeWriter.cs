@@ -40,8 +40,8 @@ public sealed class ZnodeWriter(int id, ClusterAccess access, Pace pace, int see
         await Ensure(Register.Path, Register.DataOf(RegisterChecker.FirstValue));
     }
 
-    /// <summary>Keeps changing znodes until the caller cancels. Afterwards, the writer's ZooKeeper session stays open
-    /// and keeps its ephemeral znodes.</summary>
+    /// <summary>Keeps changing znodes until the caller cancels. The ZooKeeper session stays open afterwards, so its
+    /// ephemeral znodes remain.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)

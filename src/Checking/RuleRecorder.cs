@@ -14,8 +14,8 @@ public sealed class RuleLog
     /// spaces.</summary>
     public void Record(string rules) => _counts[rules] = _counts.GetValueOrDefault(rules) + 1;
 
-    /// <summary>Records that a state machine has followed some rules of its protocol. <c>rules</c> contains the rule
-    /// ids, separated by spaces. The method counts one use of each rule, and adds the ids to the list
+    /// <summary>Notes that a state machine has followed some rules of its protocol. <c>rules</c> contains the rule ids,
+    /// separated by spaces. The method counts one use of each rule, and adds the ids to the list
     /// <see cref="Steps"/>.</summary>
     public void RecordStep(string rules)
     {

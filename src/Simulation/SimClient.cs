@@ -13,8 +13,8 @@ internal sealed class SimClient(SimWorld world, SimProcess process, IClock clock
 
     private int _next;
 
-    /// <summary>Whether the client has finished all its writes. A write also counts as finished if its connection
-    /// broke.</summary>
+    /// <summary>Whether the client has finished all its writes. A write also counts as finished if the client's
+    /// connection broke.</summary>
     public bool IsDone { get; private set; }
 
     /// <summary>Sends all writes of this simulated client. If the connection breaks, the client connects to a random

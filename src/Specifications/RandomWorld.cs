@@ -82,7 +82,7 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : Random
     /// <param name="node">The diagram's column for the line, counted from 1. The default is the event's node.</param>
     protected void Note(Func<string> line, int? node = null) => _lines = _lines.Push((node, line));
 
-    /// <summary>Records that this run has reached a coverage goal, which is a situation that the random runs must
+    /// <summary>Notes that this run has reached a coverage goal, which is a situation that the random runs must
     /// test.</summary>
     protected void Reach(string goal, bool isReached = true)
     {

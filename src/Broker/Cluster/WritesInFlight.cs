@@ -5,7 +5,7 @@ internal sealed class WritesInFlight
 {
     private readonly Queue<Task> _writes = [];
 
-    /// <summary>Records that a ZooKeeper write is in flight. The caller must dispose the returned object when the write
+    /// <summary>Notes that a ZooKeeper write is in flight. The caller must dispose the returned object when the write
     /// has succeeded or failed.</summary>
     public IDisposable Begin()
     {

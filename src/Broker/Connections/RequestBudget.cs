@@ -40,7 +40,7 @@ public sealed class RequestBudget(int requests, long bytes)
         }
     }
 
-    /// <summary>Records that a request of the given size has finished, so that it no longer counts towards the
+    /// <summary>Notes that a request of the given size has finished, so that it no longer counts towards the
     /// connection's limits.</summary>
     public void Release(int size)
     {

@@ -16,7 +16,7 @@ public partial class Controller
         return step.Then(s => AddTopics(s, existing));
     }
 
-    /// <summary>Records that the given topics exist, and reads each newly discovered topic from ZooKeeper.</summary>
+    /// <summary>Notes that the given topics exist, and reads each newly discovered topic from ZooKeeper.</summary>
     private Step AddTopics(ControllerState s, IEnumerable<string> names)
     {
         var added = names.Where(t => !s.Topics.ContainsKey(t)).ToImmutableArray();

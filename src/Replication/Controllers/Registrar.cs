@@ -9,8 +9,8 @@ public class Registrar(RegistrarSettings settings)
 {
     private MetadataKey OwnKey => MetadataKey.Broker(settings.Me);
 
-    /// <summary>Returns the state of the registration after an input, and the effects that the broker must carry out in
-    /// the given order.</summary>
+    /// <summary>Handles one input of the state machine that registers a broker in ZooKeeper. Returns the new state, and
+    /// the actions that the broker must carry out one after the other.</summary>
     public Step Take(RegistrarState s, Input input) => input switch
     {
         Connected m => OnConnected(s, m),

@@ -97,7 +97,7 @@ public sealed partial class LeaderEpochs : IEquatable<LeaderEpochs>, IFingerprin
         return count == Entries.Length ? this : count == 0 ? Empty : new(Entries[..count]);
     }
 
-    /// <summary>Returns the list of leader epochs after all records below the given offset were deleted. The first
+    /// <summary>Returns the leader epochs that remain when all records below the given offset are deleted. The first
     /// remaining epoch now starts at this offset.</summary>
     [Rule("REPL-EPOCH-3")]
     public LeaderEpochs StartAt(long start)

@@ -30,7 +30,7 @@ internal sealed partial class ServerModel
         Require(new Persist(write));
     }
 
-    /// <summary>Records that the disk has completed <c>count</c> writes. If the server's role (such as leader or
+    /// <summary>Notes that the disk has completed <c>count</c> writes. If the server's role (such as leader or
     /// follower) changed during a write, the server doesn't acknowledge that write (ZAB-DISK-2).</summary>
     private void FinishWrites(int count)
     {
@@ -44,8 +44,8 @@ internal sealed partial class ServerModel
         if (Follows) Acknowledge(finished);
     }
 
-    /// <summary>Records that a snapshot is on disk. The server removes old transactions from memory, but keeps a few
-    /// for slow followers (ZAB-DISK-5).</summary>
+    /// <summary>Notes that a snapshot is on disk. The server removes old transactions from memory, but keeps a few for
+    /// slow followers (ZAB-DISK-5).</summary>
     private void FinishSnapshot(long zxid)
     {
         Disk = Disk.WithSnapshot(zxid);

@@ -92,7 +92,7 @@ public sealed partial record ZabWorld(
         return f.Value;
     }
 
-    /// <summary>Creates the <c>EnsembleHistory</c> for a new run. At first, it records only what is on the servers'
+    /// <summary>Creates the <c>EnsembleHistory</c> for a new run. The new history contains only what is on the servers'
     /// disks.</summary>
     public static EnsembleHistory HistoryOf(ZabSetup setup)
     {

@@ -2,7 +2,7 @@ using Reference.Broker.Storage;
 
 namespace Reference.Integration.Storage;
 
-/// <summary>Tests partition logs in a process that has almost no file descriptors left.</summary>
+/// <summary>Tests how a partition log behaves when its process has almost no file descriptors left.</summary>
 public sealed class FullOfFiles : LogOnDisk
 {
     [Fact, Trait("Rule", "LIMIT-ACCEPT-3")]

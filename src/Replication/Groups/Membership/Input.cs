@@ -7,8 +7,8 @@ public abstract record ConsumerInput(long NowMs);
 /// <summary>The application polls for new records, which shows that it has finished all earlier records.</summary>
 public sealed record Polled(long NowMs) : ConsumerInput(NowMs);
 
-/// <summary>The application has given up the partitions listed in a <see cref="Revoke"/> effect. It has stopped reading
-/// them, and has committed their offsets.</summary>
+/// <summary>The application has given up the partitions that it was asked to release (<see cref="Revoke"/>). It has
+/// stopped reading them, and has committed their offsets.</summary>
 public sealed record Released(long NowMs) : ConsumerInput(NowMs);
 
 /// <summary>Time has passed. This input arrives regularly, so that the consumer notices its timeouts.</summary>

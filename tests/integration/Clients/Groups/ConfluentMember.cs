@@ -4,7 +4,7 @@ using Confluent.Kafka;
 
 namespace Reference.Integration.Clients.Groups;
 
-/// <summary>A program that joins a consumer group with the client Confluent.Kafka. Tests start the program with
+/// <summary>A program that uses the library Confluent.Kafka to join a consumer group. Tests start the program with
 /// <c>confluent-member BOOTSTRAP GROUP TOPIC</c>.</summary>
 internal static class ConfluentMember
 {
