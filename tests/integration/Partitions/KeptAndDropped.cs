@@ -117,8 +117,9 @@ public class KeptAndDropped
         await BrokersOnLoopback.Until(() => all.Brokers[1].Logged.ToArray()
             .Count(line => line.Contains("t-0: the log can't be compacted", StringComparison.Ordinal)) >= 2);
         Assert.Equal((100, size), (all.Brokers[1].LogOf(T0).EndOffset, all.Brokers[1].LogOf(T0).Size));
-        Assert.DoesNotContain(Directory.GetFiles(Path.Combine(all.FolderOf(1), "t-0")),
-            file => file.EndsWith(".cleaned", StringComparison.Ordinal));
+        // The broker keeps trying. Each attempt creates a temporary file, and must delete this file when it fails.
+        await BrokersOnLoopback.Until(() =>
+            Directory.GetFiles(Path.Combine(all.FolderOf(1), "t-0"), "*.cleaned").Length == 0);
 
         all.HasNoRoomToCompact = false;
         await BrokersOnLoopback.Until(() => all.Brokers[1].LogOf(T0).Size < size / 2);
