@@ -55,7 +55,7 @@ internal sealed partial class ControllerModel
 
     /// <summary>Returns whether the controller has put off shrinking the ISR of the new partition <c>p</c>. The
     /// controller is allowed to do so if the partition's first ISR has several brokers, and all of them are shutting
-    /// down (CTRL-LEAD-2).</summary>
+    /// down. CTRL-LEAD-2 says when the controller creates such an ISR.</summary>
     private bool IsPostponed(KnownPartition p) =>
         p.State is { Version: 0, Isr.Count: > 1 } first && first.Isr.IsSubsetOf(_stopping)
         && !_actual.OfType<Write>().Any(write => write.Operations.Any(o => o.Key == Znodes.State(p.Id)));

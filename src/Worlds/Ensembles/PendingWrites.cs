@@ -8,9 +8,9 @@ namespace Reference.Worlds.Ensembles;
 /// or a returning server could end a stall, and so hide a bug.</remarks>
 public static class PendingWrites
 {
-    /// <summary>After the faults stop, the simulation runs for 20 time steps (rounds) to let the followers catch up.
-    /// The leader must then commit its pending writes within the next 20 time steps. In one time step, each server
-    /// receives at most one message from each other server.</summary>
+    /// <summary>The number of time steps that the followers get to catch up after the faults stop. The leader then gets
+    /// the same number of time steps to commit its pending writes. In one time step, each server receives at most one
+    /// message from each other server.</summary>
     private const int Rounds = 20;
 
     /// <summary>Creates a simulated ensemble of three servers. The servers hold no election: the simulation appoints
