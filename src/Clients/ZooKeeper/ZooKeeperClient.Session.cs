@@ -9,7 +9,7 @@ namespace Reference.Clients.ZooKeeper;
 public sealed partial class ZooKeeperClient
 {
     private const int FirstPauseMs = 10, MaxPauseMs = 250;
-    private const int GraceMs = 10;                      // time to handle messages that have already arrived
+    private const int MinGraceMs = 10;                   // time to handle messages that have already arrived
     // Like Apache's client, this client splits a long list of watches into several requests, so that frames stay short.
     private const int SetWatchesBytes = 128 * 1024;
 
@@ -280,7 +280,7 @@ public sealed partial class ZooKeeperClient
         {
             var now = _clock.NowMs;
             if (silenceCheck.IsCompleted && now - link.LastHeardMs >= silenceMs)
-                silenceCheck = GiveUpIfSilentAsync(link, silenceMs, detached);
+                silenceCheck = GiveUpIfSilentAsync(link, silenceMs, pingMs, detached);
             lock (_gate)
             {
                 if (now - link.LastSentMs >= pingMs)
@@ -299,11 +299,14 @@ public sealed partial class ZooKeeperClient
 
     /// <summary>Lets the client handle all messages that have arrived, and then closes the connection if the server has
     /// been silent for too long.</summary>
-    private async Task GiveUpIfSilentAsync(ServerLink link, long silenceMs, CancellationToken detached)
+    /// <remarks>If this check runs late, the client's own process was stalled, and may not have read the server's
+    /// responses yet. The client then waits as long as the check was late, but at most one ping interval.</remarks>
+    private async Task GiveUpIfSilentAsync(ServerLink link, long silenceMs, long pingMs, CancellationToken detached)
     {
         // Lets the work that is already queued run first. A pause alone could end before that work.
         await Task.Yield();
-        await PauseAsync(GraceMs, detached).ConfigureAwait(false);
+        var lateMs = _clock.NowMs - (link.LastHeardMs + silenceMs);
+        await PauseAsync(Math.Max(MinGraceMs, Math.Min(lateMs, pingMs)), detached).ConfigureAwait(false);
         var silentMs = _clock.NowMs - link.LastHeardMs;
         if (silentMs < silenceMs || detached.IsCancellationRequested) return;
         _log.LogInformation("closes the connection to {Server}, which was silent for {Silence} ms",
