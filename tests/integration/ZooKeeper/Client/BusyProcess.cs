@@ -97,8 +97,8 @@ public sealed class BusyProcess
         }
     }
 
-    /// <summary>A minimal ZooKeeper server with its own thread. It opens sessions and responds to pings, but has no
-    /// znodes.</summary>
+    /// <summary>A minimal ZooKeeper server with its own thread. It opens sessions, but has no znodes. A test can make
+    /// the server ignore pings.</summary>
     private sealed class PingedServer : IDisposable
     {
         private const int PingXid = -2, NoNode = -101;
