@@ -58,6 +58,8 @@ public partial class Structure
             var folder = Path.GetDirectoryName(Path.GetRelativePath(Path.Combine(root, "src"), file))!
                 .Replace(Path.DirectorySeparatorChar, '.');
             var expected = folder.StartsWith("Reference", StringComparison.Ordinal) ? folder : $"Reference.{folder}";
+            // The commands' folders follow the groups of --help, but their public types share one released namespace.
+            if (expected.StartsWith("Reference.Commands.", StringComparison.Ordinal)) expected = "Reference.Commands";
             if (Namespace().Match(File.ReadAllText(file)) is { Success: true } match
                 && match.Groups[1].Value != expected) wrong.Add($"{file}: {match.Groups[1].Value}");
         }
