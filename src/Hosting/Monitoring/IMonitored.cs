@@ -8,6 +8,10 @@ public interface IMonitored
     /// <summary>The reason why the server isn't ready for clients, or null if the server is ready.</summary>
     string? WhyNotReady { get; }
 
+    /// <summary>The reason why a part of the server can't do its work, with advice for the operator. Null if all parts
+    /// work.</summary>
+    string? WhyNotHealthy => null;
+
     /// <summary>Waits until the server's event loop responds. If the loop hangs, the task never completes.</summary>
     Task PingAsync();
 
