@@ -41,6 +41,10 @@ public sealed class BrokerCluster : ICluster
         Configs = new(settings, ReadConfig);
     }
 
+    /// <summary>Raised with the metadata before and after each UpdateMetadata request, and with whether the request
+    /// replaced all metadata. The broker confirms the request afterwards. A handler must not block.</summary>
+    internal event Action<ClusterView, ClusterView, bool>? ViewChanged;
+
     /// <inheritdoc/>
     public BrokerId Self => new(_settings.BrokerId);
 
@@ -83,6 +87,7 @@ public sealed class BrokerCluster : ICluster
             Volatile.Write(ref _view, _view.After(request, replacesAll));
             foreach (var topic in before.Topics.Keys)
                 if (!_view.Topics.ContainsKey(topic)) Configs.Forget(topic);
+            ViewChanged?.Invoke(before, _view, replacesAll);
         }
         _hasMetadata.TrySetResult();
     }
