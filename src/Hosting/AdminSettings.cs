@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Reference.Hosting;
 
@@ -6,13 +7,31 @@ namespace Reference.Hosting;
 /// settings.</summary>
 public static class AdminSettings
 {
+    private const string AddressKey = "admin.serverAddress";
+
     /// <summary>Returns the address of the admin port, or null if the admin port is turned off.</summary>
     /// <remarks>By default, the operating system chooses a free port, so that several servers can share a
     /// machine.</remarks>
     public static IPEndPoint? Read(Properties p)
     {
-        var (address, port) = (p.Text("admin.serverAddress", "127.0.0.1"), p.Int("admin.serverPort", 0, 0, 65535));
-        if (!IPAddress.TryParse(address, out var ip)) throw p.Invalid("admin.serverAddress", address, "an IP address");
-        return p.Bool("admin.enableServer", true) ? new(ip, port) : null;
+        var (host, port) = (p.Text(AddressKey, "127.0.0.1"), p.Int("admin.serverPort", 0, 0, 65535));
+        if (!p.Bool("admin.enableServer", true)) return null;
+        if (AddressOf(host) is { } address) return new(address, port);
+        p.Report(p.Invalid(AddressKey, host, "an IP address, or a host name that has one"));
+        return null;
+    }
+
+    private static IPAddress? AddressOf(string host)
+    {
+        if (IPAddress.TryParse(host, out var literal))
+            return host.Contains("]:", StringComparison.Ordinal) ? null : literal;
+        try
+        {
+            return Dns.GetHostAddresses(host).MinBy(address => address.AddressFamily != AddressFamily.InterNetwork);
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException)
+        {
+            return null;
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Reference.Broker.Settings;
+using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -11,69 +12,6 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
 {
     private const sbyte TopicType = 2, BrokerType = 4;
     private const sbyte FromTopic = 1, FromBroker = 2, FromAllBrokers = 3, FromFile = 4, FromDefault = 5;
-
-    private static readonly BrokerSettings Defaults =
-        new() { BrokerId = -1, Listener = default, Advertised = default, LogDir = "", ZooKeeperConnect = "" };
-
-    /// <summary>Contains the name of each broker setting, with a function that returns the setting's value.</summary>
-    private static readonly ImmutableArray<(string Name, Func<BrokerSettings, string> Value)> BrokerSettingsByName =
-    [
-        ("advertised.listeners", s => $"PLAINTEXT://{s.Advertised.Host}:{s.Advertised.Port}"),
-        ("auto.create.topics.enable", s => Text(s.AutoCreateTopicsEnable)),
-        ("auto.leader.rebalance.enable", s => Text(s.AutoLeaderRebalanceEnable)),
-        ("broker.id", s => Text(s.BrokerId)),
-        ("compression.type", s => s.CompressionType),
-        ("connections.max.idle.ms", s => Text(s.ConnectionsMaxIdleMs)),
-        ("controlled.shutdown.enable", s => Text(s.ControlledShutdownEnable)),
-        ("default.replication.factor", s => Text(s.DefaultReplicationFactor)),
-        ("delete.topic.enable", s => Text(s.DeleteTopicEnable)),
-        ("fetch.max.bytes", s => Text(s.FetchMaxBytes)),
-        ("group.initial.rebalance.delay.ms", s => Text(s.GroupInitialRebalanceDelayMs)),
-        ("group.max.session.timeout.ms", s => Text(s.GroupMaxSessionTimeoutMs)),
-        ("group.min.session.timeout.ms", s => Text(s.GroupMinSessionTimeoutMs)),
-        ("leader.imbalance.check.interval.seconds", s => Text(s.LeaderImbalanceCheckIntervalSeconds)),
-        ("leader.imbalance.per.broker.percentage", s => Text(s.LeaderImbalancePerBrokerPercentage)),
-        ("listeners", s => $"PLAINTEXT://{s.Listener.Host}:{s.Listener.Port}"),
-        ("log.cleaner.backoff.ms", s => Text(s.LogCleanerBackoffMs)),
-        ("log.cleaner.delete.retention.ms", s => Text(s.LogCleanerDeleteRetentionMs)),
-        ("log.cleaner.enable", s => Text(s.LogCleanerEnable)),
-        ("log.cleaner.min.cleanable.ratio", s => s.LogCleanerMinCleanableRatio.ToString(CultureInfo.InvariantCulture)),
-        ("log.cleaner.min.compaction.lag.ms", s => Text(s.LogCleanerMinCompactionLagMs)),
-        ("log.cleanup.policy", s => s.LogCleanupPolicy),
-        ("log.dirs", s => s.LogDir),
-        ("log.flush.interval.messages", s => Text(s.LogFlushIntervalMessages)),
-        ("log.index.interval.bytes", s => Text(s.LogIndexIntervalBytes)),
-        ("log.message.timestamp.difference.max.ms", s => Text(s.LogMessageTimestampDifferenceMaxMs)),
-        ("log.message.timestamp.type", s => s.LogMessageTimestampType),
-        ("log.retention.bytes", s => Text(s.LogRetentionBytes)),
-        ("log.retention.check.interval.ms", s => Text(s.LogRetentionCheckIntervalMs)),
-        ("log.retention.ms", s => Text(s.LogRetentionMs)),
-        ("log.roll.ms", s => Text(s.LogRollMs)),
-        ("log.segment.bytes", s => Text(s.LogSegmentBytes)),
-        ("max.incremental.fetch.session.cache.slots", s => Text(s.FetchSessionSlots)),
-        ("max.partitions.per.topic", s => Text(s.MaxPartitionsPerTopic)),
-        ("message.max.bytes", s => Text(s.MessageMaxBytes)),
-        ("min.insync.replicas", s => Text(s.MinInsyncReplicas)),
-        ("num.partitions", s => Text(s.NumPartitions)),
-        ("offset.metadata.max.bytes", s => Text(s.OffsetMetadataMaxBytes)),
-        ("offsets.commit.timeout.ms", s => Text(s.OffsetsCommitTimeoutMs)),
-        ("offsets.retention.check.interval.ms", s => Text(s.OffsetsRetentionCheckIntervalMs)),
-        ("offsets.retention.minutes", s => Text(s.OffsetsRetentionMs / 60_000)),
-        ("offsets.topic.num.partitions", s => Text(s.OffsetsTopicNumPartitions)),
-        ("offsets.topic.replication.factor", s => Text(s.OffsetsTopicReplicationFactor)),
-        ("offsets.topic.segment.bytes", s => Text(s.OffsetsTopicSegmentBytes)),
-        ("queued.max.bytes", s => Text(s.QueuedMaxBytes)),
-        ("replica.fetch.max.bytes", s => Text(s.ReplicaFetchMaxBytes)),
-        ("replica.fetch.response.max.bytes", s => Text(s.ReplicaFetchResponseMaxBytes)),
-        ("replica.fetch.wait.max.ms", s => Text(s.ReplicaFetchWaitMaxMs)),
-        ("replica.high.watermark.checkpoint.interval.ms", s => Text(s.HighWatermarkCheckpointIntervalMs)),
-        ("replica.lag.time.max.ms", s => Text(s.ReplicaLagTimeMaxMs)),
-        ("socket.request.max.bytes", s => Text(s.SocketRequestMaxBytes)),
-        ("unclean.leader.election.enable", s => Text(s.UncleanLeaderElectionEnable)),
-        ("zookeeper.connect", s => s.ZooKeeperConnect),
-        ("zookeeper.connection.timeout.ms", s => Text(s.ZooKeeperConnectionTimeoutMs)),
-        ("zookeeper.session.timeout.ms", s => Text(s.ZooKeeperSessionTimeoutMs)),
-    ];
 
     public async Task<DescribeConfigsResponse> DescribeAsync(DescribeConfigsRequest request)
     {
@@ -89,8 +27,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         TopicType => Refused(resource, ErrorCode.UnknownTopicOrPartition, $"The topic {resource.Name} doesn't exist."),
         BrokerType when resource.Name.Length == 0 =>
             Found(resource,
-                cluster.Configs.Broker.OfAll.Select(s =>
-                    new DescribedConfig { Name = s.Key, Value = s.Value, Source = FromAllBrokers })),
+                cluster.Configs.Broker.OfAll.Select(s => Foreign(s.Key, s.Value, FromAllBrokers, synonyms))),
         BrokerType when resource.Name == Text(settings.BrokerId) => Found(resource, DescribeBroker(synonyms)),
         BrokerType =>
             Refused(resource, ErrorCode.InvalidRequest,
@@ -102,58 +39,81 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
     {
         foreach (var setting in KnownTopicSetting.All)
         {
-            var own = topic.Overrides.ContainsKey(setting.Name);
-            var fromBroker = BrokerSettingsByName.First(b => b.Name == setting.BrokerName);
-            var source = own ? FromTopic : SourceOf(fromBroker);
-            List<ConfigSynonym> others = [];
-            if (synonyms && own)
-                others.Add(new() { Name = setting.Name, Value = setting.Of(topic), Source = FromTopic });
-            if (synonyms) others.AddRange(SynonymsOf(fromBroker));
+            List<ConfigSynonym> sources = [];
+            var own = topic.Overrides.TryGetValue(setting.Name, out var stored) && setting.IsAllowed(stored);
+            if (own) sources.Add(new() { Name = setting.Name, Value = setting.Of(topic), Source = FromTopic });
+            if (BrokerKeys.Table.Find(setting.BrokerName) is { } row) sources.AddRange(SourcesOf(row.Name, row));
             yield return new()
             {
                 Name = setting.Name,
                 Value = setting.Of(topic),
-                Source = source,
+                Source = sources.FirstOrDefault()?.Source ?? FromDefault,
                 IsDefault = !own,
-                Synonyms = [.. others],
+                Synonyms = synonyms ? [.. sources] : [],
             };
         }
         foreach (var (name, value) in topic.Overrides.Where(o => KnownTopicSetting.All.All(s => s.Name != o.Key)))
+            yield return Foreign(name, value, FromTopic, synonyms);
+    }
+
+    private IEnumerable<DescribedConfig> DescribeBroker(bool synonyms)
+    {
+        var names = BrokerKeys.Table.Rows.Where(row => !row.IsPattern).Select(row => row.Name);
+        foreach (var name in names.Union(settings.FileValues.Keys).Order(StringComparer.Ordinal))
         {
+            var row = BrokerKeys.Table.Find(name)!;
+            var sources = SourcesOf(name, row).ToList();
+            var source = sources.FirstOrDefault()?.Source ?? FromDefault;
+            var isSecret = Secrets.IsSecret(name) || row.IsPattern;
             yield return new()
             {
                 Name = name,
-                Value = value,
-                Source = FromTopic,
-                Synonyms = synonyms ? [new() { Name = name, Value = value, Source = FromTopic }] : [],
+                Value = BrokerKeys.Obeyed(name)?.Of is { } of
+                    ? of(cluster.Configs.Broker.Settings)
+                    : sources.FirstOrDefault()?.Value,
+                ReadOnly = !DynamicSettings.IsDynamic(name),
+                IsSensitive = isSecret,
+                Source = source,
+                IsDefault = source == FromDefault,
+                Synonyms = synonyms ? [.. sources] : [],
             };
         }
     }
 
-    private IEnumerable<DescribedConfig> DescribeBroker(bool synonyms) =>
-        BrokerSettingsByName.Select(setting => new DescribedConfig
-        {
-            Name = setting.Name,
-            Value = setting.Value(cluster.Configs.Broker.Settings),
-            ReadOnly = !DynamicSettings.IsDynamic(setting.Name),
-            Source = SourceOf(setting),
-            IsDefault = SourceOf(setting) == FromDefault,
-            Synonyms = synonyms ? [.. SynonymsOf(setting)] : [],
-        });
-
-    private sbyte SourceOf((string Name, Func<BrokerSettings, string> Value) setting) =>
-        SynonymsOf(setting).First().Source;
-
-    private IEnumerable<ConfigSynonym> SynonymsOf((string Name, Func<BrokerSettings, string> Value) setting)
+    /// <summary>Returns the places that give a broker setting a value, beginning with the one that counts.</summary>
+    private IEnumerable<ConfigSynonym> SourcesOf(string name, Setting row)
     {
         var (_, all, own) = cluster.Configs.Broker;
-        if (own.TryGetValue(setting.Name, out var mine) && DynamicSettings.Refuse(setting.Name, mine) is null)
-            yield return new() { Name = setting.Name, Value = mine, Source = FromBroker };
-        if (all.TryGetValue(setting.Name, out var shared) && DynamicSettings.Refuse(setting.Name, shared) is null)
-            yield return new() { Name = setting.Name, Value = shared, Source = FromAllBrokers };
-        if (setting.Value(settings) != setting.Value(Defaults))
-            yield return new() { Name = setting.Name, Value = setting.Value(settings), Source = FromFile };
-        yield return new() { Name = setting.Name, Value = setting.Value(Defaults), Source = FromDefault };
+        if (own.TryGetValue(name, out var mine) && DynamicSettings.Read(name, mine) is not null)
+            yield return new() { Name = name, Value = mine, Source = FromBroker };
+        if (all.TryGetValue(name, out var shared) && DynamicSettings.Read(name, shared) is not null)
+            yield return new() { Name = name, Value = shared, Source = FromAllBrokers };
+
+        var standIns = ObeyedKeys.All.Where(key => key.StandsInFor == name).Select(key => key.Name).Reverse();
+        var written = standIns.Prepend(name).Where(settings.FileValues.ContainsKey).ToList();
+        foreach (var key in written)
+            yield return new() { Name = key, Value = settings.FileValues[key], Source = FromFile };
+        // A program can make the settings without a file.
+        if (written.Count == 0 && BrokerKeys.Obeyed(name)?.Of is { } of && of(settings) != of(ObeyedKeys.Defaults))
+            yield return new() { Name = name, Value = of(settings), Source = FromFile };
+        if (row.Default is not null && !row.IsPattern)
+            yield return new() { Name = name, Value = row.Default, Source = FromDefault };
+    }
+
+    /// <summary>Describes a value as it stands in a znode. Another program may have written it, so the value of an
+    /// unknown key counts as a secret, as in Kafka.</summary>
+    private static DescribedConfig Foreign(string name, string value, sbyte source, bool synonyms)
+    {
+        var isSecret = Secrets.IsSecret(name) || BrokerKeys.Table.Find(name) is null or { IsPattern: true };
+        var shown = isSecret ? null : value;
+        return new()
+        {
+            Name = name,
+            Value = shown,
+            Source = source,
+            IsSensitive = isSecret,
+            Synonyms = synonyms ? [new() { Name = name, Value = shown, Source = source }] : [],
+        };
     }
 
     private static DescribeConfigsResult Found(ConfigResource resource, IEnumerable<DescribedConfig> configs) => new()
@@ -167,6 +127,4 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         new() { Error = error, ErrorMessage = why, Type = resource.Type, Name = resource.Name };
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
-
-    private static string Text(bool value) => value ? "true" : "false";
 }

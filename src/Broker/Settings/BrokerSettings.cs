@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Reference.Hosting;
 
@@ -8,19 +7,50 @@ namespace Reference.Broker.Settings;
 /// each setting has the same meaning as in Kafka.</summary>
 public sealed record BrokerSettings
 {
+    /// <summary>The broker's id (<c>broker.id</c>), or −1 if the broker takes the id from its data folder or generates
+    /// one.</summary>
     public required int BrokerId { get; init; }
 
-    /// <summary>The address on which the broker listens (<c>listeners</c>). Only one PLAINTEXT listener is
-    /// supported.</summary>
+    public bool BrokerIdGenerationEnable { get; init; } = true;
+
+    /// <summary>The largest id that a file may give. Generated ids are larger
+    /// (<c>reserved.broker.max.id</c>).</summary>
+    public int ReservedBrokerMaxId { get; init; } = 1000;
+
+    /// <summary>The rack of the broker (<c>broker.rack</c>), or null if it has none.</summary>
+    public string? Rack { get; init; }
+
+    /// <summary>The address on which the broker listens for other brokers, and for clients. An empty host stands for
+    /// all addresses.</summary>
     public required (string Host, int Port) Listener { get; init; }
 
-    /// <summary>The address to which clients and other brokers connect (<c>advertised.listeners</c>). The default is
-    /// the address in <c>listeners</c>, with 127.0.0.1 in place of a wildcard host.</summary>
+    /// <summary>The address by which others reach <see cref="Listener"/>. Port 0 stands for the port that the listener
+    /// got.</summary>
     public required (string Host, int Port) Advertised { get; init; }
 
-    /// <summary>The directory in which the broker stores its partition logs (<c>log.dirs</c> or
-    /// <c>log.dir</c>).</summary>
+    /// <summary>The name of <see cref="Listener"/> (<c>inter.broker.listener.name</c>).</summary>
+    public string InterBrokerListenerName { get; init; } = "PLAINTEXT";
+
+    /// <summary>The listeners besides <see cref="Listener"/>.</summary>
+    public ImmutableArray<BrokerListener> OtherListeners { get; init; } = [];
+
+    /// <summary>All listeners (<c>listeners</c> and <c>advertised.listeners</c>). The first is the one that brokers use
+    /// among themselves.</summary>
+    public ImmutableArray<BrokerListener> Listeners =>
+        [new(InterBrokerListenerName, Listener.Host, Listener.Port, Advertised), .. OtherListeners];
+
+    /// <summary>The listener for the controller's commands (<c>control.plane.listener.name</c>), or null if they come
+    /// by <see cref="Listener"/>.</summary>
+    public string? ControlPlaneListenerName { get; init; }
+
+    /// <summary>The first directory in which the broker stores its partition logs.</summary>
     public required string LogDir { get; init; }
+
+    /// <summary>The log directories besides <see cref="LogDir"/>.</summary>
+    public ImmutableArray<string> OtherLogDirs { get; init; } = [];
+
+    /// <summary>All log directories (<c>log.dirs</c> or <c>log.dir</c>).</summary>
+    public ImmutableArray<string> LogDirs => [LogDir, .. OtherLogDirs];
 
     /// <summary>The addresses of the ZooKeeper servers (<c>zookeeper.connect</c>), for example
     /// <c>host:port,host:port/chroot</c>.</summary>
@@ -58,6 +88,10 @@ public sealed record BrokerSettings
 
     public bool ControlledShutdownEnable { get; init; } = true;
 
+    public int ControlledShutdownMaxRetries { get; init; } = 3;
+
+    public int ControlledShutdownRetryBackoffMs { get; init; } = 200;
+
     public int ReplicaLagTimeMaxMs { get; init; } = 10_000;
 
     public int ReplicaFetchWaitMaxMs { get; init; } = 500;
@@ -77,11 +111,25 @@ public sealed record BrokerSettings
     public int FetchSessionSlots { get; init; } = 1000;
 
     /// <summary>The maximum allowed size of a record batch in bytes (<c>message.max.bytes</c>).</summary>
-    public int MessageMaxBytes { get; init; } = 1_000_012;
+    public int MessageMaxBytes { get; init; } = 1_048_588;
 
     /// <summary>The compression of record batches in logs (<c>compression.type</c>). With the value "producer", each
     /// batch keeps the compression that its producer chose.</summary>
     public string CompressionType { get; init; } = "producer";
+
+    public int CompressionGzipLevel { get; init; } = -1;
+
+    public int CompressionLz4Level { get; init; } = 9;
+
+    public int CompressionZstdLevel { get; init; } = 3;
+
+    public int MaxConnections { get; init; } = int.MaxValue;
+
+    public int MaxConnectionsPerIp { get; init; } = int.MaxValue;
+
+    /// <summary>The hosts that have a limit of their own instead of <see cref="MaxConnectionsPerIp"/>.</summary>
+    public ImmutableSortedDictionary<string, int> MaxConnectionsPerIpOverrides { get; init; } =
+        ImmutableSortedDictionary<string, int>.Empty;
 
     public int SocketRequestMaxBytes { get; init; } = 100 * 1024 * 1024;
 
@@ -100,6 +148,14 @@ public sealed record BrokerSettings
     /// <summary>The time in milliseconds after which a log starts a new segment (<c>log.roll.ms</c> or
     /// <c>log.roll.hours</c>).</summary>
     public long LogRollMs { get; init; } = 168L * 3600 * 1000;
+
+    public long LogRollJitterMs { get; init; }
+
+    public int LogIndexSizeMaxBytes { get; init; } = 10 * 1024 * 1024;
+
+    public long LogSegmentDeleteDelayMs { get; init; } = 60_000;
+
+    public bool LogPreallocate { get; init; }
 
     /// <summary>The way in which the broker removes old records (<c>log.cleanup.policy</c>). The value contains
     /// "delete", "compact" or both.</summary>
@@ -127,6 +183,8 @@ public sealed record BrokerSettings
 
     public long LogCleanerMinCompactionLagMs { get; init; }
 
+    public long LogCleanerMaxCompactionLagMs { get; init; } = long.MaxValue;
+
     /// <summary>How long compacted logs keep tombstones, in milliseconds (<c>log.cleaner.delete.retention.ms</c>). A
     /// tombstone is a record that marks a key as deleted.</summary>
     public long LogCleanerDeleteRetentionMs { get; init; } = 24L * 3600 * 1000;
@@ -137,6 +195,10 @@ public sealed record BrokerSettings
     /// (<c>log.flush.interval.messages</c>). By default, the operating system decides when to flush.</summary>
     public long LogFlushIntervalMessages { get; init; } = long.MaxValue;
 
+    /// <summary>How long a record may stay unflushed, in milliseconds (<c>log.flush.interval.ms</c>, or else
+    /// <c>log.flush.scheduler.interval.ms</c>).</summary>
+    public long LogFlushIntervalMs { get; init; } = long.MaxValue;
+
     /// <summary>Says whether record timestamps come from the producer ("CreateTime") or from the leader
     /// ("LogAppendTime"). The setting is <c>log.message.timestamp.type</c>.</summary>
     public string LogMessageTimestampType { get; init; } = "CreateTime";
@@ -144,6 +206,10 @@ public sealed record BrokerSettings
     /// <summary>The largest allowed difference between a producer's timestamp and the leader's clock, in milliseconds
     /// (<c>log.message.timestamp.difference.max.ms</c>).</summary>
     public long LogMessageTimestampDifferenceMaxMs { get; init; } = long.MaxValue;
+
+    public long LogMessageTimestampBeforeMaxMs { get; init; } = long.MaxValue;
+
+    public long LogMessageTimestampAfterMaxMs { get; init; } = long.MaxValue;
 
     public int GroupMinSessionTimeoutMs { get; init; } = 6000;
 
@@ -185,118 +251,15 @@ public sealed record BrokerSettings
     /// this implementation. The broker lists them when it starts.</summary>
     public IReadOnlyList<string> IgnoredKeys { get; init; } = [];
 
+    /// <summary>What the operator should know about the configuration file, one line for each matter.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The known keys of the configuration file with their values. A secret's value is null.</summary>
+    internal ImmutableSortedDictionary<string, string?> FileValues { get; init; } =
+        ImmutableSortedDictionary<string, string?>.Empty;
+
     /// <summary>Reads the settings from <c>server.properties</c>.</summary>
-    /// <exception cref="UserError">A setting is unknown, missing or wrong.</exception>
-    public static BrokerSettings From(Properties p)
-    {
-        if (p.Int("broker.id", -1, 0) is var id && id < 0)
-            p.Required("broker.id", "a number that no other broker of the cluster has");
-        var listener = ReadListener(p, "listeners", p.Text("listeners", "PLAINTEXT://127.0.0.1:9092"));
-        var host = listener.Host is "0.0.0.0" or "" ? "127.0.0.1" : listener.Host;
-        var advertised = ReadListener(
-            p, "advertised.listeners", p.Text("advertised.listeners", $"PLAINTEXT://{host}:{listener.Port}"));
-        var folders = p.List("log.dirs", p.Text("log.dir", "/tmp/kafka-logs"));
-        if (folders.Count != 1) throw p.Invalid("log.dirs", string.Join(',', folders), "one folder");
-        // Longer times would overflow when they are converted to milliseconds.
-        const long maxMinutes = long.MaxValue / 60_000, maxHours = maxMinutes / 60;
-        var rollHours = p.Long("log.roll.hours", 168, 1, maxHours);
-        var retentionHours = p.Long("log.retention.hours", 168, -1, maxHours);
-        var retentionMinutes =
-            p.Long("log.retention.minutes", retentionHours < 0 ? -1 : retentionHours * 60, -1, maxMinutes);
-        var settings = new BrokerSettings
-        {
-            BrokerId = id,
-            Listener = listener,
-            Advertised = advertised,
-            LogDir = Path.GetFullPath(folders[0]),
-            ZooKeeperConnect =
-                p.Required("zookeeper.connect", "the ensemble's client addresses, such as 127.0.0.1:2181"),
-            ZooKeeperSessionTimeoutMs = p.Int("zookeeper.session.timeout.ms", 6000, 100),
-            ZooKeeperConnectionTimeoutMs = p.Int("zookeeper.connection.timeout.ms", 18_000, 100),
-            NumPartitions = p.Int("num.partitions", 1, 1),
-            MaxPartitionsPerTopic = p.Int("max.partitions.per.topic", 10_000, 1),
-            DefaultReplicationFactor = p.Int("default.replication.factor", 1, 1, short.MaxValue),
-            MinInsyncReplicas = p.Int("min.insync.replicas", 1, 1),
-            AutoCreateTopicsEnable = p.Bool("auto.create.topics.enable", true),
-            DeleteTopicEnable = p.Bool("delete.topic.enable", true),
-            UncleanLeaderElectionEnable = p.Bool("unclean.leader.election.enable", false),
-            AutoLeaderRebalanceEnable = p.Bool("auto.leader.rebalance.enable", true),
-            LeaderImbalanceCheckIntervalSeconds =
-                p.Int("leader.imbalance.check.interval.seconds", 300, 1, int.MaxValue / 1000),
-            LeaderImbalancePerBrokerPercentage = p.Int("leader.imbalance.per.broker.percentage", 10, 0, 100),
-            ControlledShutdownEnable = p.Bool("controlled.shutdown.enable", true),
-            ReplicaLagTimeMaxMs = p.Int("replica.lag.time.max.ms", 10_000, 1),
-            ReplicaFetchWaitMaxMs = p.Int("replica.fetch.wait.max.ms", 500, 1),
-            ReplicaFetchMaxBytes = p.Int("replica.fetch.max.bytes", 1024 * 1024),
-            ReplicaFetchResponseMaxBytes = p.Int("replica.fetch.response.max.bytes", 10 * 1024 * 1024),
-            HighWatermarkCheckpointIntervalMs = p.Int("replica.high.watermark.checkpoint.interval.ms", 5000, 1),
-            FetchMaxBytes = p.Int("fetch.max.bytes", 55 * 1024 * 1024, 1024),
-            FetchSessionSlots = p.Int("max.incremental.fetch.session.cache.slots", 1000),
-            MessageMaxBytes = p.Int("message.max.bytes", 1_000_012),
-            CompressionType = p.OneOf("compression.type", "producer",
-                "producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"),
-            SocketRequestMaxBytes = p.Int("socket.request.max.bytes", 100 * 1024 * 1024, 1024),
-            ConnectionsMaxIdleMs = p.Long("connections.max.idle.ms", 600_000, -1),
-            QueuedMaxBytes = p.Long("queued.max.bytes", ClientMemory.DefaultLimit, 16 * 1024 * 1024),
-            LogSegmentBytes = p.Int("log.segment.bytes", 1024 * 1024 * 1024, 14),
-            LogRollMs = p.Long("log.roll.ms", rollHours * 3600 * 1000, 1),
-            LogCleanupPolicy =
-                p.OneOf("log.cleanup.policy", "delete", "delete", "compact", "compact,delete", "delete,compact"),
-            LogRetentionMs = p.Long("log.retention.ms", retentionMinutes < 0 ? -1 : retentionMinutes * 60_000, -1),
-            LogRetentionBytes = p.Long("log.retention.bytes", -1, -1),
-            LogRetentionCheckIntervalMs = p.Long("log.retention.check.interval.ms", 300_000, 1),
-            LogCleanerEnable = p.Bool("log.cleaner.enable", true),
-            LogCleanerBackoffMs = p.Long("log.cleaner.backoff.ms", 15_000, 1),
-            LogCleanerMinCleanableRatio = ReadRatio(p, "log.cleaner.min.cleanable.ratio", "0.5"),
-            LogCleanerMinCompactionLagMs = p.Long("log.cleaner.min.compaction.lag.ms", 0),
-            LogCleanerDeleteRetentionMs = p.Long("log.cleaner.delete.retention.ms", 24L * 3600 * 1000),
-            LogIndexIntervalBytes = p.Int("log.index.interval.bytes", 4096),
-            LogFlushIntervalMessages = p.Long("log.flush.interval.messages", long.MaxValue, 1),
-            GroupMinSessionTimeoutMs = p.Int("group.min.session.timeout.ms", 6000, 1),
-            GroupMaxSessionTimeoutMs = p.Int("group.max.session.timeout.ms", 1_800_000, 1),
-            GroupInitialRebalanceDelayMs = p.Int("group.initial.rebalance.delay.ms", 3000),
-            OffsetsTopicNumPartitions = p.Int("offsets.topic.num.partitions", 50, 1),
-            OffsetsTopicReplicationFactor = p.Int("offsets.topic.replication.factor", 3, 1, short.MaxValue),
-            OffsetsTopicSegmentBytes = p.Int("offsets.topic.segment.bytes", 100 * 1024 * 1024, 14),
-            OffsetsRetentionMs = p.Long("offsets.retention.minutes", 7 * 24 * 60, 1, maxMinutes) * 60_000,
-            OffsetsRetentionCheckIntervalMs = p.Long("offsets.retention.check.interval.ms", 600_000, 1),
-            OffsetsCommitTimeoutMs = p.Int("offsets.commit.timeout.ms", 5000, 1),
-            OffsetMetadataMaxBytes = p.Int("offset.metadata.max.bytes", 4096),
-            LogMessageTimestampType =
-                p.OneOf("log.message.timestamp.type", "CreateTime", "CreateTime", "LogAppendTime"),
-            LogMessageTimestampDifferenceMaxMs = p.Long("log.message.timestamp.difference.max.ms", long.MaxValue),
-            AdminAddress = AdminSettings.Read(p),
-        };
-        return settings with { IgnoredKeys = p.RefuseUnknownKeys(Ignored) };
-    }
-
-    private static double ReadRatio(Properties p, string key, string otherwise)
-    {
-        var text = p.Text(key, otherwise);
-        return double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var ratio)
-            && ratio is >= 0 and <= 1
-            ? ratio
-            : throw p.Invalid(key, text, "a number from 0 to 1");
-    }
-
-    private static (string Host, int Port) ReadListener(Properties p, string key, string value)
-    {
-        const string scheme = "PLAINTEXT://";
-        var rest = value.StartsWith(scheme, StringComparison.OrdinalIgnoreCase) ? value[scheme.Length..] : null;
-        var colon = rest?.LastIndexOf(':') ?? -1;
-        return colon >= 0
-            && int.TryParse(rest![(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
-            && port is >= 0 and <= 65535
-            ? (rest[..colon], port)
-            : throw p.Invalid(key, value, "one listener of the form PLAINTEXT://host:port");
-    }
-
-    /// <summary>Common Kafka settings that this implementation accepts but ignores.</summary>
-    private static readonly ImmutableSortedSet<string> Ignored =
-    [
-        "background.threads", "inter.broker.protocol.version", "log.flush.interval.ms", "log.message.format.version",
-        "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
-        "replica.socket.timeout.ms", "socket.receive.buffer.bytes", "socket.send.buffer.bytes",
-        "transaction.state.log.min.isr", "transaction.state.log.replication.factor",
-    ];
+    /// <exception cref="UserError">Settings are missing or wrong, or ask for a protection that the broker lacks. The
+    /// message names them all.</exception>
+    public static BrokerSettings From(Properties p) => p.Gather(() => BrokerFile.Read(p));
 }

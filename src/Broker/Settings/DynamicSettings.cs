@@ -1,4 +1,5 @@
-using System.Globalization;
+using Reference.Hosting;
+using Reference.Replication.Controllers;
 
 namespace Reference.Broker.Settings;
 
@@ -8,40 +9,16 @@ namespace Reference.Broker.Settings;
 /// applies where ZooKeeper has no value.</remarks>
 public static class DynamicSettings
 {
-    private static readonly ImmutableSortedDictionary<string, Func<BrokerSettings, string, BrokerSettings>> Known =
-        new (string Name, Func<BrokerSettings, string, BrokerSettings> With)[]
-        {
-            ("compression.type", (s, v) => s with { CompressionType = v }),
-            ("log.cleaner.delete.retention.ms", (s, v) => s with { LogCleanerDeleteRetentionMs = Number(v) }),
-            ("log.cleaner.min.cleanable.ratio",
-                (s, v) => s with { LogCleanerMinCleanableRatio = double.Parse(v, CultureInfo.InvariantCulture) }),
-            ("log.cleaner.min.compaction.lag.ms", (s, v) => s with { LogCleanerMinCompactionLagMs = Number(v) }),
-            ("log.cleanup.policy", (s, v) => s with { LogCleanupPolicy = v }),
-            ("log.flush.interval.messages", (s, v) => s with { LogFlushIntervalMessages = Number(v) }),
-            ("log.index.interval.bytes", (s, v) => s with { LogIndexIntervalBytes = (int)Number(v) }),
-            ("log.message.timestamp.difference.max.ms",
-                (s, v) => s with { LogMessageTimestampDifferenceMaxMs = Number(v) }),
-            ("log.message.timestamp.type", (s, v) => s with { LogMessageTimestampType = v }),
-            ("log.retention.bytes", (s, v) => s with { LogRetentionBytes = Number(v) }),
-            ("log.retention.ms", (s, v) => s with { LogRetentionMs = Number(v) }),
-            ("log.roll.ms", (s, v) => s with { LogRollMs = Number(v) }),
-            ("log.segment.bytes", (s, v) => s with { LogSegmentBytes = (int)Number(v) }),
-            ("message.max.bytes", (s, v) => s with { MessageMaxBytes = (int)Number(v) }),
-        }.ToImmutableSortedDictionary(c => c.Name, c => c.With, StringComparer.Ordinal);
-
     /// <summary>Returns whether a setting can change while the broker runs.</summary>
-    public static bool IsDynamic(string name) => Known.ContainsKey(name);
+    public static bool IsDynamic(string name) => BrokerKeys.Obeyed(name) is { IsDynamic: true };
 
     /// <summary>Returns an error message if a setting can't get the new value, or null if the change is
     /// allowed.</summary>
     public static string? Refuse(string name, string? value)
     {
-        if (!IsDynamic(name))
-            return $"Cannot update {name} dynamically. Change it in the broker's file, and restart the broker. "
-                + $"Only these settings can change while a broker runs: {string.Join(", ", Known.Keys)}.";
-        if (value is null || !KnownTopicSetting.All.First(s => s.BrokerName == name).IsAllowed(value))
-            return $"Invalid value {value} for configuration {name}.";
-        return null;
+        if (BrokerKeys.Obeyed(name) is not { IsDynamic: true, Row.Form: { } form })
+            return $"Cannot update {TopicConfigs.Cut(name)} dynamically. {WhyNot(name)}";
+        return value is null ? $"Null value not supported for {name}." : TopicConfigs.Refuse(name, value, form);
     }
 
     /// <summary>Applies the settings from ZooKeeper on top of those from the broker's configuration file, and returns
@@ -52,9 +29,21 @@ public static class DynamicSettings
     {
         foreach (var layer in layers)
             foreach (var (name, value) in layer)
-                if (Refuse(name, value) is null) file = Known[name](file, value);
+                if (Read(name, value) is { } plain) file = BrokerKeys.Obeyed(name)!.With!(file, plain);
         return file;
     }
 
-    private static long Number(string value) => long.Parse(value, CultureInfo.InvariantCulture);
+    /// <summary>Returns the plain spelling of a value, or null if the setting can't get this value while the broker
+    /// runs.</summary>
+    internal static string? Read(string name, string value) =>
+        BrokerKeys.Obeyed(name) is { IsDynamic: true, Row.Form: { } form } ? form.Read(value) : null;
+
+    private static string WhyNot(string name) => BrokerKeys.Table.Find(name) switch
+    {
+        null => $"No setting has this name. The nearest is {BrokerKeys.Table.Nearest(name)?.Name}.",
+        { Treatment: Treatment.Meaningless } row => $"It has no effect here, because {row.Note}.",
+        { Treatment: Treatment.Protection } row => $"It asks for {row.Note}, which this broker doesn't have.",
+        _ => "Change it in the broker's file, and restart the broker. Only these settings can change while a broker "
+            + $"runs: {string.Join(", ", ObeyedKeys.All.Where(key => key.IsDynamic).Select(key => key.Name))}.",
+    };
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Reference.Replication.Controllers;
 
 namespace Reference.Broker.Settings;
 
@@ -20,7 +21,7 @@ public sealed record TopicSettings
     public required int IndexIntervalBytes { get; init; }
 
     /// <summary>The number of new records after which a replica flushes its log to disk (<c>flush.messages</c>). With
-    /// the value 1, replicas acknowledge only records that are on disk.</summary>
+    /// the value 0 or 1, replicas acknowledge only records that are on disk.</summary>
     public required long FlushMessages { get; init; }
 
     /// <summary>Whether the leader, and not the producer, sets the timestamps of records
@@ -45,8 +46,8 @@ public sealed record TopicSettings
     /// (<c>retention.ms</c>).</summary>
     public required long RetentionMs { get; init; }
 
-    /// <summary>The maximal size of a partition's log in bytes, or −1 for no limit (<c>retention.bytes</c>). If a log
-    /// is larger, the broker deletes its oldest segments.</summary>
+    /// <summary>The maximal size of a partition's log in bytes, or a negative number for no limit
+    /// (<c>retention.bytes</c>). If a log is larger, the broker deletes its oldest segments.</summary>
     public required long RetentionBytes { get; init; }
 
     /// <summary>Whether retention deletes old segments.</summary>
@@ -62,6 +63,43 @@ public sealed record TopicSettings
     /// <summary>How long compacted logs keep tombstones, in milliseconds (<c>delete.retention.ms</c>). A tombstone is a
     /// record that marks a key as deleted.</summary>
     public required long DeleteRetentionMs { get; init; }
+
+    public long MaxCompactionLagMs { get; init; } = long.MaxValue;
+
+    /// <summary>How long a record may stay unflushed, in milliseconds (<c>flush.ms</c>).</summary>
+    public long FlushMs { get; init; } = long.MaxValue;
+
+    public long SegmentJitterMs { get; init; }
+
+    public int SegmentIndexBytes { get; init; } = 10 * 1024 * 1024;
+
+    public long FileDeleteDelayMs { get; init; } = 60_000;
+
+    public bool Preallocate { get; init; }
+
+    /// <summary>How far a producer's timestamp may lie before the leader's clock, in milliseconds
+    /// (<c>message.timestamp.before.max.ms</c>). Without a limit, <see cref="TimestampDifferenceMaxMs"/>
+    /// applies.</summary>
+    public long TimestampBeforeMaxMs
+    {
+        get => field == long.MaxValue ? TimestampDifferenceMaxMs : field;
+        init;
+    } = long.MaxValue;
+
+    /// <summary>How far a producer's timestamp may lie after the leader's clock, in milliseconds
+    /// (<c>message.timestamp.after.max.ms</c>). Without a limit, <see cref="TimestampDifferenceMaxMs"/>
+    /// applies.</summary>
+    public long TimestampAfterMaxMs
+    {
+        get => field == long.MaxValue ? TimestampDifferenceMaxMs : field;
+        init;
+    } = long.MaxValue;
+
+    public int GzipLevel { get; init; } = -1;
+
+    public int Lz4Level { get; init; } = 9;
+
+    public int ZstdLevel { get; init; } = 3;
 
     /// <summary>The settings that were configured for this topic itself, by name. All other settings come from the
     /// broker.</summary>
@@ -90,8 +128,7 @@ public sealed record TopicSettings
             TimestampDifferenceMaxMs =
                 Number("message.timestamp.difference.max.ms", broker.LogMessageTimestampDifferenceMaxMs),
             CompressionType = Text("compression.type", broker.CompressionType),
-            UncleanLeaderElection = bool.Parse(
-                Text("unclean.leader.election.enable", broker.UncleanLeaderElectionEnable ? "true" : "false")),
+            UncleanLeaderElection = Flag("unclean.leader.election.enable", broker.UncleanLeaderElectionEnable),
             CleanupPolicy = Text("cleanup.policy", broker.LogCleanupPolicy),
             MinCleanableDirtyRatio = double.Parse(
                 Text("min.cleanable.dirty.ratio",
@@ -101,66 +138,26 @@ public sealed record TopicSettings
             DeleteRetentionMs = Number("delete.retention.ms", broker.LogCleanerDeleteRetentionMs),
             RetentionMs = Number("retention.ms", broker.LogRetentionMs),
             RetentionBytes = Number("retention.bytes", broker.LogRetentionBytes),
+            MaxCompactionLagMs = Number("max.compaction.lag.ms", broker.LogCleanerMaxCompactionLagMs),
+            FlushMs = Number("flush.ms", broker.LogFlushIntervalMs),
+            SegmentJitterMs = Number("segment.jitter.ms", broker.LogRollJitterMs),
+            SegmentIndexBytes = (int)Number("segment.index.bytes", broker.LogIndexSizeMaxBytes),
+            FileDeleteDelayMs = Number("file.delete.delay.ms", broker.LogSegmentDeleteDelayMs),
+            Preallocate = Flag("preallocate", broker.LogPreallocate),
+            TimestampBeforeMaxMs = Number("message.timestamp.before.max.ms", broker.LogMessageTimestampBeforeMaxMs),
+            TimestampAfterMaxMs = Number("message.timestamp.after.max.ms", broker.LogMessageTimestampAfterMaxMs),
+            GzipLevel = (int)Number("compression.gzip.level", broker.CompressionGzipLevel),
+            Lz4Level = (int)Number("compression.lz4.level", broker.CompressionLz4Level),
+            ZstdLevel = (int)Number("compression.zstd.level", broker.CompressionZstdLevel),
             Overrides = overrides,
         };
 
         string Text(string name, string otherwise) =>
-            overrides.TryGetValue(name, out var text)
-            && KnownTopicSetting.All.First(s => s.Name == name).IsAllowed(text)
-                ? text
-                : otherwise;
+            overrides.TryGetValue(name, out var text) ? TopicConfigs.FormOf(name).Read(text) ?? otherwise : otherwise;
+
+        bool Flag(string name, bool otherwise) => Text(name, otherwise ? "true" : "false") == "true";
 
         long Number(string name, long otherwise) =>
             long.Parse(Text(name, otherwise.ToString(CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture);
     }
-}
-
-/// <summary>Describes a Kafka topic setting that this implementation supports.</summary>
-/// <param name="Name">The name of the setting in Kafka.</param>
-/// <param name="IsAllowed">Returns whether a value is allowed.</param>
-/// <param name="BrokerName">The name of the broker setting that applies to topics without this setting.</param>
-/// <param name="Of">Returns the value that applies to a topic.</param>
-public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed, string BrokerName,
-    Func<TopicSettings, string> Of)
-{
-    /// <summary>All topic settings that this implementation supports, ordered by name.</summary>
-    public static readonly ImmutableArray<KnownTopicSetting> All =
-    [
-        new("cleanup.policy", text => text.Split(',').All(p => p.Trim() is "delete" or "compact"), "log.cleanup.policy",
-            s => s.CleanupPolicy),
-        OneOf("compression.type", ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"], "compression.type",
-            s => s.CompressionType),
-        Number("delete.retention.ms", 0, long.MaxValue, "log.cleaner.delete.retention.ms", s => s.DeleteRetentionMs),
-        Number("flush.messages", 1, long.MaxValue, "log.flush.interval.messages", s => s.FlushMessages),
-        Number("index.interval.bytes", 0, int.MaxValue, "log.index.interval.bytes", s => s.IndexIntervalBytes),
-        Number("max.message.bytes", 0, int.MaxValue, "message.max.bytes", s => s.MaxMessageBytes),
-        Number("message.timestamp.difference.max.ms", 0, long.MaxValue, "log.message.timestamp.difference.max.ms",
-            s => s.TimestampDifferenceMaxMs),
-        OneOf("message.timestamp.type", ["CreateTime", "LogAppendTime"], "log.message.timestamp.type",
-            s => s.LogAppendTime ? "LogAppendTime" : "CreateTime"),
-        new("min.cleanable.dirty.ratio",
-            text => double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var r)
-                && r is >= 0 and <= 1,
-            "log.cleaner.min.cleanable.ratio", s => s.MinCleanableDirtyRatio.ToString(CultureInfo.InvariantCulture)),
-        Number("min.compaction.lag.ms", 0, long.MaxValue, "log.cleaner.min.compaction.lag.ms",
-            s => s.MinCompactionLagMs),
-        Number("min.insync.replicas", 1, int.MaxValue, "min.insync.replicas", s => s.MinInsyncReplicas),
-        Number("retention.bytes", -1, long.MaxValue, "log.retention.bytes", s => s.RetentionBytes),
-        Number("retention.ms", -1, long.MaxValue, "log.retention.ms", s => s.RetentionMs),
-        Number("segment.bytes", 14, int.MaxValue, "log.segment.bytes", s => s.SegmentBytes),
-        Number("segment.ms", 1, long.MaxValue, "log.roll.ms", s => s.SegmentMs),
-        OneOf("unclean.leader.election.enable", ["true", "false"], "unclean.leader.election.enable",
-            s => s.UncleanLeaderElection ? "true" : "false"),
-    ];
-
-    private static KnownTopicSetting Number(string name, long min, long max, string brokerName,
-        Func<TopicSettings, long> of) =>
-        new(name,
-            text => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var n)
-                && n >= min && n <= max,
-            brokerName, s => of(s).ToString(CultureInfo.InvariantCulture));
-
-    private static KnownTopicSetting OneOf(string name, string[] values, string brokerName,
-        Func<TopicSettings, string> of) =>
-        new(name, values.Contains, brokerName, of);
 }

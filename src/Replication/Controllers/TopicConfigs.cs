@@ -1,4 +1,7 @@
-using System.Globalization;
+using System.Runtime.CompilerServices;
+using static Reference.Kernel.SettingForm;
+
+[assembly: InternalsVisibleTo("Reference.Broker")]
 
 namespace Reference.Replication.Controllers;
 
@@ -8,41 +11,54 @@ public static class TopicConfigs
     public const string MinInsyncReplicas = "min.insync.replicas";
     public const string UncleanLeaderElection = "unclean.leader.election.enable";
 
-    private static readonly ImmutableSortedDictionary<string, Func<string, string?>> Known =
-        new (string Name, Func<string, string?> Refuse)[]
+    private const int MaxQuotedLength = 200;
+
+    private static readonly SettingForm Replicas = new("* or a list of pairs partition:broker", value =>
+        value == "*" ? value : ListOf("", IsReplica).Read(value));
+
+    private static readonly SettingForm NoTieredStorage =
+        new("false, because brokers have no tiered storage", value => Flag.Read(value) is "false" ? "false" : null);
+
+    private static readonly ImmutableSortedDictionary<string, SettingForm> Known = new (string Name, SettingForm Form)[]
     {
-        ("cleanup.policy", v =>
-            v.Split(',').All(p => p.Trim() is "delete" or "compact") ? null : "delete, compact or both"),
+        ("cleanup.policy", ListOf("delete, compact or both", policy => policy is "delete" or "compact")),
+        ("compression.gzip.level", new("-1, or a whole number from 1 to 9", value =>
+            Int(-1, 9).Read(value) is not "0" and var level ? level : null)),
+        ("compression.lz4.level", Int(1, 17)),
         ("compression.type", OneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer")),
-        ("delete.retention.ms", AtLeast(0)),
-        ("file.delete.delay.ms", AtLeast(0)),
-        ("flush.messages", AtLeast(0)),
-        ("flush.ms", AtLeast(0)),
-        ("follower.replication.throttled.replicas", _ => null),
-        ("index.interval.bytes", AtLeast(0, int.MaxValue)),
-        ("leader.replication.throttled.replicas", _ => null),
-        ("max.compaction.lag.ms", AtLeast(1)),
-        ("max.message.bytes", AtLeast(0, int.MaxValue)),
-        ("message.downconversion.enable", OneOf("true", "false")),
-        ("message.format.version", _ => null),
-        ("message.timestamp.difference.max.ms", AtLeast(0)),
+        ("compression.zstd.level", Int(-131_072, 22)),
+        ("delete.retention.ms", Long(0)),
+        ("file.delete.delay.ms", Long(0)),
+        ("flush.messages", Long(0)),
+        ("flush.ms", Long(0)),
+        ("follower.replication.throttled.replicas", Replicas),
+        ("index.interval.bytes", Int(0)),
+        ("leader.replication.throttled.replicas", Replicas),
+        ("local.retention.bytes", Long(-2)),
+        ("local.retention.ms", Long(-2)),
+        ("max.compaction.lag.ms", Long(1)),
+        ("max.message.bytes", Int(0)),
+        ("message.downconversion.enable", Flag),
+        ("message.format.version", new("a version of Kafka, such as 3.9", value => IsVersion(value) ? value : null)),
+        ("message.timestamp.after.max.ms", Long(0)),
+        ("message.timestamp.before.max.ms", Long(0)),
+        ("message.timestamp.difference.max.ms", Long(0)),
         ("message.timestamp.type", OneOf("CreateTime", "LogAppendTime")),
-        ("min.cleanable.dirty.ratio", v =>
-            double.TryParse(v, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var r)
-            && r is >= 0 and <= 1
-                ? null
-                : "a number from 0 to 1"),
-        ("min.compaction.lag.ms", AtLeast(0)),
-        (MinInsyncReplicas, AtLeast(1, int.MaxValue)),
-        ("preallocate", OneOf("true", "false")),
-        ("retention.bytes", AtLeast(-1)),
-        ("retention.ms", AtLeast(-1)),
-        ("segment.bytes", AtLeast(14, int.MaxValue)),
-        ("segment.index.bytes", AtLeast(0, int.MaxValue)),
-        ("segment.jitter.ms", AtLeast(0)),
-        ("segment.ms", AtLeast(1)),
-        (UncleanLeaderElection, OneOf("true", "false")),
-    }.ToImmutableSortedDictionary(c => c.Name, c => c.Refuse, StringComparer.Ordinal);
+        ("min.cleanable.dirty.ratio", Ratio),
+        ("min.compaction.lag.ms", Long(0)),
+        (MinInsyncReplicas, Int(1)),
+        ("preallocate", Flag),
+        ("remote.log.copy.disable", NoTieredStorage),
+        ("remote.log.delete.on.disable", NoTieredStorage),
+        ("remote.storage.enable", NoTieredStorage),
+        ("retention.bytes", Long()),
+        ("retention.ms", Long(-1)),
+        ("segment.bytes", Int(14)),
+        ("segment.index.bytes", Int(4)),
+        ("segment.jitter.ms", Long(0)),
+        ("segment.ms", Long(1)),
+        (UncleanLeaderElection, Flag),
+    }.ToImmutableSortedDictionary(c => c.Name, c => c.Form, StringComparer.Ordinal);
 
     public static IEnumerable<string> Names => Known.Keys;
 
@@ -50,19 +66,27 @@ public static class TopicConfigs
     [Rule("CTRL-TOPIC-6")]
     public static string? Refuse(string name, string? value)
     {
-        if (!Known.TryGetValue(name, out var refuse)) return $"Unknown topic config name: {name}.";
+        if (!Known.TryGetValue(name, out var form)) return $"Unknown topic config name: {Cut(name)}.";
         if (value is null) return $"Null value not supported for topic configs: {name}.";
-        return refuse(value) is { } allowed
-            ? $"Invalid value {value} for configuration {name}: must be {allowed}."
-            : null;
+        return Refuse(name, value, form);
     }
 
-    private static Func<string, string?> OneOf(params string[] values) => value =>
-        values.Contains(value) ? null : $"one of {string.Join(", ", values)}";
+    internal static string? Refuse(string name, string value, SettingForm form) => form.Read(value) is null
+        ? $"Invalid value {Cut(value)} for configuration {name}: must be {form.Allowed}."
+        : null;
 
-    private static Func<string, string?> AtLeast(long min, long max = long.MaxValue) => value =>
-        long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-        && number >= min && number <= max
-            ? null
-            : $"a whole number of at least {min}{(max == long.MaxValue ? "" : $" and at most {max}")}";
+    internal static SettingForm FormOf(string name) => Known[name];
+
+    /// <summary>Shortens a client's text, so that an error message that quotes it still fits into a response.</summary>
+    internal static string Cut(string text) => text.Length > MaxQuotedLength ? $"{text[..MaxQuotedLength]}..." : text;
+
+    private static bool IsReplica(string item) =>
+        item.Length == 0 || (item.Split(':') is [var partition, var broker] && IsDigits(partition) && IsDigits(broker));
+
+    /// <summary>Kafka's versions have the forms 2.8, 2.8.1, 2.8-IV1 and 0.10.2.</summary>
+    private static bool IsVersion(string value) =>
+        value.Split("-IV") is [var number, .. var step] && step.All(IsDigits) && step.Length <= 1
+        && number.Split('.') is ["0" or "1" or "2" or "3" or "4", _, ..] parts && parts.All(IsDigits);
+
+    private static bool IsDigits(string text) => text.Length > 0 && text.All(char.IsAsciiDigit);
 }

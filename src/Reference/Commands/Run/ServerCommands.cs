@@ -52,12 +52,11 @@ public static class ServerCommands
         };
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            var settings = EnsembleSettings.From(Read(parsed), parsed.GetValue(id)) with
+            var settings = Read(parsed, loggers, file => EnsembleSettings.From(file, parsed.GetValue(id))) with
             {
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
             };
-            LogIgnoredKeys(loggers, settings.IgnoredKeys);
             TcpNetwork.CompleteInline();
             using var server = EnsembleServer.Open(
                 settings, TcpNetwork.Instance, new FileDisk(settings.DataDir), new SystemClock(), loggers);
@@ -86,12 +85,11 @@ public static class ServerCommands
         };
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            var settings = BrokerSettings.From(Read(parsed)) with
+            var settings = Read(parsed, loggers, BrokerSettings.From) with
             {
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
             };
-            LogIgnoredKeys(loggers, settings.IgnoredKeys);
             using var diagnostics = new BrokerDiagnostics(settings);
             await using var broker = new KafkaBroker(settings, TcpNetwork.Instance, new FileDisk(settings.LogDir),
                 new SystemClock(), loggers, diagnostics.Observers);
@@ -106,18 +104,24 @@ public static class ServerCommands
         return command;
     }
 
-    private static Properties Read(ParseResult parsed)
+    /// <summary>Reads the settings. It logs the warnings even if the file is refused, because a misspelt key explains
+    /// why another is missing.</summary>
+    private static T Read<T>(ParseResult parsed, ILoggerFactory loggers, Func<Properties, T> read)
     {
-        var properties = Properties.ReadFile(parsed.GetValue(Config)!);
-        foreach (var assignment in parsed.GetValue(Override) ?? []) properties.Override(assignment);
-        return properties;
-    }
-
-    private static void LogIgnoredKeys(ILoggerFactory loggers, IReadOnlyList<string> keys)
-    {
-        if (keys.Count > 0)
-            loggers.CreateLogger("config")
-                .LogWarning("this server ignores these keys of the configuration: {Keys}", string.Join(", ", keys));
+        var file = Properties.ReadFile(parsed.GetValue(Config)!);
+        try
+        {
+            return file.Gather(() =>
+            {
+                foreach (var assignment in parsed.GetValue(Override) ?? []) file.Override(assignment);
+                return read(file);
+            });
+        }
+        finally
+        {
+            var log = loggers.CreateLogger("config");
+            foreach (var warning in file.Warnings) log.LogWarning("{Warning}", warning);
+        }
     }
 
     /// <summary>Runs a server until it is asked to stop, and returns the exit code.</summary>

@@ -1,0 +1,139 @@
+using System.Globalization;
+using Reference.Clients.ZooKeeper;
+using Reference.Hosting;
+
+namespace Reference.Broker.Settings;
+
+/// <summary>Reads <c>server.properties</c>, and checks the settings against each other.</summary>
+internal static class BrokerFile
+{
+    /// <summary>Reports a setting that Kafka refuses, but with which older releases ran.</summary>
+    public delegate void Objection(string key, string fault);
+
+    public static BrokerSettings Read(Properties p)
+    {
+        var settings = ObeyedKeys.Defaults;
+        foreach (var key in ObeyedKeys.All.Where(key => key.With is not null))
+        {
+            var value = key.Row.MayBeEmpty && p.FindEvenEmpty(key.Name) is "" ? "" : p.Find(key.Name, key.Row.Form!);
+            if (value is not null) settings = key.With!(settings, value);
+        }
+        settings = ReadFolders(p, settings);
+
+        // An upgrade must not stop a broker that has data, so it only gets a warning.
+        var hasRun = settings.LogDirs.Any(folder => File.Exists(Path.Combine(folder, "meta.properties")));
+        Objection objection = hasRun ? p.Warn : p.Report;
+        settings = new ListenerReader(p, objection).Read(settings);
+        CheckId(p, settings, objection);
+        CheckTimes(p, settings, objection);
+        RefuseVariables(p);
+        return settings with
+        {
+            ZooKeeperConnect = ReadEnsemble(p),
+            MaxConnectionsPerIpOverrides = ReadConnectionLimits(p, settings),
+            AdminAddress = AdminSettings.Read(p),
+            IgnoredKeys = p.Check(BrokerKeys.Table),
+            Warnings = [.. p.Warnings],
+            FileValues = p.Keys.Where(key => BrokerKeys.Table.Find(key) is not null)
+                .Where(key => p.Find(key) is not null || BrokerKeys.Table.Find(key)!.MayBeEmpty)
+                .ToImmutableSortedDictionary(key => key, key => ValueToShow(p, key), StringComparer.Ordinal),
+        };
+    }
+
+    /// <summary>A pattern matches the keys of plugins, and nobody knows which of those are secret.</summary>
+    private static string? ValueToShow(Properties p, string key) =>
+        Secrets.IsSecret(key) || BrokerKeys.Table.Find(key)!.IsPattern || Secrets.MayContain(p.Text(key, ""))
+            ? null
+            : p.Text(key, "");
+
+    private static BrokerSettings ReadFolders(Properties p, BrokerSettings settings)
+    {
+        var key = p.Find("log.dirs") is null ? "log.dir" : "log.dirs";
+        if (p.Find(key) is not { } value) return settings;
+        var folders = p.Folders(key);
+        if (value.All(c => c == ',' || char.IsWhiteSpace(c))) p.Report(p.Invalid(key, value, "at least one folder"));
+        if (folders.Select(Path.TrimEndingDirectorySeparator).Distinct().Count() < folders.Count)
+            p.Report(p.Invalid(key, value, "a list that names no folder twice"));
+        if (folders.Count == 0) return settings;
+        return settings with { LogDir = folders[0], OtherLogDirs = [.. folders.Skip(1)] };
+    }
+
+    private static string ReadEnsemble(Properties p)
+    {
+        const string Key = "zookeeper.connect";
+        var text = p.Required(Key, "the ensemble's client addresses, such as 127.0.0.1:2181");
+        if (text.Length > 0 && !IsEnsemble(text))
+            p.Report(p.Invalid(Key, text, "of the form host:port,host:port and, if needed, /chroot at the end"));
+        return text;
+    }
+
+    private static bool IsEnsemble(string text)
+    {
+        try
+        {
+            var (servers, chroot) = ConnectionString.Parse(text);
+            return servers.All(server => ListenerReader.IsHost(server.Host))
+                && !chroot.Path.Any(char.IsControl) && !chroot.Path.Split('/').Any(name => name is "." or "..");
+        }
+        catch (UserError)
+        {
+            return false;
+        }
+    }
+
+    private static ImmutableSortedDictionary<string, int> ReadConnectionLimits(Properties p, BrokerSettings s)
+    {
+        const string Key = "max.connections.per.ip.overrides";
+        var limits = s.MaxConnectionsPerIpOverrides;
+        foreach (var pair in p.List(Key, ""))
+        {
+            var colon = pair.LastIndexOf(':');
+            var host = pair[..Math.Max(colon, 0)].Trim().Trim('[', ']');
+            if (ListenerReader.IsHost(host) && SettingForm.Int(0).Read(pair[(colon + 1)..]) is { } number)
+                limits = limits.SetItem(host, int.Parse(number, CultureInfo.InvariantCulture));
+            else p.Report(p.Invalid(Key, p.Text(Key, ""), "a list of pairs host:number"));
+        }
+        if (s.MaxConnectionsPerIp == 0 && p.Find(Key) is null)
+            p.Report("max.connections.per.ip", $"max.connections.per.ip=0 lets nobody connect: raise it, or set {Key}");
+        return limits;
+    }
+
+    private static void CheckId(Properties p, BrokerSettings s, Objection objection)
+    {
+        if (p.Find("broker.id") is not null && p.Int("node.id", s.BrokerId, -1) != s.BrokerId)
+            p.Report("node.id", "node.id differs from broker.id: give both the same value, or remove one");
+        if (!s.BrokerIdGenerationEnable && s.BrokerId < 0)
+            p.Report("broker.id.generation.enable", "broker.id.generation.enable=false needs a broker.id of at "
+                + "least 0, which no other broker of the cluster has");
+        if (s.BrokerIdGenerationEnable && s.BrokerId > s.ReservedBrokerMaxId)
+            objection("broker.id", $"broker.id={s.BrokerId} is above reserved.broker.max.id={s.ReservedBrokerMaxId}, "
+                + "where ids are generated: raise that limit, or set broker.id.generation.enable=false");
+    }
+
+    private static void CheckTimes(Properties p, BrokerSettings s, Objection objection)
+    {
+        if (s.LogRetentionMs == 0)
+        {
+            var key = ((string[])["log.retention.ms", "log.retention.minutes"]).FirstOrDefault(
+                key => p.Find(key) is not null, "log.retention.hours");
+            objection(key, $"{key}=0 deletes all records at once: write -1 for no limit, or a time of at least 1");
+        }
+        if (s.ReplicaFetchWaitMaxMs > s.ReplicaLagTimeMaxMs)
+            objection("replica.fetch.wait.max.ms", $"replica.fetch.wait.max.ms={s.ReplicaFetchWaitMaxMs} is above "
+                + $"replica.lag.time.max.ms={s.ReplicaLagTimeMaxMs}, so waiting followers would leave the ISR");
+        if (s.LogCleanerMinCompactionLagMs > s.LogCleanerMaxCompactionLagMs)
+            p.Report("log.cleaner.max.compaction.lag.ms",
+                "log.cleaner.max.compaction.lag.ms must be at least log.cleaner.min.compaction.lag.ms");
+    }
+
+    /// <summary>Kafka replaces <c>${provider:…}</c> by what a Java class provides. Taken literally, it would name a
+    /// wrong folder or rack.</summary>
+    private static void RefuseVariables(Properties p)
+    {
+        var starts = p.List("config.providers", "").Select(provider => $"${{{provider}:").ToList();
+        foreach (var key in ObeyedKeys.All.Select(key => key.Name))
+            if (starts.Any(start => p.Text(key, "").Contains(start, StringComparison.Ordinal)))
+                p.Report(key, $"{key} has a variable of config.providers, which this server doesn't replace: "
+                    + "write the value itself, or give it with --override");
+    }
+}

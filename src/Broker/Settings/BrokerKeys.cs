@@ -1,0 +1,47 @@
+using Reference.Hosting;
+
+namespace Reference.Broker.Settings;
+
+/// <summary>The table of all keys of <c>server.properties</c>. The warnings at the start, DescribeConfigs and
+/// <c>docs/settings.md</c> all come from it.</summary>
+internal static class BrokerKeys
+{
+    private const string UseZooKeeperMode = "Brokers keep their metadata in an ensemble. Start one with the command "
+        + "ensemble, set zookeeper.connect, and remove process.roles, controller.listener.names and the controller's "
+        + "listener";
+
+    private static readonly Dictionary<string, BrokerKey> ObeyedByName = ObeyedKeys.All.ToDictionary(key => key.Name);
+
+    public static readonly SettingTable Table =
+        new([.. ObeyedKeys.All.Select(key => key.Row), .. Protections(), .. MeaninglessKeys.All()]);
+
+    public static BrokerKey? Obeyed(string name) => ObeyedByName.GetValueOrDefault(name);
+
+    private static Setting[] Protections() =>
+    [
+        Plugin("authorizer.class.name", "authorization with ACLs (security)") with { Default = "" },
+        Plugin("create.topic.policy.class.name", "a policy that checks new topics"),
+        Plugin("alter.config.policy.class.name", "a policy that checks changes of settings"),
+        Plugin("client.quota.callback.class", "quotas for clients"),
+        Setting.Protection("security.inter.broker.protocol", "TLS or SASL between brokers (security)",
+            value => !value.Equals("PLAINTEXT", StringComparison.OrdinalIgnoreCase)) with { Default = "PLAINTEXT" },
+        ClientCertificates("ssl.client.auth"),
+        ClientCertificates("listener.name.*.ssl.client.auth"),
+        Switch("zookeeper.set.acl", "ACLs on the brokers' znodes (security)"),
+        Switch("zookeeper.ssl.client.enable", "TLS to the ensemble (security)"),
+        Switch("remote.log.storage.system.enable", "tiered storage"),
+        Switch("zookeeper.metadata.migration.enable", "a migration to KRaft") with { Advice = "Remove the key" },
+        Plugin("process.roles", "KRaft") with { Default = "", Advice = UseZooKeeperMode },
+        Plugin("controller.listener.names", "KRaft") with { Advice = UseZooKeeperMode },
+    ];
+
+    private static Setting Plugin(string name, string protection) =>
+        Setting.Protection(name, protection, Setting.IsSet);
+
+    private static Setting Switch(string name, string protection) =>
+        Setting.Protection(name, protection, Setting.IsTrue) with { Default = "false", Form = SettingForm.Flag };
+
+    private static Setting ClientCertificates(string name) =>
+        Setting.Protection(name, "authentication with TLS (security)",
+            value => value.ToLowerInvariant() is not ("none" or "requested")) with { Default = "none" };
+}
