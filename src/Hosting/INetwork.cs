@@ -6,8 +6,10 @@ namespace Reference.Hosting;
 /// which breaks connections and delays messages.</summary>
 public interface INetwork
 {
-    /// <summary>Opens a port, on which the server then listens for connections. Port 0 means any free port.</summary>
+    /// <summary>Opens a port, on which the server then listens for connections. Port 0 means any free port, and
+    /// the address <c>::</c> means all addresses of both IPv4 and IPv6.</summary>
     /// <exception cref="AddressInUseException">Another process uses the port.</exception>
+    /// <exception cref="UserError">The machine lacks the address, or the user may not open the port.</exception>
     IListener Listen(IPEndPoint endpoint);
 
     /// <summary>Opens a port for clients. When only few file descriptors are left, the port refuses new clients, so
@@ -72,7 +74,7 @@ public interface IConnection : IDisposable
 
 /// <summary>Reports that a machine responds, but no process listens on the port.</summary>
 public sealed class ConnectionRefusedException(string host, int port)
-    : IOException($"can't connect to {host}:{port}: no process listens there");
+    : IOException($"can't connect to {Addresses.Join(host, port)}: no process listens there");
 
 /// <summary>Reports that a server can't open a port, because another process already listens on it.</summary>
 public sealed class AddressInUseException(IPEndPoint endpoint) : IOException($"{endpoint} is in use by another process")

@@ -30,20 +30,34 @@ public sealed class TcpNetwork : INetwork
 
     private static Listener Listen(IPEndPoint endpoint, bool forClients)
     {
-        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        if (endpoint.Address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6)
+            endpoint = new(IPAddress.Any, endpoint.Port);
+        Socket? socket = null;
         try
         {
+            socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            if (endpoint.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
             socket.Bind(endpoint);
             socket.Listen(Backlog);
             return new Listener(socket, forClients);
         }
         catch (SocketException e)
         {
-            socket.Dispose();
+            socket?.Dispose();
             if (e.SocketErrorCode == SocketError.AddressAlreadyInUse) throw new AddressInUseException(endpoint);
-            throw new IOException($"can't listen on {endpoint}: {e.Message}", e);
+            throw new UserError($"can't listen on {endpoint}: {WhyNotBound(e)}");
         }
     }
+
+    private static string WhyNotBound(SocketException e) => e.SocketErrorCode switch
+    {
+        SocketError.AddressNotAvailable =>
+            "this machine doesn't have that address. Configure one that it has, or 0.0.0.0 for all",
+        SocketError.AddressFamilyNotSupported => "this machine has no IPv6. Configure an IPv4 address",
+        SocketError.AccessDenied => "this user may not open that port. Configure a port above 1023",
+        SocketError.TooManyOpenSockets => $"too many files are open. {Descriptors.Remedy}",
+        _ => $"{e.Message}. Configure another address",
+    };
 
     /// <inheritdoc/>
     public async Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation)
@@ -57,11 +71,12 @@ public sealed class TcpNetwork : INetwork
             else await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
             return new Connection(socket);
         }
-        catch (SocketException e)
+        catch (Exception e) when (e is SocketException or ArgumentException or NotSupportedException)
         {
             socket?.Dispose();
-            if (e.SocketErrorCode == SocketError.ConnectionRefused) throw new ConnectionRefusedException(host, port);
-            throw new IOException($"can't connect to {host}:{port}: {e.Message}", e);
+            if (e is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+                throw new ConnectionRefusedException(host, port);
+            throw new IOException($"can't connect to {Addresses.Join(host, port)}: {e.Message}", e);
         }
         catch (OperationCanceledException)
         {
@@ -174,7 +189,7 @@ public sealed class TcpNetwork : INetwork
                 socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
                 socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             }
-            catch (SocketException)
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
                 // Setting a socket option can fail if the connection is broken. The next read then reports the error.
             }
