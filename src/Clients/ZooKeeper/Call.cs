@@ -1,3 +1,4 @@
+using System.Buffers;
 using Reference.Hosting;
 using Reference.Wire.Jute;
 
@@ -17,6 +18,9 @@ public abstract class Call(Opcode opcode, string? path)
     /// <summary>If the client has found no server by this time, the request fails. The time is in milliseconds of the
     /// client's clock.</summary>
     public long DeadlineMs { get; set; }
+
+    /// <summary>The length of the request's frame in bytes. The first use encodes the request to measure it.</summary>
+    internal virtual int Size => 0;
 
     public abstract void Write(FrameWriter frames);
 
@@ -47,15 +51,25 @@ public sealed class Call<TRequest, TResult>(Opcode opcode, string? path, TReques
     where TRequest : struct, IRecord
 {
     private readonly TaskCompletionSource<TResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _size;
 
     public Task<TResult> Result => _result.Task;
+
+    internal override int Size
+    {
+        get
+        {
+            if (_size > 0) return _size;
+            var bytes = new ArrayBufferWriter<byte>();
+            Encode(bytes);
+            return _size = bytes.WrittenCount;
+        }
+    }
 
     public override void Write(FrameWriter frames)
     {
         frames.Begin();
-        var writer = new JuteWriter(frames);
-        writer.Write(new RequestHeader { Xid = Xid, Type = (int)Opcode });
-        writer.Write(request);
+        Encode(frames);
         frames.End();
     }
 
@@ -85,4 +99,11 @@ public sealed class Call<TRequest, TResult>(Opcode opcode, string? path, TReques
 
     public override void Fail(ZooKeeperError error) =>
         _result.TrySetException(new ZooKeeperException(error, Opcode.ToString(), Path));
+
+    private void Encode(IBufferWriter<byte> bytes)
+    {
+        var writer = new JuteWriter(bytes);
+        writer.Write(new RequestHeader { Xid = Xid, Type = (int)Opcode });
+        writer.Write(request);
+    }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Reference.Coordination;
 using Reference.Hosting;
 
 namespace Reference.Clients.ZooKeeper;
@@ -16,7 +17,7 @@ public sealed record ConnectionString(ImmutableArray<(string Host, int Port)> Se
         var slash = text.IndexOf('/', StringComparison.Ordinal);
         var chroot = slash < 0 ? "" : text[slash..].TrimEnd('/');
         if (chroot.Contains("//", StringComparison.Ordinal)) throw Invalid(text, "has an empty name in its chroot");
-        var servers = ImmutableArray.CreateBuilder<(string, int)>();
+        var servers = ImmutableArray.CreateBuilder<(string Host, int Port)>();
         var hosts = slash < 0 ? text : text[..slash];
         foreach (var server in hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
@@ -30,9 +31,12 @@ public sealed record ConnectionString(ImmutableArray<(string Host, int Port)> Se
             if (!int.TryParse(server.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
                 || port is 0 or > 65535)
                 throw Invalid(text, $"has no valid port in \"{server}\"");
-            servers.Add((server[..colon].Trim('[', ']'), port));
+            servers.Add((colon == 0 ? "localhost" : server[..colon].Trim('[', ']'), port));
         }
 
+        if (!servers.All(server => Addresses.IsHost(server.Host)))
+            throw Invalid(text, "has a host that is neither a host name nor an IP address");
+        if (chroot.Length > 0 && !Paths.IsValid(chroot)) throw Invalid(text, "has a chroot that isn't a valid path");
         if (servers.Count == 0) throw Invalid(text, "names no server");
         return new(servers.DrainToImmutable(), new Chroot(chroot));
     }

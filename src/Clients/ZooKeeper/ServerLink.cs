@@ -117,8 +117,15 @@ public sealed class ServerLink : IDisposable
         return all;
     }
 
+    /// <summary>Whether the client, and not the server, has closed the connection.</summary>
+    internal bool IsAborted { get; private set; }
+
     /// <summary>Closes the connection immediately.</summary>
-    public void Abort() => _connection.Abort();
+    public void Abort()
+    {
+        IsAborted = true;
+        _connection.Abort();
+    }
 
     /// <inheritdoc/>
     public void Dispose()

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Reference.Coordination;
 using Reference.Wire.Jute;
@@ -9,12 +11,12 @@ namespace Reference.Clients.ZooKeeper;
 public sealed partial class ZooKeeperClient
 {
     private const int FirstPauseMs = 10, MaxPauseMs = 250;
-    private const int MinGraceMs = 10;                   // time to handle messages that have already arrived
     // Like Apache's client, this client splits a long list of watches into several requests, so that frames stay short.
     private const int SetWatchesBytes = 128 * 1024;
 
     private ImmutableArray<(string Scheme, byte[] Credentials)> _auths;     // sent on every new connection
     private TaskCompletionSource<ClientState> _connectResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ExceptionDispatchInfo? _failure;      // of a background task
     private long _lastZxid;
     private int _nextServer;
     private bool _closing;
@@ -57,11 +59,32 @@ public sealed partial class ZooKeeperClient
         {
             while (await FindServerAsync().ConfigureAwait(false) is { } link)
                 await ServeAsync(link).ConfigureAwait(false);
+            _failure?.Throw();
+        }
+        catch (Exception e)
+        {
+            _log.LogError(e, "the client of session 0x{Session:x} has failed, and ends", SessionId);
+            throw;
         }
         finally
         {
             Become(ClientState.Closed);     // no effect if the session has ended already
             FailWaiting(_ => true, ErrorOf(State));
+        }
+    }
+
+    /// <summary>Ends the client if a background task fails, so that <see cref="Completion"/> reports the failure.
+    /// Otherwise the client would look connected while it sends no pings or no requests.</summary>
+    private async Task EndIfFailsAsync(Task background)
+    {
+        try
+        {
+            await background.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            _failure ??= ExceptionDispatchInfo.Capture(e);
+            Abandon();
         }
     }
 
@@ -167,7 +190,7 @@ public sealed partial class ZooKeeperClient
             if (!Attach(link)) return;
             _log.LogInformation("{Server} serves session 0x{Session:x}, timeout {Timeout} ms",
                 link.Server, SessionId, TimeoutMs);
-            _ = KeepAliveAsync(link, detached.Token);
+            _ = EndIfFailsAsync(KeepAliveAsync(link, detached.Token));
             while (await link.Reader.ReadAsync().ConfigureAwait(false))
             {
                 link.LastHeardMs = _clock.NowMs;
@@ -211,25 +234,38 @@ public sealed partial class ZooKeeperClient
     private void Detach(ServerLink link, string why)
     {
         IReadOnlyCollection<Call> lost;
+        int? refusedBytes;
         lock (_gate)
         {
             if (_link == link) _link = null;
             lost = link.TakeAll();
+            refusedBytes = link.IsAborted ? null : _limit.OnLost(lost, _clock.NowMs);
         }
 
+        if (refusedBytes is not null)
+            _log.LogWarning("the ensemble closes the connection on a request of {Bytes} bytes, so the client refuses "
+                + "requests of this size. Make the data smaller, or raise jute.maxbuffer on all servers", refusedBytes);
         if (!HasEnded && !_closing)
             _log.LogInformation("{Server} no longer serves session 0x{Session:x}: {Why}", link.Server, SessionId, why);
         Become(ClientState.Disconnected);
+        if (IsResponseTooLarge(link, lost.FirstOrDefault())) lost.First().Fail(ZooKeeperError.TooLarge);
         foreach (var call in lost) call.Fail(ZooKeeperError.ConnectionLoss);
         link.Dispose();
     }
+
+    /// <summary>Returns whether a connection has ended at the response to a read, because that was too long.</summary>
+    private bool IsResponseTooLarge(ServerLink link, Call? oldest) =>
+        oldest?.Opcode is Opcode.GetData or Opcode.GetChildren or Opcode.GetChildren2 or Opcode.GetAcl
+        && BinaryPrimitives.TryReadInt32BigEndian(link.Reader.Buffered.Span, out var length)
+        && length > _settings.MaxFrameBytes;
 
     private void Handle(ServerLink link, ReadOnlySpan<byte> frame)
     {
         using var inside = _scope.Enter();
         var reader = new JuteReader(frame);
         var header = reader.Read<ReplyHeader>();
-        if (header.Zxid > 0) _lastZxid = Math.Max(_lastZxid, header.Zxid);
+        // More events up to the zxid of an event or of an auth reply may follow, so these zxids don't count as seen.
+        if (header.Xid is not (SpecialXid.WatchEvent or SpecialXid.Auth)) _lastZxid = Math.Max(_lastZxid, header.Zxid);
         var error = (ZooKeeperError)header.Error;
         switch (header.Xid)
         {
@@ -239,7 +275,11 @@ public sealed partial class ZooKeeperClient
             case SpecialXid.Auth: OnAuthAnswer(link, error); break;
             default:
                 Call call;
-                lock (_gate) call = link.Take(header.Xid);
+                lock (_gate)
+                {
+                    call = link.Take(header.Xid);
+                    _limit.OnAnswered(call);
+                }
                 call.Complete(error, ref reader);
                 break;
         }
@@ -268,59 +308,14 @@ public sealed partial class ZooKeeperClient
         link.Abort();
     }
 
-    /// <summary>Sends a ping if the client has sent nothing for a third of the session timeout. Closes the connection
-    /// if the server has sent nothing for two thirds of the session timeout.</summary>
-    /// <remarks>The session must survive an overloaded thread pool, which is common while a process starts. So pings
-    /// don't use the pool, and the client handles all received messages before it considers a server silent.</remarks>
-    private async Task KeepAliveAsync(ServerLink link, CancellationToken detached)
-    {
-        long pingMs = Math.Max(1, TimeoutMs / 3), silenceMs = Math.Max(2, TimeoutMs * 2L / 3);
-        var silenceCheck = Task.CompletedTask;
-        while (!detached.IsCancellationRequested)
-        {
-            var now = _clock.NowMs;
-            if (silenceCheck.IsCompleted && now - link.LastHeardMs >= silenceMs)
-                silenceCheck = GiveUpIfSilentAsync(link, silenceMs, pingMs, detached);
-            lock (_gate)
-            {
-                if (now - link.LastSentMs >= pingMs)
-                {
-                    link.Ping();
-                    link.Frames.Flush();
-                }
-            }
-
-            var due = silenceCheck.IsCompleted
-                ? Math.Min(link.LastSentMs + pingMs, link.LastHeardMs + silenceMs)
-                : link.LastSentMs + pingMs;
-            await PauseAsync(Math.Max(1, due - now), detached, isPunctual: true).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Lets the client handle all messages that have arrived, and then closes the connection if the server has
-    /// been silent for too long.</summary>
-    /// <remarks>If this check runs late, the client's own process was stalled, and may not have read the server's
-    /// responses yet. The client then waits as long as the check was late, but at most one ping interval.</remarks>
-    private async Task GiveUpIfSilentAsync(ServerLink link, long silenceMs, long pingMs, CancellationToken detached)
-    {
-        // Lets the work that is already queued run first. A pause alone could end before that work.
-        await Task.Yield();
-        var lateMs = _clock.NowMs - (link.LastHeardMs + silenceMs);
-        await PauseAsync(Math.Max(MinGraceMs, Math.Min(lateMs, pingMs)), detached).ConfigureAwait(false);
-        var silentMs = _clock.NowMs - link.LastHeardMs;
-        if (silentMs < silenceMs || detached.IsCancellationRequested) return;
-        _log.LogInformation("closes the connection to {Server}, which was silent for {Silence} ms",
-            link.Server, silentMs);
-        link.Abort();
-    }
-
     private void Submit(Call call)
     {
         lock (_gate)
         {
             if (!HasEnded && !_closing)
             {
-                if (_link is { } link)
+                if (_limit.Refuses(call, _clock)) call.Fail(ZooKeeperError.TooLarge);
+                else if (_link is { } link)
                 {
                     link.Send(call);
                     FlushSoon(link);
@@ -344,7 +339,7 @@ public sealed partial class ZooKeeperClient
     {
         if (link.IsFlushScheduled) return;
         link.IsFlushScheduled = true;
-        _ = FlushAsync(link);
+        _ = EndIfFailsAsync(FlushAsync(link));
     }
 
     private async Task FlushAsync(ServerLink link)

@@ -12,7 +12,9 @@ namespace Reference.Clients.ZooKeeper;
 /// completes any later request. Watchers and event handlers must not block or throw. If the connection is lost,
 /// requests in flight fail with <see cref="ZooKeeperError.ConnectionLoss"/>, and the ensemble may or may not have
 /// carried them out. Requests that are made without a connection wait for the next connection, and fail after about one
-/// session timeout. The client sets its watches again on the next connection.</remarks>
+/// session timeout. The client sets its watches again on the next connection. A request beyond the servers'
+/// <c>jute.maxbuffer</c> loses the connection at first, and then fails with
+/// <see cref="ZooKeeperError.TooLarge"/>.</remarks>
 public sealed partial class ZooKeeperClient : IAsyncDisposable
 {
     private readonly ZooKeeperClientSettings _settings;
@@ -25,6 +27,7 @@ public sealed partial class ZooKeeperClient : IAsyncDisposable
     private readonly Queue<Call> _waiting = new();
     private readonly LoopScope _scope = new("the ZooKeeper client");
     private readonly ClientWatches _watches;
+    private readonly RequestLimit _limit = new();
     private readonly CancellationTokenSource _ended = new();
     private Task? _loop;
     private ServerLink? _link;
@@ -57,7 +60,8 @@ public sealed partial class ZooKeeperClient : IAsyncDisposable
     /// is the requested timeout.</summary>
     public int TimeoutMs { get; private set; }
 
-    /// <summary>This task completes when the client has ended. It fails if a watcher has thrown an exception.</summary>
+    /// <summary>This task completes when the client has ended. It fails if a watcher or one of the client's own
+    /// background tasks has thrown an exception.</summary>
     public Task Completion => _loop ?? Task.CompletedTask;
 
     /// <summary>Starts to connect to the ensemble.</summary>

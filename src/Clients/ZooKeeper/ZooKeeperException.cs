@@ -60,6 +60,10 @@ public enum ZooKeeperError
 
     /// <summary>The write would exceed a quota for bytes or znodes.</summary>
     QuotaExceeded = -125,
+
+    /// <summary>The request is larger than the servers' <c>jute.maxbuffer</c>, or the response to a read is larger than
+    /// the client accepts. Nothing was changed, and a retry would fail too. No server sends this code.</summary>
+    TooLarge = -1000,
 }
 
 /// <summary>Reports that a request to ZooKeeper failed. If the connection was lost, the request may still have been
