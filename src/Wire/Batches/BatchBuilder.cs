@@ -21,7 +21,7 @@ public readonly record struct BatchSequence(long ProducerId, short ProducerEpoch
 /// <summary>Builds a record batch in Kafka's format version 2. The caller adds the records one by one.</summary>
 /// <remarks><see cref="RecordBatch"/> and <see cref="RecordReader"/> describe the bytes. The builder must be disposed,
 /// because its memory comes from a pool.</remarks>
-public sealed class BatchBuilder : IDisposable
+public sealed partial class BatchBuilder : IDisposable
 {
     private const int RecordOverhead = 32;
 

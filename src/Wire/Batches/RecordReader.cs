@@ -16,7 +16,7 @@ namespace Reference.Wire.Batches;
 /// </remarks>
 /// <param name="batch">The batch that contains the records.</param>
 /// <param name="records">The records of the batch, without compression.</param>
-public ref struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
+public ref partial struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
 {
     private readonly RecordBatch _batch = batch;
     private readonly ReadOnlySpan<byte> _records = records;
