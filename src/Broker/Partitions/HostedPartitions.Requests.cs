@@ -119,7 +119,7 @@ public sealed partial class HostedPartitions
     public async ValueTask Close()
     {
         await EndAsync(StopAll).ConfigureAwait(false);
-        await _folder.CloseAsync().ConfigureAwait(false);
+        foreach (var folder in _folders.All) await folder.CloseAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops the partitions as if the process had been killed. Nothing is flushed to disk, and no checkpoint
@@ -128,8 +128,11 @@ public sealed partial class HostedPartitions
     {
         await EndAsync(() => { }).ConfigureAwait(false);
         // Writes that have begun must finish first, because their files can't be closed under them.
-        await _folder.WaitForCheckpointsAsync().ConfigureAwait(false);
-        _folder.Abandon();
+        foreach (var folder in _folders.All)
+        {
+            await folder.WaitForCheckpointsAsync().ConfigureAwait(false);
+            folder.Abandon();
+        }
     }
 
     private void StopAll()
@@ -137,7 +140,7 @@ public sealed partial class HostedPartitions
         foreach (var partition in _partitions.Values)
         {
             partition.Take(new StopReplicaReceived(LeaderEpoch.None, Delete: false));
-            _folder.NoteHighWatermark(partition.Id, partition.State.HighWatermark);
+            _folders.NoteHighWatermark(partition.Id, partition.State.HighWatermark);
         }
     }
 
@@ -167,12 +170,25 @@ public sealed partial class HostedPartitions
 
     private ErrorCode ApplyLeaderAndIsr(PartitionId id, LeaderAndIsrPartition order)
     {
-        if (Find(id) is null && !_folder.HasRoomForLogs) return RefuseNewLog(id);
-        var partition = Find(id)
-            ?? Host(id, _folder.Create(id, LogSettings.Of(_cluster.ConfigOf(id.Topic)), order.IsNew), tailKept: true);
+        if (Find(id) is null && !_folders.HasRoomForLogs) return RefuseNewLog(id);
+        if ((Find(id) ?? TryCreate(id, order.IsNew)) is not { } partition) return ErrorCode.KafkaStorageError;
         var state = new PartitionState(new(order.Leader), new(order.LeaderEpoch), SetOf(order.Isr), SetOf(order.Elr),
             order.ControllerEpoch, order.ZkVersion);
         return (ErrorCode)partition.TakeOrder(new LeaderAndIsrReceived(state, SetOf(order.Replicas), Clock.NowMs));
+    }
+
+    [Rule("LOG-DIR-4")]
+    private HostedPartition? TryCreate(PartitionId id, bool isNew)
+    {
+        try
+        {
+            return Host(id, _folders.Create(id, LogSettings.Of(_cluster.ConfigOf(id.Topic)), isNew), tailKept: true);
+        }
+        catch (UserError e)
+        {
+            _log.LogError("{Partition}: refused, because {Why}", id, e.Message);
+            return null;
+        }
     }
 
     [Rule("LIMIT-ACCEPT-3")]
@@ -191,7 +207,7 @@ public sealed partial class HostedPartitions
             return (ErrorCode)partition.TakeOrder(new StopReplicaReceived(epoch, order.Delete));
         }
         // The log may be missing, but the file log-ledger may still have an entry for it.
-        if (order.Delete) _folder.Delete(id);
+        if (order.Delete) _folders.Delete(id);
         return ErrorCode.None;
     }
 

@@ -19,7 +19,7 @@ public sealed partial class HostedPartitions : IPartitions
     private const int Capacity = 4096;
 
     private readonly ICluster _cluster;
-    private readonly LogFolder _folder;
+    private readonly LogFolders _folders;
     private readonly ILogger _log;
     private readonly ReplicaObservers _observers;
     private readonly Action? _flush;
@@ -51,16 +51,22 @@ public sealed partial class HostedPartitions : IPartitions
     /// trace.</param>
     public HostedPartitions(BrokerSettings settings, LogFolder folder, ICluster cluster, IClock clock, ILogger log,
         ReplicaObservers observers, Action? afterBatch = null)
+        : this(settings, new LogFolders(folder), cluster, clock, log, observers, afterBatch)
     {
-        (Settings, _folder, _cluster, Clock, _log, _observers, _flush) =
-            (settings, folder, cluster, clock, log, observers, afterBatch);
+    }
+
+    internal HostedPartitions(BrokerSettings settings, LogFolders folders, ICluster cluster, IClock clock, ILogger log,
+        ReplicaObservers observers, Action? afterBatch)
+    {
+        (Settings, _folders, _cluster, Clock, _log, _observers, _flush) =
+            (settings, folders, cluster, clock, log, observers, afterBatch);
         Replica = new(cluster.Self, settings.ReplicaLagTimeMaxMs);
         Sessions = new(settings.FetchSessionSlots);
         _loop = new("the partitions", Capacity, work => work.Run(), AfterBatch);
         _alarms = new(clock, alarm => _loop.Inbox.Post(Work.Of(() => OnAlarm(alarm))));
         if (settings.LogCleanerEnable) _alarms.Set(HostAlarm.Compaction, settings.LogCleanerBackoffMs);
         _alarms.Set(HostAlarm.Retention, settings.LogRetentionCheckIntervalMs);
-        foreach (var (id, partitionLog) in folder.Logs) Host(id, partitionLog, folder.TailKept);
+        foreach (var (id, partitionLog) in folders.Logs) Host(id, partitionLog, folders.TailKept);
         Completion = Task.WhenAny(_failed.Task, _loop.RunAsync()).Unwrap();
     }
 
@@ -154,17 +160,11 @@ public sealed partial class HostedPartitions : IPartitions
 
     /// <summary>Waits for a task, and then runs an action on the event loop. If the task fails, the broker
     /// stops.</summary>
-    internal async void WhenDone(Task task, Action then)
+    internal void WhenDone(Task task, Action then) => Watch(PostAfter(task, then));
+
+    private async Task PostAfter(Task task, Action then)
     {
-        try
-        {
-            await task.ConfigureAwait(false);
-        }
-        catch (IOException e)
-        {
-            Fail(e);
-            return;
-        }
+        await task.ConfigureAwait(false);
         _loop.Inbox.Post(Work.Of(then));
     }
 
@@ -177,14 +177,14 @@ public sealed partial class HostedPartitions : IPartitions
 
     internal void CheckpointHighWatermark(PartitionId id, long offset)
     {
-        _folder.NoteHighWatermark(id, offset);
+        _folders.NoteHighWatermark(id, offset);
         _highWatermarksDirty = true;
     }
 
     /// <inheritdoc cref="LogFolder.PrepareTruncation"/>
     internal void PrepareTruncation(HostedPartition partition, long end)
     {
-        _folder.PrepareTruncation(partition.Id, end);
+        _folders.PrepareTruncation(partition.Id, end);
         if (end < partition.Log.RecoveryPoint) RequestLogCheckpoint();
     }
 
@@ -204,43 +204,40 @@ public sealed partial class HostedPartitions : IPartitions
         Volatile.Write(ref _publishedSettings, _publishedSettings.Remove(partition.Id));
         foreach (var alarmed in _alarmed.Values) alarmed.Remove(partition);
         foreach (var fetch in partition.WaitingFetches.ToArray()) fetch.Expire();
-        _folder.Delete(partition.Id);
+        _folders.Delete(partition.Id);
         (_highWatermarksDirty, _recoveryPointsDirty) = (true, true);
     }
 
-    internal async void WriteIsr(HostedPartition partition, WriteIsr order)
+    internal void WriteIsr(HostedPartition partition, WriteIsr order) => Watch(WriteIsrAsync(partition, order));
+
+    internal void ReadState(HostedPartition partition, ReadState order) => Watch(ReadStateAsync(partition, order));
+
+    private async Task WriteIsrAsync(HostedPartition partition, WriteIsr order)
     {
-        int? version;
+        int? version = null;
         try
         {
             version = await _cluster.WriteIsr(partition.Id, order).ConfigureAwait(false);
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             _log.LogWarning("{Partition}: the ISR change failed ({Order}): {Why}", partition.Id, order, e.Message);
-            version = null;
         }
         Post(Work.Of(() => partition.Take(
             version is { } v ? new IsrWritten(order.LeaderEpoch, v) : new IsrWriteFailed(order.LeaderEpoch))));
     }
 
-    internal async void ReadState(HostedPartition partition, ReadState order)
+    private async Task ReadStateAsync(HostedPartition partition, ReadState order)
     {
-        PartitionState? state = null;
         try
         {
-            state = await _cluster.ReadState(partition.Id).ConfigureAwait(false);
+            var state = await _cluster.ReadState(partition.Id).ConfigureAwait(false);
+            Post(Work.Of(() => partition.Take(new StateRead(order.LeaderEpoch, state))));
         }
-        catch (IOException e)
+        catch (OperationCanceledException)
         {
-            Fail(e);
-            return;
+            // The broker is closing, and its partitions are next.
         }
-        catch (OperationCanceledException) when (_closing.IsCancellationRequested)
-        {
-            return;
-        }
-        Post(Work.Of(() => partition.Take(new StateRead(order.LeaderEpoch, state))));
     }
 
     private static int PeriodOfLagCheck(BrokerSettings settings) => Math.Max(1, settings.ReplicaLagTimeMaxMs / 2);
@@ -258,7 +255,7 @@ public sealed partial class HostedPartitions : IPartitions
         ChangeSettings(id, log, topic);
         var epochs = log.Epochs.Entries.Select(entry => new EpochStart(new(entry.Epoch), entry.StartOffset)).ToArray();
         var found = new ReplicaLog(LeaderEpochs.Of(epochs), log.StartOffset, log.EndOffset, log.RecoveryPoint,
-            _folder.HighWatermarkOf(id));
+            _folders.HighWatermarkOf(id));
         var state = Replica.Recover(found, SettingsOf(topic), tailKept, log.IsIncomplete);
         return _partitions[id] = new(this, id, log, new(state, Replica.Take, _observers(id, state)));
     }
@@ -339,20 +336,34 @@ public sealed partial class HostedPartitions : IPartitions
         foreach (var answer in _afterBatch) answer();
         _afterBatch.Clear();
         _flush?.Invoke();
-        if (_highWatermarksDirty) FailOnIoError(_folder.CheckpointHighWatermarksAsync());
-        if (_recoveryPointsDirty) FailOnIoError(_folder.CheckpointLogsAsync());
+        if (_highWatermarksDirty || _recoveryPointsDirty) WriteCheckpoints();
+    }
+
+    private void WriteCheckpoints()
+    {
+        foreach (var folder in _folders.All)
+        {
+            if (_highWatermarksDirty) Watch(folder.CheckpointHighWatermarksAsync());
+            if (_recoveryPointsDirty) Watch(folder.CheckpointLogsAsync());
+        }
         (_highWatermarksDirty, _recoveryPointsDirty) = (false, false);
     }
 
-    private async void FailOnIoError(Task task)
+    /// <summary>Lets a task run in the background. If it fails, so does <see cref="Completion"/>, and the broker stops.
+    /// </summary>
+    internal async void Watch(Task task)
     {
         try
         {
             await task.ConfigureAwait(false);
         }
-        catch (IOException e)
+        catch (OperationCanceledException) when (_closing.IsCancellationRequested)
         {
-            Fail(e);
+            // The task has ended as it was told to.
+        }
+        catch (Exception e)
+        {
+            _failed.TrySetException(e);
         }
     }
 
@@ -367,8 +378,6 @@ public sealed partial class HostedPartitions : IPartitions
         Post(work);
         return done;
     }
-
-    private void Fail(IOException e) => _failed.TrySetException(e);
 
     internal void Post(Work work)
     {

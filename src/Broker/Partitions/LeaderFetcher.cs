@@ -93,8 +93,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             if (_isRunning || closing.IsCancellationRequested) return;
             _isRunning = true;
         }
-        _ = RunAsync();
-        if (!_isWatched) _ = CloseOnTimeoutAsync();
+        host.Watch(RunAsync());
+        if (!_isWatched) host.Watch(CloseOnTimeoutAsync());
         _isWatched = true;
     }
 
@@ -281,10 +281,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             log.LogWarning("broker {Leader} can't be reached, so {Count} partitions fall behind: {Why}",
                 leader, waiting.Count, why.Message);
         _isUnreachable = true;
-        _ = host.Do(() =>
+        host.Post(Work.Of(() =>
         {
             foreach (var (partition, epoch) in waiting) partition.Take(new LeaderUnreachable(epoch));
-        });
+        }));
     }
 
     /// <summary>Removes a fetch request from the pending requests, after the leader has answered it. Returns false if

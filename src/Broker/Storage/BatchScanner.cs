@@ -38,6 +38,7 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     /// <summary>Moves to the next batch. Returns false at the end of the file or if the next batch is
     /// damaged.</summary>
     /// <param name="verify">Whether to verify the checksum of the batch.</param>
+    /// <exception cref="UserError">A verified batch belongs to a transaction.</exception>
     public bool MoveNext(bool verify)
     {
         Position += Size;
@@ -80,10 +81,11 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
         (Size, BaseOffset, LastOffset, LeaderEpoch, MaxTimestamp) =
             ((int)size, batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch, batch.MaxTimestamp);
         Producer = batch.Producer;
-        var crc = batch.Crc;
-        return verify && crc != CrcOf(position + RecordBatch.AttributesAt, position + (int)size)
-            ? "the batch has a wrong checksum"
-            : null;
+        if (!verify) return null;
+        var (crc, isOfTransaction) = (batch.Crc, batch.IsTransactional || batch.IsControl);
+        if (crc != CrcOf(position + RecordBatch.AttributesAt, position + (int)size))
+            return "the batch has a wrong checksum";
+        return isOfTransaction ? throw KafkaLogs.TransactionAt(segment.FullPath, BaseOffset) : null;
     }
 
     private uint CrcOf(int from, int to)

@@ -55,6 +55,17 @@ internal sealed class CheckpointFile
         }
     }
 
+    /// <summary>Copies the offsets of partitions from another directory's file, and waits until they are on disk.
+    /// </summary>
+    public void TakeOver(IReadOnlyList<PartitionId> partitions, CheckpointFile from)
+    {
+        var higher = partitions.Where(partition => from.HighestOf(partition) > HighestOf(partition)).ToArray();
+        if (higher.Length == 0) return;
+        foreach (var partition in higher) _highest[partition] = from.HighestOf(partition);
+        _latest = [.. _highest];
+        TextFile.Replace(_disk, _path, OffsetCheckpoint.Format(_latest));
+    }
+
     /// <summary>Caps each partition's offset in the checkpoint file at <c>limitOf(partition)</c>, and waits until the
     /// file is on disk. Skips the write if all offsets are already within their limits.</summary>
     public void Lower(Func<PartitionId, long> limitOf)

@@ -50,7 +50,7 @@ public sealed partial class LogFolder
             LowerCheckpoints(partition, end);
     }
 
-    private void LowerCheckpoints(PartitionId partition, long end)
+    internal void LowerCheckpoints(PartitionId partition, long end)
     {
         foreach (var file in CheckpointFiles)
             if (end < file.HighestOf(partition)) file.Lower(other => other == partition ? end : long.MaxValue);

@@ -12,7 +12,8 @@ namespace Reference.Broker.Storage;
 /// number of segments, and the name of the partition. The broker overwrites a line in place, and flushes the change
 /// only if the new line expects less data. If the process is killed, the page cache still has both the line and the
 /// log. After a power failure, the broker compares the log with the flushed offset and the number of
-/// segments.</remarks>
+/// segments. This is version 0 of the file, and any other must begin with the mark of <see cref="FormatVersion"/>.
+/// </remarks>
 public sealed class LogLedger : IDisposable
 {
     public const string Name = "log-ledger";
@@ -43,25 +44,31 @@ public sealed class LogLedger : IDisposable
     }
 
     /// <summary>Opens the file <c>log-ledger</c>. If the file is missing or damaged, creates an empty file.</summary>
-    public static LogLedger Open(IDisk disk)
+    public static LogLedger Open(IDisk disk) => Open(disk, []);
+
+    /// <summary>Opens or creates the file, and gives each forgotten partition a line with an unknown end. A new file
+    /// appears together with these lines, because a start that finds a ledger believes it.</summary>
+    internal static LogLedger Open(IDisk disk, IReadOnlyList<PartitionId> forgotten)
     {
-        if (Read(disk) is { } existing) return existing;
-        TextFile.Replace(disk, Name, "");
-        return new(disk.Open(Name, create: false), [], [], 0);
+        if (Read(disk) is { } existing)
+        {
+            foreach (var partition in forgotten) existing.Add(partition, Unknown, 0, 0);
+            return existing;
+        }
+        TextFile.Replace(disk, Name,
+            string.Concat(forgotten.Select(partition => Encoding.UTF8.GetString(LineOf(partition, Unknown, 0, 0)))));
+        return Read(disk)!;
     }
 
     /// <summary>Adds a line for a partition to the file <c>log-ledger</c>, which tracks the length of each log. The new
     /// line describes an empty log.</summary>
-    public LedgerEntry Add(PartitionId partition)
+    public LedgerEntry Add(PartitionId partition) => Add(partition, 0, 0, 0);
+
+    internal LedgerEntry Add(PartitionId partition, long end, long durable, int segments)
     {
-        var line = _free.TryPop(out var free) ? free : _lines++;
-        var text = new byte[LineSize];
-        text.AsSpan().Fill((byte)' ');
-        LedgerEntry.Format(text, 0, 0, 0);
-        Encoding.UTF8.GetBytes(partition.ToString(), text.AsSpan(NameAt));
-        text[^1] = (byte)'\n';
-        _file.Write((long)line * LineSize, text);
-        return _entries[partition] = new(_file, (long)line * LineSize, 0, 0, 0);
+        var position = (long)(_free.TryPop(out var free) ? free : _lines++) * LineSize;
+        _file.Write(position, LineOf(partition, end, durable, segments));
+        return _entries[partition] = new(_file, position, end, durable, segments);
     }
 
     /// <summary>Removes a partition from the file <c>log-ledger</c>, and flushes the file. The broker must do this
@@ -83,9 +90,22 @@ public sealed class LogLedger : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
 
-    private static LogLedger? Read(IDisk disk)
+    private static byte[] LineOf(PartitionId partition, long end, long durable, int segments)
+    {
+        var text = new byte[LineSize];
+        text.AsSpan().Fill((byte)' ');
+        LedgerEntry.Format(text, end, durable, segments);
+        Encoding.UTF8.GetBytes(partition.ToString(), text.AsSpan(NameAt));
+        text[^1] = (byte)'\n';
+        return text;
+    }
+
+    /// <summary>Opens the file without changing it. Returns null if it is missing or damaged.</summary>
+    /// <exception cref="UserError">A later release wrote the file.</exception>
+    internal static LogLedger? Read(IDisk disk)
     {
         if (!disk.Exists(Name)) return null;
+        FormatVersion.RefuseNewer(disk, Name, known: 0);
         var file = disk.Open(Name, create: false);
         var ledger = Parse(file);
         if (ledger is null) file.Dispose();

@@ -23,7 +23,14 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
             .Where(line => line[0] is not ('#' or '!'))
             .Select(line => line.Split('=', 2, StringSplitOptions.TrimEntries))
             .Where(pair => pair.Length == 2)
-            .ToDictionary(pair => pair[0], pair => pair[1]);
+            .GroupBy(pair => pair[0], pair => pair[1])
+            .ToDictionary(values => values.Key, values => values.Last());
+        if (entries.GetValueOrDefault("version") == "1")
+            throw new UserError($"{Path.Combine(disk.Root, Name)} has the newer format version 1, which Kafka writes "
+                + "in KRaft mode. This broker keeps its metadata in ZooKeeper: choose another log.dirs");
+        if (int.TryParse(entries.GetValueOrDefault("version"), CultureInfo.InvariantCulture, out var version)
+            && version > 0)
+            throw FormatVersion.Newer(disk, Name, version, known: 0);
         return entries.GetValueOrDefault("version") == "0"
             && int.TryParse(
                 entries.GetValueOrDefault("broker.id"), NumberStyles.None, CultureInfo.InvariantCulture, out var id)

@@ -13,6 +13,8 @@ public static class OffsetCheckpoint
         HighWatermark = "replication-offset-checkpoint",
         LogStart = "log-start-offset-checkpoint";
 
+    internal static readonly ImmutableArray<string> All = [RecoveryPoint, HighWatermark, LogStart];
+
     /// <summary>Reads the offsets from a checkpoint file. Returns an empty dictionary if the file is missing.</summary>
     /// <exception cref="CorruptFileException">The file has another format.</exception>
     public static Dictionary<PartitionId, long> Read(IDisk disk, string path)

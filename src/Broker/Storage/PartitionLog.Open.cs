@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
 
@@ -79,25 +78,22 @@ public sealed partial class PartitionLog
     private static bool HasHole(List<Segment> segments, long recoveryPoint) => segments.Zip(segments.Skip(1))
         .Any(pair => recoveryPoint <= pair.First.NextOffset && pair.First.NextOffset < pair.Second.BaseOffset);
 
+    /// <summary>Returns the base offsets of a folder's segments in order, and deletes the files that interrupted work
+    /// has left behind.</summary>
+    [Rule("LOG-DIR-3")]
     private static List<long> BaseOffsets(IDisk disk, string folder)
     {
         var bases = new List<long>();
         var names = disk.List(folder);
-        foreach (var name in names.Where(name => name.EndsWith(Segment.LogSuffix, StringComparison.Ordinal)))
-        {
-            var digits = name.AsSpan(0, name.Length - Segment.LogSuffix.Length);
-            if (long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var baseOffset))
-                bases.Add(baseOffset);
-        }
-        foreach (var name in names.Where(IsLeftOver)) disk.Delete($"{folder}/{name}");
+        foreach (var name in names)
+            if (LogFiles.OfSegment(name) is (var baseOffset, Segment.LogSuffix)) bases.Add(baseOffset);
         bases.Sort();
+        foreach (var name in names.Where(name => LogFiles.IsLeftOver(name) || IsIndexWithoutLog(name)))
+            disk.Delete($"{folder}/{name}");
         return bases;
 
-        bool IsLeftOver(string name) =>
-            name.EndsWith(".deleted", StringComparison.Ordinal)
-            || name.EndsWith(".tmp", StringComparison.Ordinal)
-            || name.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal)
-            || (name.EndsWith("index", StringComparison.Ordinal)
-                && !names.Contains(name[..name.IndexOf('.', StringComparison.Ordinal)] + Segment.LogSuffix));
+        bool IsIndexWithoutLog(string name) =>
+            LogFiles.OfSegment(name) is (var baseOffset, Segment.IndexSuffix or Segment.TimeIndexSuffix)
+            && bases.BinarySearch(baseOffset) < 0;
     }
 }

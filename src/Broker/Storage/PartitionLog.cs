@@ -125,6 +125,7 @@ public sealed partial class PartitionLog : IDisposable
     /// end of the log for a follower.</param>
     /// <exception cref="CorruptFileException">A batch from before the broker's last start has a wrong
     /// checksum.</exception>
+    /// <exception cref="UserError">Such a batch belongs to a transaction.</exception>
     [Rule("LOG-READ-1"), Rule("LOG-READ-2")]
     public RecordSlice Read(long offset, int maxBytes, bool minOneBatch, long below)
     {
@@ -277,6 +278,8 @@ public sealed partial class PartitionLog : IDisposable
                     ArrayPool<byte>.Shared.Return(buffer);
                     throw SegmentRecovery.Corrupt(segment, position + whole, "the batch has a wrong checksum");
                 }
+                if (batch.IsTransactional || batch.IsControl)
+                    throw KafkaLogs.TransactionAt(segment.FullPath, batch.BaseOffset);
             }
             if (batch.Size > bytes.Length - whole) break;
             whole += batch.Size;

@@ -98,7 +98,7 @@ public class LogFolderTests : LogOnDisk
 
     [Theory]
     [InlineData("")]
-    [InlineData("1\n0\n")]
+    [InlineData("x\n0\n")]
     [InlineData("0\n2\nt 0 0\n")]
     [InlineData("0\n1\nt 0\n")]
     [InlineData("0\n1\nt 0 zero\n")]

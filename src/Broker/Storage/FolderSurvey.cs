@@ -1,0 +1,65 @@
+using Reference.Hosting;
+using Reference.Replication;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>What a starting broker finds in one log directory. The survey only reads, so a directory that it refuses
+/// stays as it was.</summary>
+internal sealed class FolderSurvey
+{
+    /// <exception cref="UserError">The directory holds something that the broker must not open.</exception>
+    public FolderSurvey(IDisk disk)
+    {
+        Disk = disk;
+        foreach (var name in OffsetCheckpoint.All) FormatVersion.RefuseNewer(disk, name, known: 0);
+        using (var ledger = LogLedger.Read(disk))
+            (HasLedger, Listed) = (ledger is not null, [.. ledger?.Entries.Keys ?? []]);
+        foreach (var name in disk.List("").Where(name => !disk.Exists(name))) Sort(name);
+    }
+
+    public IDisk Disk { get; }
+
+    /// <summary>Whether the file <c>log-ledger</c> exists and is undamaged.</summary>
+    public bool HasLedger { get; }
+
+    /// <summary>The partitions that have a line in the ledger.</summary>
+    public SortedSet<PartitionId> Listed { get; }
+
+    /// <summary>The partitions that have a folder.</summary>
+    public SortedSet<PartitionId> Partitions { get; } = [];
+
+    /// <summary>The folders of partitions whose deletion was interrupted.</summary>
+    public List<string> Deleted { get; } = [];
+
+    /// <summary>The folders that belong to somebody else.</summary>
+    public List<string> Strangers { get; } = [];
+
+    /// <summary>Whether the directory was out of <c>log.dirs</c> for a while, so that its logs may be outdated.
+    /// </summary>
+    public bool HasBeenAway { get; init; }
+
+    [Rule("LOG-DIR-3")]
+    private void Sort(string folder)
+    {
+        if (LogFiles.IsNameForDeletion(folder)) Deleted.Add(folder);
+        else if (LogFiles.PartitionOf(folder) is { } partition) Examine(folder, partition);
+        else if (folder.EndsWith(LogFiles.DeletedFolderSuffix, StringComparison.Ordinal))
+            throw Foreign(folder, $"ends in {LogFiles.DeletedFolderSuffix} like the folder of a deleted partition");
+        else if (folder != "lost+found") Strangers.Add(folder);
+    }
+
+    private void Examine(string folder, PartitionId partition)
+    {
+        var (names, isListed) = (Disk.List(folder), Listed.Contains(partition));
+        if (!isListed && names.Count == 0) return;      // A crash has interrupted the creation of a log.
+        if (!isListed && !names.Any(LogFiles.IsOfLog))
+            throw Foreign(folder, $"is named like partition {partition.Partition} of a topic {partition.Topic}");
+        FormatVersion.RefuseNewer(Disk, $"{folder}/{LeaderEpochFile.Name}", known: 0);
+        KafkaLogs.RefuseUnsupported(Disk, folder, names, readsHeaders: !isListed);
+        Partitions.Add(partition);
+    }
+
+    private UserError Foreign(string folder, string likeness) =>
+        new($"{LogFiles.Shown(Disk, folder)} {likeness}, but no broker made it. Move it out of log.dirs, or give the "
+            + "broker a folder of its own");
+}

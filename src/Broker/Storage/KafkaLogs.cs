@@ -1,0 +1,66 @@
+using Reference.Hosting;
+using Reference.Wire.Batches;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>Refuses healthy logs of Apache Kafka that this broker would serve wrongly, or would take for damaged.
+/// </summary>
+internal static class KafkaLogs
+{
+    /// <summary>The size of a message of format 0 that has neither key nor value.</summary>
+    private const int MinMessageBytes = 26;
+
+    private const string Remedy = "Run Kafka on this folder, and copy the records with a consumer and a producer";
+
+    /// <summary>Looks at a partition's folder without changing it.</summary>
+    /// <param name="names">The names in the folder.</param>
+    /// <param name="readsHeaders">Whether to read the header of every batch. Only this finds transactions that were
+    /// committed or are still open.</param>
+    /// <exception cref="UserError">The broker can't serve the log.</exception>
+    [Rule("LOG-DIR-5")]
+    public static void RefuseUnsupported(IDisk disk, string folder, IReadOnlyList<string> names, bool readsHeaders)
+    {
+        foreach (var name in names)
+        {
+            var suffix = LogFiles.OfSegment(name)?.Suffix;
+            if (!(suffix is ".txnindex" or ".log.swap" || (suffix is Segment.LogSuffix && readsHeaders))) continue;
+            using var file = disk.Open($"{folder}/{name}", create: false);
+            var path = Path.Combine(disk.Root, folder, name);
+            if (suffix is Segment.LogSuffix) ReadHeaders(file, path);
+            else if (suffix is ".log.swap")
+                throw new UserError($"{path}: Kafka stopped in the middle of a compaction, so the other files may "
+                    + "lack records. Start Kafka on this folder once, and stop it cleanly");
+            else if (file.Length > 0) throw Transactions($"{path} lists aborted transactions");
+        }
+    }
+
+    /// <summary>Creates the error for a batch that is part of a transaction, or ends one.</summary>
+    public static UserError TransactionAt(string path, long offset) =>
+        Transactions($"{path} has a batch of a transaction at offset {offset}");
+
+    private static UserError Transactions(string found) =>
+        new($"{found}. This broker doesn't support transactions, and would give aborted records to read_committed "
+            + $"consumers. {Remedy}");
+
+    /// <summary>Stops at the first damage, which recovery reports.</summary>
+    private static void ReadHeaders(IFile file, string path)
+    {
+        Span<byte> header = stackalloc byte[RecordBatch.HeaderSize];
+        for (long at = 0, end = file.Length; file.Read(at, header) >= MinMessageBytes;)
+        {
+            var batch = new RecordBatch(header);
+            if (batch.Size < MinMessageBytes || batch.Size > end - at) return;
+            if (batch.Magic is 0 or 1 && at == 0)
+                throw new UserError($"{path} has messages of format {batch.Magic}, which Kafka wrote before version "
+                    + $"0.11. This broker reads only format 2. {Remedy}");
+            if (batch.Magic != RecordBatch.CurrentMagic || batch.Size < RecordBatch.HeaderSize) return;
+            if (batch.IsTransactional || batch.IsControl)
+            {
+                var whole = new byte[batch.Size];
+                file.Read(at, whole);
+                if (BatchFraming.Check(whole) == BatchFault.None) throw TransactionAt(path, batch.BaseOffset);
+            }
+            at += batch.Size;
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.Globalization;
+using Reference.Hosting;
+using Reference.Replication;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>Knows the names that brokers give to files and folders. A broker changes nothing that has another name.
+/// </summary>
+internal static class LogFiles
+{
+    /// <summary>Marks the file of a deleted segment, while it waits for <c>file.delete.delay.ms</c>.</summary>
+    public const string DeletedSuffix = ".deleted";
+
+    public const string DeletedFolderSuffix = "-delete";
+
+    private const int OffsetDigits = 20, GuidDigits = 32, MaxNameLength = 255;
+
+    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
+
+    private static readonly SearchValues<char> TopicCharacters =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
+
+    /// <summary>Splits the name of a segment's file, such as <c>00000000000000000042.log</c>. Returns null for any
+    /// other name.</summary>
+    public static (long BaseOffset, string Suffix)? OfSegment(string name) =>
+        name.Length > OffsetDigits
+        && long.TryParse(name.AsSpan(0, OffsetDigits), NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+            ? (offset, name[OffsetDigits..])
+            : null;
+
+    /// <summary>Returns whether a broker, ours or Kafka's, keeps a file of this name in a partition's folder.</summary>
+    public static bool IsOfLog(string name) =>
+        name is LeaderEpochFile.Name or "partition.metadata"
+        || IsLeftOver(name)
+        || (OfSegment(name) is var (_, suffix) && IsKind(suffix));
+
+    /// <summary>Returns whether a file remains from a deletion, a compaction or a replacement.</summary>
+    public static bool IsLeftOver(string name) =>
+        name is LeaderEpochFile.Name + ".tmp" or "partition.metadata.tmp"
+        || (OfSegment(name) is var (_, suffix)
+            && Path.GetExtension(suffix) is DeletedSuffix or LogCompaction.Suffix
+            && IsKind(Path.GetFileNameWithoutExtension(suffix)));
+
+    /// <summary>Returns the partition whose folder has exactly this name, or null if there can be none.</summary>
+    public static PartitionId? PartitionOf(string name) =>
+        LogFolder.TryParse(name) is { } partition && partition.ToString() == name
+        && !name.AsSpan().ContainsAnyExcept(TopicCharacters)
+            ? partition
+            : null;
+
+    /// <summary>Returns a new name for the folder of a partition that is being deleted.</summary>
+    public static string NameForDeletion(PartitionId partition)
+    {
+        var (name, suffix) = (partition.ToString(), $".{Guid.NewGuid():N}{DeletedFolderSuffix}");
+        return name[..Math.Min(name.Length, MaxNameLength - suffix.Length)] + suffix;
+    }
+
+    /// <summary>Returns whether a name has the form of <see cref="NameForDeletion"/>.</summary>
+    public static bool IsNameForDeletion(string name)
+    {
+        var dot = name.Length - DeletedFolderSuffix.Length - GuidDigits - 1;
+        return dot > 0 && name[dot] == '.' && name.EndsWith(DeletedFolderSuffix, StringComparison.Ordinal)
+            && !name.AsSpan(dot + 1, GuidDigits).ContainsAnyExcept(HexDigits)
+            && (name.Length == MaxNameLength || PartitionOf(name[..dot]) is not null);
+    }
+
+    /// <summary>Deletes the files of a log, and then its folder. Returns false if the folder has to stay, because it
+    /// holds something else too.</summary>
+    [Rule("LOG-DIR-3")]
+    public static bool DeleteLog(IDisk disk, string folder)
+    {
+        foreach (var name in disk.List(folder).Where(IsOfLog)) disk.Delete($"{folder}/{name}");
+        if (disk.List(folder).Count > 0) return false;
+        disk.DeleteFolder(folder);
+        return true;
+    }
+
+    /// <summary>Makes a name that somebody else chose safe for a terminal.</summary>
+    public static string Shown(IDisk disk, string name) => Path.Combine(disk.Root, Properties.Shown(name));
+
+    private static bool IsKind(string suffix) =>
+        suffix is Segment.LogSuffix or Segment.IndexSuffix or Segment.TimeIndexSuffix or ".txnindex" or ".snapshot";
+}

@@ -1,0 +1,117 @@
+using Microsoft.Extensions.Logging;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>The logs of a broker in all its log directories. Each partition is in one directory, together with its
+/// line in that directory's ledger and its checkpoints.</summary>
+internal sealed class LogFolders(params LogFolder[] folders)
+{
+    public IReadOnlyList<LogFolder> All => folders;
+
+    /// <inheritdoc cref="LogFolder.TailKept"/>
+    public bool TailKept => folders[0].TailKept;
+
+    /// <inheritdoc cref="LogFolder.Lost"/>
+    public LostLogs Lost => new([.. folders.SelectMany(folder => folder.Lost.Partitions).Distinct().Order()]);
+
+    public IEnumerable<KeyValuePair<PartitionId, PartitionLog>> Logs => folders.SelectMany(folder => folder.Logs);
+
+    /// <inheritdoc cref="LogFolder.HasRoomForLogs"/>
+    public bool HasRoomForLogs => folders[0].HasRoomForLogs;
+
+    /// <summary>Opens the logs in all directories of <c>log.dirs</c>, which must be locked.</summary>
+    /// <param name="assigned">The partitions that ZooKeeper assigns to this broker, if
+    /// <see cref="LogDirs.NeedsAssignment"/>. Otherwise empty.</param>
+    /// <exception cref="UserError">A directory holds something that the broker must not open.</exception>
+    /// <exception cref="CorruptFileException">A file has a fault that no interrupted write explains.</exception>
+    public static LogFolders Open(LogDirs dirs, IClock clock, Func<string, LogSettings> settingsOf, string? bootId,
+        ILogger log, IReadOnlyCollection<PartitionId> assigned)
+    {
+        var folders = Open(dirs.Surveys, clock, settingsOf, bootId, log, assigned);
+        dirs.Remember();
+        return folders;
+    }
+
+    [Rule("LOG-DIR-2"), Rule("LOG-RECOVER-4")]
+    public static LogFolders Open(IReadOnlyList<FolderSurvey> found, IClock clock, Func<string, LogSettings> settingsOf,
+        string? bootId, ILogger log, IReadOnlyCollection<PartitionId> assigned)
+    {
+        var present = PartitionsIn(found);
+        // A partition that was moved by hand was last written under the marks of the directory that still lists it.
+        var written = found.Where(one => one.Listed.Overlaps(present)
+            || one.Partitions.Any(partition => !found.Any(other => other.Listed.Contains(partition)))).ToList();
+        var stoppedCleanly = written.All(one => LogFolder.WasStoppedCleanly(one.Disk));
+        var tailKept = written.All(one => LogFolder.HasKeptTail(one.Disk, bootId));
+
+        // The forgotten partitions go into the first ledger that is written. A crash before that leaves the reason to
+        // ask ZooKeeper in place.
+        List<PartitionId> forgotten =
+            [.. assigned.Where(p => !present.Contains(p) && !found.Any(one => one.Listed.Contains(p)))];
+        var opened = found.OrderBy(one => one.HasLedger).Select((one, at) => (Found: one,
+            Folder: new LogFolder(one, clock, log, bootId, stoppedCleanly, tailKept, at == 0 ? forgotten : [])))
+            .ToDictionary(pair => pair.Found, pair => pair.Folder);
+        foreach (var to in found)
+            foreach (var from in found.Where(from => from != to))
+                opened[to].TakeOver([.. to.Partitions.Where(from.Listed.Contains)], opened[from]);
+        foreach (var one in found) opened[one].OpenLogs(one, settingsOf);
+        return new([.. found.Select(one => opened[one])]);
+    }
+
+    /// <inheritdoc cref="LogFolder.MarkTailKept"/>
+    public void MarkTailKept()
+    {
+        foreach (var folder in folders) folder.MarkTailKept();
+    }
+
+    /// <summary>Creates an empty log in the directory that has the fewest, among those where its name is free.
+    /// </summary>
+    /// <inheritdoc cref="LogFolder.Create"/>
+    [Rule("LOG-DIR-1")]
+    public PartitionLog Create(PartitionId partition, LogSettings settings, bool isNew)
+    {
+        var home = folders.OrderBy(folder => folder.Logs.Count).FirstOrDefault(folder => folder.IsFree(partition));
+        if (home is null) throw folders[0].NameIsTaken(partition);
+        foreach (var other in folders.Where(other => other != home))
+        {
+            other.LowerCheckpoints(partition, end: 0);
+            if (other.Lists(partition)) home.TakeOver([partition], other);
+        }
+        return home.Create(partition, settings, isNew);
+    }
+
+    /// <inheritdoc cref="LogFolder.Delete"/>
+    public void Delete(PartitionId partition)
+    {
+        foreach (var folder in folders) folder.Delete(partition);
+    }
+
+    /// <inheritdoc cref="LogFolder.HighWatermarkOf"/>
+    public long HighWatermarkOf(PartitionId partition) => HomeOf(partition)?.HighWatermarkOf(partition) ?? 0;
+
+    /// <inheritdoc cref="LogFolder.NoteHighWatermark"/>
+    public void NoteHighWatermark(PartitionId partition, long offset) =>
+        HomeOf(partition)?.NoteHighWatermark(partition, offset);
+
+    /// <inheritdoc cref="LogFolder.PrepareTruncation"/>
+    public void PrepareTruncation(PartitionId partition, long end) =>
+        HomeOf(partition)?.PrepareTruncation(partition, end);
+
+    private LogFolder? HomeOf(PartitionId partition) => Array.Find(folders, one => one.Logs.ContainsKey(partition));
+
+    [Rule("LOG-DIR-1")]
+    private static HashSet<PartitionId> PartitionsIn(IReadOnlyList<FolderSurvey> found)
+    {
+        var holders = new Dictionary<PartitionId, FolderSurvey>();
+        foreach (var one in found)
+        {
+            foreach (var partition in one.Partitions.Where(partition => !holders.TryAdd(partition, one)))
+                throw new UserError($"partition {partition} is in two folders of log.dirs: "
+                    + $"{holders[partition].Disk.Root} and {one.Disk.Root}. Keep the copy that the broker used last, "
+                    + "and move the other out of log.dirs");
+        }
+        return [.. holders.Keys];
+    }
+}
