@@ -7,7 +7,6 @@ using Reference.Broker.Monitoring;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
-using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Replication;
@@ -56,7 +55,6 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private const int ShutdownAttempts = 3;
     private const int ShutdownRetryMs = 200;
     private const int ShutdownAnswerMs = 5000;
-    private const int EnsembleRetryMs = 50;
     private const int FilesPerReplica = 3;       // the last segment and its two indexes
 
     private readonly ILogger _log = logs.CreateLogger("broker");
@@ -90,18 +88,36 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     /// <exception cref="CorruptFileException">A log is damaged.</exception>
     public async Task StartAsync()
     {
+        try
+        {
+            await StartPartsAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (EnsembleTroubles.IsDenial(e))
+        {
+            throw new UserError($"the broker can't use the ensemble at zookeeper.connect={settings.ZooKeeperConnect}: "
+                + EnsembleTroubles.Explain(e));
+        }
+    }
+
+    private async Task StartPartsAsync()
+    {
         LockLogDir();
         var meta = MetaProperties.Read(disk);
         if (meta is not null) (meta with { BrokerId = settings.BrokerId }).CheckAndWrite(disk);
         var directory = meta?.Directory ?? NewId();
 
-        _session = await OpenSession().ConfigureAwait(false);
+        string[] topics = [.. disk.List("").Select(name => LogFolder.TryParse(name)?.Topic).OfType<string>()
+            .Where(MetadataAnswer.IsTopicName).Distinct()];
+        var check = new ClusterCheck(disk.Root, settings.ZooKeeperConnect, meta?.ClusterId, topics);
+        var ensemble = new EnsembleStart(settings, network, clock, logs.CreateLogger("ensemble"));
+        _session = ensemble.NewSession();
+        await ensemble.OpenAsync(_session, check, _closing.Token).ConfigureAwait(false);
         _cluster = new(settings, _session, network, clock, logs.CreateLogger("cluster"), _closing.Token)
         {
             ClusterId = meta?.ClusterId ?? "",
         };
         Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
-        await OpenLogs().ConfigureAwait(false);
+        await OpenLogs(topics).ConfigureAwait(false);
         Listen();
 
         var port = settings.Advertised.Port == 0 ? Endpoint!.Port : settings.Advertised.Port;
@@ -116,13 +132,15 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         _running.AddRange(
         [
             _groups!.RunAsync(), _controller!.RunAsync(), _registrar.RunAsync(),
-            _partitions!.Completion, _session.Faulted, _server!.RunAsync(),
+            _partitions!.Completion, _session.Faulted, _cluster.Background.Failed, _server!.RunAsync(),
         ]);
         Monitored =
             new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server);
         _session.Add(_registrar.Listener);
+        _cluster.Configs.Changed += _partitions.OnClusterChanged;
         _session.Add(new ConfigWatch(_cluster, _partitions.OnClusterChanged));
         await await Task.WhenAny([_registrar.FirstRegistration, Failed]).ConfigureAwait(false);
+        _session.CheckLaterSessions((check with { Cluster = _cluster.ClusterId }).BeforeSessionAsync);
         _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoint}",
             settings.BrokerId, _cluster.ClusterId, endpoint);
     }
@@ -166,51 +184,9 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
             + $"Stop that process, or choose another log.dirs");
     }
 
-    private async Task<EnsembleSession> OpenSession()
+    private async Task OpenLogs(string[] topics)
     {
-        var log = logs.CreateLogger("ensemble");
-        var client = new ZooKeeperClientSettings
-        {
-            Connect = settings.ZooKeeperConnect,
-            SessionTimeoutMs = settings.ZooKeeperSessionTimeoutMs,
-        };
-        var session = new EnsembleSession(client, network, clock, log);
-        var deadline = clock.NowMs + settings.ZooKeeperConnectionTimeoutMs;
-        var isOpen = false;
-        while (true)
-        {
-            try
-            {
-                var leftMs = (int)Math.Max(1, deadline - clock.NowMs);
-                await EnsembleFolders.CreateChrootAsync(settings.ZooKeeperConnect, client, network, clock, log, leftMs)
-                    .ConfigureAwait(false);
-                if (!isOpen) session.Start();
-                isOpen = true;
-                await session.Client.WaitConnectedAsync(leftMs).ConfigureAwait(false);
-                await EnsembleFolders.CreateAsync(session.Client).ConfigureAwait(false);
-                return session;
-            }
-            catch (ZooKeeperException e) when (
-                e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired && clock.NowMs < deadline)
-            {
-                // ZooKeeper may still be starting, or the first session may have expired on a busy machine. The session
-                // object then opens a new session itself.
-                await clock.Delay(EnsembleRetryMs, _closing.Token).ConfigureAwait(false);
-            }
-            catch (ZooKeeperException e) when (
-                e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired)
-            {
-                await session.DisposeAsync().ConfigureAwait(false);
-                throw new UserError($"the ensemble at zookeeper.connect={settings.ZooKeeperConnect} doesn't respond "
-                    + $"within {settings.ZooKeeperConnectionTimeoutMs} ms. Start the ensemble, or correct the address");
-            }
-        }
-    }
-
-    private async Task OpenLogs()
-    {
-        var topics = await _cluster!.Retry(client => client.GetChildrenAsync("/config/topics")).ConfigureAwait(false);
-        await _cluster.Configs.ReadBroker().ConfigureAwait(false);
+        await _cluster!.Configs.ReadBroker().ConfigureAwait(false);
         await _cluster.Configs.ReadUncached(topics).ConfigureAwait(false);
         var log = logs.CreateLogger("log");
         var assigned = LogFolder.HasLedger(disk) ? [] : await _cluster.ReadAssigned().ConfigureAwait(false);
@@ -272,13 +248,11 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
 
     private async Task WatchAsync()
     {
-        List<Task> running = [.. _running];
-        while (running.Count > 0 && !_closing.IsCancellationRequested)
-        {
-            var ended = await Task.WhenAny(running).ConfigureAwait(false);
-            if (!_closing.IsCancellationRequested) await ended.ConfigureAwait(false);
-            running.Remove(ended);
-        }
+        if (_running.Count == 0) return;
+        var ended = await Task.WhenAny([.. _running]).ConfigureAwait(false);
+        if (_closing.IsCancellationRequested) return;
+        await ended.ConfigureAwait(false);
+        throw new InvalidOperationException("a part of the broker has ended, although the broker isn't stopping");
     }
 
     /// <summary>Asks the controller to make other brokers the leaders of this broker's partitions. If all attempts

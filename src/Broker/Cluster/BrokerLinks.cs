@@ -27,13 +27,16 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     private readonly Dictionary<BrokerId, Link> _links = [];
     private int _correlation;
 
+    internal BackgroundTasks Background { get; } = new();
+
     /// <summary>Lets the controller send requests to a newly registered broker. If the broker was registered before,
     /// its old connection is closed.</summary>
     public void Add(RegisteredBroker broker)
     {
         Remove(broker.Id);
-        _links[broker.Id] =
-            new(broker, new(Connect, () => answer(new ConnectionRefused(broker.Id, broker.Epoch)), clock));
+        var probe = new BrokerProbe(Connect, () => answer(new ConnectionRefused(broker.Id, broker.Epoch)), clock);
+        _links[broker.Id] = new(broker, probe);
+        Background.Run(probe.Completion);
 
         Task<KafkaConnection> Connect(CancellationToken cancellation)
         {
@@ -63,7 +66,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     public void Send(BrokerId to, ControllerRequest request)
     {
         loop.AssertInside();
-        if (_links.TryGetValue(to, out var link)) _ = SendAsync(link, request);
+        if (_links.TryGetValue(to, out var link)) Background.Run(SendAsync(link, request));
         else answer(new Unanswered(to, request.BrokerEpoch));
     }
 

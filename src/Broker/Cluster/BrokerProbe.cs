@@ -23,8 +23,11 @@ public sealed class BrokerProbe : IDisposable
     public BrokerProbe(Func<CancellationToken, Task<KafkaConnection>> connect, Action refused, IClock clock)
     {
         (_connect, _refused, _clock) = (connect, refused, clock);
-        _ = WatchAsync();
+        Completion = WatchAsync();
     }
+
+    /// <summary>Completes after this object is disposed, and fails if an unexpected error ends the probing.</summary>
+    internal Task Completion { get; }
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();

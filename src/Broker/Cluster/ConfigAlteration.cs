@@ -84,7 +84,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     {
         try
         {
-            var outcome = await cluster.Retry(client => WriteAsync(client, kind, name, change, validateOnly))
+            var outcome = await cluster.ReadLatest(client => WriteAsync(client, kind, name, change, validateOnly))
                 .ConfigureAwait(false);
             if (outcome.Error != Replication.Controllers.ErrorCode.None || validateOnly)
                 return ((ErrorCode)outcome.Error, outcome.Message);
@@ -96,6 +96,15 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         catch (OperationCanceledException)
         {
             return (ErrorCode.BrokerNotAvailable, "This broker is closing.");
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.TooLarge)
+        {
+            return (ErrorCode.InvalidConfig, $"The settings can't be stored: {EnsembleTroubles.Explain(e)}.");
+        }
+        catch (ZooKeeperException e)
+        {
+            cluster.Troubles.Report("store settings", e);
+            return (ErrorCode.UnknownServerError, $"The settings can't be stored: {EnsembleTroubles.Explain(e)}.");
         }
     }
 
@@ -123,7 +132,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
                 Clients.ZooKeeper.Operation store = version is { } v
                     ? new SetDataOperation(path, data, v)
                     : new CreateOperation(path, data);
-                var made = await client.MultiAsync(exists, store, note).ConfigureAwait(false);
+                var made = await client.MultiWithinLimitAsync(exists, store, note).ConfigureAwait(false);
                 await RemoveOlderNotifications(client, made[^1].Path).ConfigureAwait(false);
                 return outcome;
             }
@@ -132,8 +141,8 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
                 return new(Replication.Controllers.ErrorCode.UnknownTopicOrPartition,
                     $"The topic {name} doesn't exist.", TopicOverrides.None);
             }
-            catch (ZooKeeperMultiException e) when (
-                e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NodeExists or ZooKeeperError.NoNode)
+            catch (ZooKeeperMultiException e) when (e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NodeExists
+                || (e is { Error: ZooKeeperError.NoNode, FailedIndex: 1 } && version is not null))
             {
                 // another client has just changed the settings
             }
@@ -164,9 +173,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
             var deletions = older.Select(name => client.DeleteAsync($"{ConfigWatch.Path}/{name}"));
             await Task.WhenAll([.. deletions]).ConfigureAwait(false);
         }
-        catch (ZooKeeperException e) when (
-            e.Error is ZooKeeperError.NoNode or ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired
-                or ZooKeeperError.SessionMoved)
+        catch (ZooKeeperException)
         {
             // the next change removes what is left
         }

@@ -14,10 +14,11 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
     public const string Path = "/config/changes";
 
     private readonly object _gate = new();
-    private Task _reading = Task.CompletedTask;
+    private Action<WatchedEvent>? _watcher;     // always the same object, so that the client keeps only one watch
+    private bool _isReading, _isDue;
 
     /// <inheritdoc/>
-    public void OnConnected(ZooKeeperClient client) => Reload(client);
+    public void OnConnected(ZooKeeperClient client) => Reload();
 
     /// <inheritdoc/>
     public void OnDisconnected()
@@ -44,25 +45,36 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
         }
     }
 
-    private void Reload(ZooKeeperClient client)
+    private void Reload()
     {
-        lock (_gate) _reading = ReadAsync(client, _reading);
+        lock (_gate)
+        {
+            _isDue = true;
+            if (_isReading) return;
+            _isReading = true;
+        }
+        cluster.Background.Run(ReadWhileDueAsync());
     }
 
-    private async Task ReadAsync(ZooKeeperClient client, Task before)
+    private async Task ReadWhileDueAsync()
     {
-        await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        try
+        _watcher ??= _ => Reload();
+        while (TakeDue())
         {
-            await client.GetChildrenAsync(Path, _ => Reload(client)).ConfigureAwait(false);
+            await cluster.Insist("watch for changes of settings", WatchAsync).ConfigureAwait(false);
+            if (await cluster.Configs.ReadAllAgain().ConfigureAwait(false)) changed();
         }
-        catch (ZooKeeperException)
-        {
-            return;      // the connection or the session is lost, and the next one reads again
-        }
-        var broker = await cluster.Configs.ReadBroker().ConfigureAwait(false);
-        var known = cluster.Configs.CachedTopics.ToArray();
-        var different = await Task.WhenAll([.. known.Select(cluster.Configs.ReadAgain)]).ConfigureAwait(false);
-        if (broker || different.Contains(true)) changed();
     }
+
+    private bool TakeDue()
+    {
+        lock (_gate)
+        {
+            (_isReading, _isDue) = (_isDue, false);
+            return _isReading;
+        }
+    }
+
+    private Task<ImmutableArray<string>> WatchAsync(ZooKeeperClient client) =>
+        EnsembleFolders.WatchAsync(client, Path, _watcher!);
 }

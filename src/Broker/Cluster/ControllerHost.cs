@@ -25,6 +25,7 @@ public sealed class ControllerHost
     private readonly BrokerId _self;
     private BrokerProbe? _controllerProbe;
     private int _controllerId = -1;
+    private volatile string? _deadlock;
     private long _lastCall;     // the only field that other threads change
 
     /// <param name="connect">Opens a connection to a broker.</param>
@@ -36,22 +37,28 @@ public sealed class ControllerHost
         _core =
             new("controller", new(ControllerState.Initial, new Controller(settings).Take, observers), Run, clock, log);
         _links = new(_core.Scope, network, clock, $"controller-{settings.Me}", _core.Post, log);
+        _core.Store.Purpose = "work as the controller";
     }
 
     /// <summary>Receives the events of the broker's ZooKeeper session.</summary>
     public ISessionListener Listener => _core;
+
+    /// <summary>Why this broker can't work as the controller, or null if it can.</summary>
+    internal string? Trouble => _deadlock ?? _core.Store.Troubles.Current;
 
     /// <inheritdoc cref="MetadataCore{TState}.StateAsync"/>
     public Task<ControllerState> StateAsync() => _core.StateAsync();
 
     /// <summary>Runs the controller code until <see cref="Close"/> is called. The task fails if the controller code
     /// throws an exception.</summary>
-    public Task RunAsync() => _core.RunAsync();
+    public async Task RunAsync() =>
+        await await Task.WhenAny([_core.RunAsync(), _links.Background.Failed]).ConfigureAwait(false);
 
     /// <summary>Starts to monitor the cluster's controller, which runs on the broker with the given id. A refused
     /// connection suggests that the controller has died, and can trigger a new controller election.</summary>
     public void ProbeController(int id) => _core.Do(() =>
     {
+        _deadlock = null;       // a controller has sent metadata
         if (id == _controllerId) return;
         _controllerId = id;
         _controllerProbe?.Dispose();
@@ -61,6 +68,7 @@ public sealed class ControllerHost
                 cancellation => _connect(new(id), cancellation),
                 () => _core.Post(new ConnectionRefused(new(id), BrokerEpoch.Unknown)),
                 _clock);
+        if (_controllerProbe is not null) _links.Background.Run(_controllerProbe.Completion);
     });
 
     /// <summary>Stops the controller code. Clients that still wait for a response get the error
@@ -182,9 +190,10 @@ public sealed class ControllerHost
                     + $"replica then leads with the records that it has");
                 break;
             case CannotElect:
-                _log.LogError("no broker can become the controller, because {Path} doesn't contain a number that a "
-                    + "broker can raise. Only an operator can have changed it. Stop all brokers, write 1 into this "
-                    + "znode, and start the brokers again", MetadataKey.ControllerEpoch.Path);
+                _deadlock = $"no broker can become the controller, because {MetadataKey.ControllerEpoch.Path} doesn't "
+                    + "contain a number that a broker can raise. Only an operator can have changed it. Stop all "
+                    + "brokers, write 1 into this znode, and start the brokers again";
+                _log.LogError("{Why}", _deadlock);
                 break;
             case Activate activate:
                 _log.LogInformation("this broker is now the controller, in epoch {Epoch}", activate.ControllerEpoch);

@@ -26,8 +26,10 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
 {
     private readonly object _gate = new();
     private readonly List<ISessionListener> _listeners = [];
-    private readonly TaskCompletionSource _faulted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly BackgroundTasks _background = new();
     private ZooKeeperClient? _client;
+    private ZooKeeperClient? _unchecked;      // the client of a session that listeners must not use yet
+    private Func<ZooKeeperClient, Task>? _check;
     private bool _ended;
 
     /// <summary>The ZooKeeper client of the current session.</summary>
@@ -36,7 +38,7 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
 
     /// <summary>This task fails if an error stops the ZooKeeper client. Without this client, the broker would miss all
     /// changes of the cluster metadata, so the broker must stop too.</summary>
-    public Task Faulted => _faulted.Task;
+    public Task Faulted => _background.Failed;
 
     /// <summary>Opens the first ZooKeeper session. When a session expires, the next session opens
     /// automatically.</summary>
@@ -49,8 +51,16 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
         lock (_gate)
         {
             _listeners.Add(listener);
-            if (_client is { State: ClientState.Connected } client) listener.OnConnected(client);
+            if (_client is { State: ClientState.Connected } client && client != _unchecked)
+                listener.OnConnected(client);
         }
+    }
+
+    /// <summary>Makes each later session pass a check before the listeners hear of it. If the check throws a
+    /// <see cref="UserError"/>, <see cref="Faulted"/> fails.</summary>
+    internal void CheckLaterSessions(Func<ZooKeeperClient, Task> check)
+    {
+        lock (_gate) _check = check;
     }
 
     /// <summary>Closes the ZooKeeper session. ZooKeeper then immediately deletes the broker's ephemeral
@@ -67,26 +77,13 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
         if (client is not null) await client.DisposeAsync().ConfigureAwait(false);
     }
 
-    private ZooKeeperClient Open()
+    private void Open()
     {
         var client = new ZooKeeperClient(settings, network, clock, log);
         client.StateChanged += state => OnState(client, state);
-        lock (_gate) _client = client;
+        lock (_gate) (_client, _unchecked) = (client, _check is null ? null : client);
         client.Start();
-        _ = WatchAsync(client);
-        return client;
-    }
-
-    private async Task WatchAsync(ZooKeeperClient client)
-    {
-        try
-        {
-            await client.Completion.ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            _faulted.TrySetException(e);
-        }
+        _background.Run(client.Completion);
     }
 
     private void OnState(ZooKeeperClient client, ClientState state)
@@ -94,13 +91,41 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
         lock (_gate)
         {
             if (_ended || client != _client) return;
-            foreach (var listener in _listeners.ToArray())
-            {
-                if (state == ClientState.Connected) listener.OnConnected(client);
-                else if (state == ClientState.Disconnected) listener.OnDisconnected();
-                else if (state == ClientState.Expired) listener.OnExpired();
-            }
+            if (state == ClientState.Connected && client == _unchecked) _background.Run(CheckAsync(client));
+            else Notify(client, state);
             if (state == ClientState.Expired) Open();
+        }
+    }
+
+    private void Notify(ZooKeeperClient client, ClientState state)
+    {
+        foreach (var listener in _listeners.ToArray())
+        {
+            if (state == ClientState.Connected) listener.OnConnected(client);
+            else if (state == ClientState.Disconnected) listener.OnDisconnected();
+            else if (state == ClientState.Expired) listener.OnExpired();
+        }
+    }
+
+    private async Task CheckAsync(ZooKeeperClient client)
+    {
+        try
+        {
+            await _check!(client).ConfigureAwait(false);
+        }
+        catch (ZooKeeperException e) when (EnsembleTroubles.IsConnectionLost(e))
+        {
+            return;     // the next connection checks again
+        }
+        catch (Exception e) when (EnsembleTroubles.IsDenial(e))
+        {
+            // The registration reads the same znode. It reports the denial, and repeats the read.
+        }
+        lock (_gate)
+        {
+            if (client != _unchecked) return;
+            _unchecked = null;
+            if (client.State == ClientState.Connected) Notify(client, ClientState.Connected);
         }
     }
 }

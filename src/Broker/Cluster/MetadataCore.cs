@@ -15,10 +15,13 @@ public sealed class MetadataCore<TState> : ISessionListener
     private readonly EventLoop<Action> _loop;
     private readonly MetadataZnodes _store;
     private readonly Alarms<Alarm> _alarms;
+    private readonly BackgroundTasks _background = new();
+    private readonly IClock _clock;
     private readonly ILogger _log;
     private readonly string _name;
     private ZooKeeperClient? _client;
     private int _generation;
+    private Deadline? _pause;
 
     /// <param name="name">The name of the state machine in log lines.</param>
     /// <param name="core">The state machine to run.</param>
@@ -27,7 +30,7 @@ public sealed class MetadataCore<TState> : ISessionListener
     /// <param name="log">Receives each step of the state machine at debug level.</param>
     public MetadataCore(string name, Core<TState, Input, Effect> core, Action<Effect> run, IClock clock, ILogger log)
     {
-        (_name, _core, _run, _log) = (name, core, run, log);
+        (_name, _core, _run, _clock, _log) = (name, core, run, clock, log);
         // A step over thousands of partitions takes some time. On the thread of the ZooKeeper client, such a step would
         // delay messages from ZooKeeper.
         _loop = new($"the {name}", int.MaxValue, run => run(), () => { }, runsInline: false);
@@ -40,6 +43,12 @@ public sealed class MetadataCore<TState> : ISessionListener
     /// loop.</summary>
     public LoopScope Scope => _loop.Scope;
 
+    /// <summary>Raised when the state machine has given up after a denied request.</summary>
+    internal event Action? StartedOver;
+
+    /// <summary>The requests of the state machine to the ensemble.</summary>
+    internal MetadataZnodes Store => _store;
+
     /// <summary>Returns the current state of the state machine. Any thread can call this method.</summary>
     public Task<TState> StateAsync() => _loop.Ask(() => _core.State);
 
@@ -47,8 +56,8 @@ public sealed class MetadataCore<TState> : ISessionListener
     /// an exception.</summary>
     public async Task RunAsync()
     {
-        // The broker must stop as soon as either task fails. WhenAll would wait for ever for the other task.
-        await await Task.WhenAny([_loop.RunAsync(), _store.RunAsync()]).ConfigureAwait(false);
+        // The broker must stop as soon as one task fails. WhenAll would wait for ever for the others.
+        await await Task.WhenAny([_loop.RunAsync(), _store.RunAsync(), _background.Failed]).ConfigureAwait(false);
     }
 
     /// <summary>Adds an input to the state machine's queue.</summary>
@@ -75,6 +84,7 @@ public sealed class MetadataCore<TState> : ISessionListener
         last();
         _store.Close();
         _alarms.Dispose();
+        _pause?.Dispose();
     });
 
     /// <inheritdoc/>
@@ -107,7 +117,7 @@ public sealed class MetadataCore<TState> : ISessionListener
 
     private void OnAlarm(Alarm alarm)
     {
-        if (alarm is RegistrationDue) _ = FireAfterSyncAsync(_client!, _generation, alarm);
+        if (alarm is RegistrationDue) _background.Run(FireAfterSyncAsync(_client!, _generation, alarm));
         else Take(new AlarmFired(alarm));
     }
 
@@ -137,10 +147,23 @@ public sealed class MetadataCore<TState> : ISessionListener
             case SetAlarm set:
                 _alarms.Set(set.Alarm, set.AfterMs);
                 break;
+            case StartOver:
+                PauseAndReconnect();
+                break;
             default:
                 _run(effect);
                 break;
         }
+    }
+
+    private void PauseAndReconnect()
+    {
+        var (generation, session) = (++_generation, _client!.SessionId);
+        _pause = new(_clock, EnsembleTroubles.RetryMs, () => Do(() =>
+        {
+            if (generation == _generation) TakeSessionEvent(new Connected(session));
+        }));
+        StartedOver?.Invoke();
     }
 
     private void Log(Input input, Step<TState, Effect> step)

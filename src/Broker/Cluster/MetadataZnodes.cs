@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Replication.Controllers;
+using static Reference.Broker.Cluster.EnsembleTroubles;
 using Blob = Reference.Coordination.Blob;
 using CreateMode = Reference.Coordination.CreateMode;
 
@@ -13,7 +14,7 @@ namespace Reference.Broker.Cluster;
 /// <see cref="Run"/>.</param>
 /// <param name="changed">Called when a watched znode has changed.</param>
 /// <param name="clock">The clock for the timestamps in znodes.</param>
-/// <param name="log">Receives a line for each znode with unreadable data.</param>
+/// <param name="log">Receives a line for each denied request, and for each znode with unreadable data.</param>
 public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey> changed, IClock clock, ILogger log)
 {
     // Even with the longest topic names, this many deletions fill only a third of ZooKeeper's largest transaction.
@@ -24,8 +25,19 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
     private readonly MessageQueue<(int Generation, Task<Input?> Answer)> _answers = new(int.MaxValue);
     private readonly Dictionary<MetadataKey, Action<WatchedEvent>> _watchers = [];
 
-    /// <summary>Keeps sending the queued requests to ZooKeeper until <see cref="Close"/> is called.</summary>
-    public Task RunAsync() => Task.WhenAll([SendAllAsync(), AnswerAllAsync()]);
+    internal EnsembleTroubles Troubles { get; } = new(clock, log);
+
+    /// <summary>What the requests are for, in the words of a report to the operator.</summary>
+    internal string Purpose { get; set; } = "use the ensemble";
+
+    /// <summary>Keeps sending the queued requests to ZooKeeper until <see cref="Close"/> is called. The task fails as
+    /// soon as sending or answering fails.</summary>
+    public async Task RunAsync()
+    {
+        Task[] both = [SendAllAsync(), AnswerAllAsync()];
+        await (await Task.WhenAny(both).ConfigureAwait(false)).ConfigureAwait(false);
+        await Task.WhenAll(both).ConfigureAwait(false);
+    }
 
     /// <summary>Queues a read or write request to ZooKeeper. If the connection is lost before ZooKeeper responds, no
     /// result is reported.</summary>
@@ -43,8 +55,8 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
             {
                 // A request for a lost connection has no result.
                 if (client.State != ClientState.Connected) continue;
-                if (request is Watch watch) Watch(client, watch.Keys);
-                else _answers.Post((generation, await Issue(client, request).ConfigureAwait(false)));
+                var result = await Issue(client, request).ConfigureAwait(false);
+                _answers.Post((generation, OutcomeOf(result, request)));
             }
         }
         _answers.Close();
@@ -59,64 +71,66 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         }
     }
 
+    /// <summary>Sends a request. The outer task completes when the next request may follow, and the inner one when the
+    /// result has arrived.</summary>
     private async ValueTask<Task<Input?>> Issue(ZooKeeperClient client, Effect request)
     {
         switch (request)
         {
-            case Read read: return NullIfLost(ReadAll(client, read.Keys));
-            case List list: return NullIfLost(ListAll(client, list.Folder));
+            case Watch watch: return WatchAll(client, watch.Keys);
+            case Read read: return ReadAll(client, read.Keys);
+            case List list: return ListAll(client, list.Folder);
             case Write write:
                 try
                 {
-                    var operations = await Operations(client, write.Operations).ConfigureAwait(false);
-                    return NullIfLost(WriteAll(client, operations));
+                    List<Task> parents = [];
+                    var operations = await Operations(client, write.Operations, parents).ConfigureAwait(false);
+                    return WriteAll(client, operations, parents);
                 }
-                catch (ZooKeeperException e) when (IsConnectionLost(e))
+                catch (ZooKeeperException e)
                 {
-                    return Task.FromResult<Input?>(null);
+                    return Task.FromException<Input?>(e);
                 }
             default:
                 throw new ArgumentOutOfRangeException(nameof(request), request, "no effect for the metadata store");
         }
     }
 
-    /// <summary>Waits for the result of a request. Returns null if the connection to ZooKeeper is lost before the
-    /// result arrives.</summary>
-    private static async Task<Input?> NullIfLost(Task<Input> task)
+    /// <summary>Waits for the result of a request. Returns null if the request has no result, or if the connection to
+    /// ZooKeeper is lost before the result arrives.</summary>
+    [Rule("CTRL-STORE-2")]
+    private async Task<Input?> OutcomeOf(Task<Input?> result, Effect request)
     {
         try
         {
-            return await task.ConfigureAwait(false);
+            return await result.ConfigureAwait(false);
         }
         catch (ZooKeeperException e) when (IsConnectionLost(e))
         {
             return null;
         }
-    }
-
-    private static bool IsConnectionLost(ZooKeeperException e) =>
-        e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired or ZooKeeperError.SessionMoved;
-
-    private void Watch(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
-    {
-        foreach (var key in keys)
+        catch (Exception e) when (IsDenial(e))
         {
-            if (!_watchers.TryGetValue(key, out var watcher)) _watchers[key] = watcher = _ => changed(key);
-            _ = NullIfLost(key.IsFolder ? WatchFolder(client, key, watcher) : WatchEntry(client, key, watcher));
+            Troubles.Report(Purpose, e);
+            return new Denied(request is Write, Explain(e));
         }
     }
 
-    private static async Task<Input> WatchFolder(
-        ZooKeeperClient client, MetadataKey key, Action<WatchedEvent> watcher) =>
-        new Listed(key, await client.GetChildrenAsync(key.Path, watcher).ConfigureAwait(false));
-
-    private static async Task<Input> WatchEntry(ZooKeeperClient client, MetadataKey key, Action<WatchedEvent> watcher)
+    private async Task<Input?> WatchAll(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
     {
-        await client.ExistsAsync(key.Path, watcher).ConfigureAwait(false);
-        return new Changed(key);
+        await Task.WhenAll([.. keys.Select(key => Watch(client, key))]).ConfigureAwait(false);
+        return null;
     }
 
-    private static async Task<Input> ListAll(ZooKeeperClient client, MetadataKey folder)
+    private Task Watch(ZooKeeperClient client, MetadataKey key)
+    {
+        if (!_watchers.TryGetValue(key, out var watcher)) _watchers[key] = watcher = _ => changed(key);
+        return key.IsFolder
+            ? EnsembleFolders.WatchAsync(client, key.Path, watcher)
+            : client.ExistsAsync(key.Path, watcher);
+    }
+
+    private static async Task<Input?> ListAll(ZooKeeperClient client, MetadataKey folder)
     {
         try
         {
@@ -128,7 +142,7 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         }
     }
 
-    private async Task<Input> ReadAll(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
+    private async Task<Input?> ReadAll(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
     {
         var reads = new Task<MetadataEntry>[keys.Length];
         for (var i = 0; i < reads.Length; i++) reads[i] = ReadOne(client, keys[i]);
@@ -151,8 +165,9 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
 
     /// <summary>Parses the data of a znode. Returns null for invalid data, so that the znode counts as
     /// missing.</summary>
-    /// <remarks>An invalid controller epoch counts as the highest possible epoch instead. If it counted as missing,
-    /// each broker would try again and again to create its znode.</remarks>
+    /// <remarks>If the znodes of the election or the cluster id counted as missing, each broker would try again and again
+    /// to create them. So an invalid controller epoch counts as the highest possible one, and the read of the others
+    /// fails. An invalid notification counts as empty, so that the controller deletes it.</remarks>
     private MetadataValue? Parse(MetadataKey key, Blob data, int version)
     {
         try
@@ -163,19 +178,29 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         {
             return ControllerEpochZnode.Max;
         }
-        catch (InvalidDataException e)
+        catch (InvalidDataException e) when (key.Kind is MetadataKind.IsrChange)
         {
-            log.LogError("{Problem}. The controller treats this znode as missing", e.Message);
+            Troubles.Log($"{e.Message} The controller deletes this znode");
+            return new PartitionList([]);
+        }
+        catch (InvalidDataException e) when (key.Kind is not (MetadataKind.Controller or MetadataKind.Cluster))
+        {
+            Troubles.Log($"{e.Message} The controller treats this znode as missing until you correct it");
             return null;
         }
     }
 
-    private static async Task<Input> WriteAll(ZooKeeperClient client,
-        (ImmutableArray<Operation> Operations, ImmutableArray<int> Index) write)
+    /// <param name="client">The client.</param>
+    /// <param name="write">The result of <see cref="Operations"/>.</param>
+    /// <param name="parents">The creations of the znodes that the write needs as parents.</param>
+    private static async Task<Input?> WriteAll(ZooKeeperClient client,
+        (ImmutableArray<Operation> Operations, ImmutableArray<int> Index) write, List<Task> parents)
     {
         try
         {
-            return new Wrote(await Transact(client, write.Operations).ConfigureAwait(false));
+            var transaction = Transact(client, write.Operations);
+            await Task.WhenAll([.. parents]).ConfigureAwait(false);
+            return new Wrote(await transaction.ConfigureAwait(false));
         }
         catch (ZooKeeperMultiException e) when (ErrorOf(e.Error) is { } error)
         {
@@ -188,7 +213,7 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
     /// result is 0.</remarks>
     private static async Task<long> Transact(ZooKeeperClient client, ImmutableArray<Operation> operations)
     {
-        var multi = client.MultiAsync(operations);
+        var multi = client.MultiWithinLimitAsync(operations);
         var made = operations.OfType<CreateOperation>().FirstOrDefault();
         var stat = made is null ? Task.FromResult<Reference.Coordination.Stat?>(null) : client.ExistsAsync(made.Path);
         var results = await multi.ConfigureAwait(false);
@@ -211,7 +236,7 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
     /// <remarks>This method also writes to ZooKeeper, outside the transaction. It creates the missing parents of
     /// partition states, and deletes most descendants of a large topic that is being removed.</remarks>
     private async ValueTask<(ImmutableArray<Operation>, ImmutableArray<int>)> Operations(ZooKeeperClient client,
-        ImmutableArray<MetadataOperation> write)
+        ImmutableArray<MetadataOperation> write, List<Task> parents)
     {
         var operations = ImmutableArray.CreateBuilder<Operation>(write.Length);
         var index = ImmutableArray.CreateBuilder<int>(write.Length);
@@ -225,7 +250,7 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
                     break;
                 case CreateEntry create:
                     if (create.Key.Kind == MetadataKind.Partition)
-                        MakeFolders(client, create.Key, isFirst: create.Key.Name != topic);
+                        parents.AddRange(MakeFolders(client, create.Key, isFirst: create.Key.Name != topic));
                     topic = create.Key.Name;
                     var data = ZnodeJson.Write(create.Value, clock.WallMs);
                     operations.Add(new CreateOperation(create.Key.Path, Blob.Wrap(data.Length == 0 ? null : data),
@@ -250,13 +275,12 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
     }
 
     /// <summary>Creates the missing parents of the znode that will store a partition's state.</summary>
-    private static void MakeFolders(ZooKeeperClient client, MetadataKey partition, bool isFirst)
+    private static Task[] MakeFolders(ZooKeeperClient client, MetadataKey partition, bool isFirst)
     {
         var folder = partition.Path[..partition.Path.LastIndexOf('/')];
-        if (isFirst) Make(folder[..folder.LastIndexOf('/')]);
-        Make(folder);
+        return isFirst ? [Make(folder[..folder.LastIndexOf('/')]), Make(folder)] : [Make(folder)];
 
-        void Make(string path) => _ = IgnoreExisting(client.CreateAsync(path, Blob.None));
+        Task Make(string path) => IgnoreExisting(client.CreateAsync(path, Blob.None));
     }
 
     private static async Task IgnoreExisting(Task<string> creation)
@@ -285,14 +309,14 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         {
             try
             {
-                await client.MultiAsync([.. checks, .. below[..RemovalsPerWrite]]).ConfigureAwait(false);
+                await client.MultiWithinLimitAsync([.. checks, .. below[..RemovalsPerWrite]]).ConfigureAwait(false);
                 below = below[RemovalsPerWrite..];
             }
             catch (ZooKeeperMultiException e) when (e.FailedIndex < checks.Length)
             {
                 return [];      // the main write will fail for the same reason
             }
-            catch (ZooKeeperMultiException)
+            catch (ZooKeeperMultiException e) when (ErrorOf(e.Error) is not null)
             {
                 // another client also deletes these znodes
                 below = await ListBelow(client, path).ConfigureAwait(false);

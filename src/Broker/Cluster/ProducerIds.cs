@@ -35,6 +35,11 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
             // This broker is closing, so the producer must ask another one.
             return new() { Error = ErrorCode.CoordinatorNotAvailable };
         }
+        catch (Exception e) when (EnsembleTroubles.IsDenial(e))
+        {
+            cluster.Troubles.Report("reserve producer ids", e);
+            return new() { Error = ErrorCode.CoordinatorNotAvailable };
+        }
     }
 
     /// <inheritdoc/>

@@ -28,10 +28,15 @@ public sealed class RegistrarHost
     {
         (_events, _log) = (events, log);
         _core = new("registration", new(initial, new Registrar(settings).Take, observers), Run, clock, log);
+        _core.Store.Purpose = "register in the ensemble";
+        _core.StartedOver += RefuseIfStarting;
     }
 
     /// <summary>Receives the events of the broker's ZooKeeper session.</summary>
     public ISessionListener Listener => _core;
+
+    /// <summary>Why this broker can't register, or null if it can.</summary>
+    internal string? Trouble => _core.Store.Troubles.Current;
 
     /// <inheritdoc cref="MetadataCore{TState}.StateAsync"/>
     public Task<RegistrarState> StateAsync() => _core.StateAsync();
@@ -70,6 +75,12 @@ public sealed class RegistrarHost
             default:
                 throw new ArgumentOutOfRangeException(nameof(effect), effect, "not an effect of the registration");
         }
+    }
+
+    /// <summary>A starting broker doesn't wait for an operator, because nothing depends on it yet.</summary>
+    private void RefuseIfStarting()
+    {
+        if (!FirstRegistration.IsCompleted && Trouble is { } why) _refused.TrySetException(new UserError(why));
     }
 
     private void Join(string cluster)

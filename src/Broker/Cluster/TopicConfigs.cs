@@ -6,8 +6,8 @@ namespace Reference.Broker.Cluster;
 /// <summary>Caches the settings of topics and of this broker. The broker reads a topic's settings from ZooKeeper before
 /// their first use, and again after each change.</summary>
 /// <param name="settings">The settings from the broker's file.</param>
-/// <param name="read">Reads the settings of a topic or broker from ZooKeeper. Returns null if the data can't be
-/// understood.</param>
+/// <param name="read">Reads the settings of a topic or broker from ZooKeeper. The result includes all changes from
+/// before the call. It is null if the settings can't be read, or if the topic doesn't exist.</param>
 public sealed class TopicConfigs(BrokerSettings settings,
     Func<ConfigKind, string, Task<ImmutableSortedDictionary<string, string>?>> read)
 {
@@ -18,75 +18,149 @@ public sealed class TopicConfigs(BrokerSettings settings,
     private static readonly ImmutableSortedDictionary<string, string> NoOverrides =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    // These values stand in for settings that the broker doesn't know. The defaults could delete records that the real
+    // settings keep.
+    private static readonly ImmutableSortedDictionary<string, string>
+        KeepTopic = NoOverrides.Add("cleanup.policy", "delete").Add("retention.bytes", "-1").Add("retention.ms", "-1"),
+        KeepAll = NoOverrides.AddRange(KeepTopic.Select(s => KeyValuePair.Create($"log.{s.Key}", s.Value)));
+
     private readonly object _gate = new();
+    private readonly Dictionary<string, Reads> _reads = [];
+    private readonly Reads _readsOfBroker = new();
     private BrokerConfigLayers _layers = new(settings, NoOverrides, NoOverrides);
-    private TopicSettings _defaults = TopicSettings.Of(settings);
+    private TopicSettings _unknown = TopicSettings.Of(settings, KeepTopic);
     private ImmutableDictionary<string, TopicSettings> _cached = ImmutableDictionary<string, TopicSettings>.Empty;
 
-    /// <summary>Returns the current settings of a topic. If the broker hasn't read these settings from ZooKeeper yet,
-    /// returns the default settings for topics.</summary>
+    /// <summary>Raised after a read has changed settings that may be in use.</summary>
+    internal event Action? Changed;
+
+    /// <summary>Returns the current settings of a topic. While the broker doesn't know them, the result has the default
+    /// settings, except that it keeps all records.</summary>
+    [Rule("CTRL-CONFIG-4")]
     public TopicSettings Of(string topic) =>
-        Volatile.Read(ref _cached).GetValueOrDefault(topic, Volatile.Read(ref _defaults));
+        Volatile.Read(ref _cached).GetValueOrDefault(topic, Volatile.Read(ref _unknown));
 
     /// <summary>This broker's current settings. They combine the broker's configuration file with the overrides stored
     /// in ZooKeeper.</summary>
     public BrokerConfigLayers Broker => Volatile.Read(ref _layers);
 
+    /// <summary>The topics whose settings this broker has read from ZooKeeper, or is reading.</summary>
+    public IEnumerable<string> CachedTopics
+    {
+        get
+        {
+            lock (_gate) return [.. _reads.Keys.Order(StringComparer.Ordinal)];
+        }
+    }
+
     /// <summary>Reads this broker's settings from ZooKeeper again. Returns whether the settings have changed.</summary>
     public async Task<bool> ReadBroker()
     {
+        long number;
+        lock (_gate) number = ++_readsOfBroker.Begun;
         var all = await read(ConfigKind.Broker, AllBrokers).ConfigureAwait(false);
         var own = await read(ConfigKind.Broker, settings.BrokerId.ToString(CultureInfo.InvariantCulture))
             .ConfigureAwait(false);
         lock (_gate)
         {
-            var before = _layers;
-            all ??= before.OfAll;
-            own ??= before.Own;
+            var (before, isFirst) = (_layers, _readsOfBroker.Applied == 0);
+            if (!_readsOfBroker.TryApply(number)) return false;
+            all ??= isFirst ? KeepAll : before.OfAll;
+            own ??= isFirst ? KeepAll : before.Own;
             var now = new BrokerConfigLayers(DynamicSettings.Merge(settings, all, own), all, own);
             if (before.OfAll.SequenceEqual(now.OfAll) && before.Own.SequenceEqual(now.Own)) return false;
             Volatile.Write(ref _layers, now);
-            Volatile.Write(ref _defaults, TopicSettings.Of(now.Settings));
+            Volatile.Write(ref _unknown, TopicSettings.Of(now.Settings, KeepTopic));
             Volatile.Write(ref _cached,
                 _cached.ToImmutableDictionary(t => t.Key, t => TopicSettings.Of(now.Settings, t.Value.Overrides)));
-            return true;
         }
+        Changed?.Invoke();
+        return true;
     }
 
     /// <summary>Reads the settings of several topics from ZooKeeper. Skips topics whose settings the broker already
     /// knows.</summary>
-    public async Task ReadUncached(IEnumerable<string> topics)
+    public Task ReadUncached(IEnumerable<string> topics)
     {
-        var known = Volatile.Read(ref _cached);
-        await Task.WhenAll([.. topics.Where(topic => !known.ContainsKey(topic)).Select(Read)]).ConfigureAwait(false);
+        string[] wanted;
+        lock (_gate) wanted = [.. topics.Where(topic => _reads.GetValueOrDefault(topic) is not { IsCurrent: true })];
+        return ReadAll(wanted, isNeeded: true);
     }
 
     /// <summary>Reads a topic's settings from ZooKeeper again, and returns whether the settings have changed. Does
-    /// nothing if the broker has never read the settings of this topic.</summary>
-    public async Task<bool> ReadAgain(string topic)
-    {
-        if (!Volatile.Read(ref _cached).TryGetValue(topic, out var before)) return false;
-        await Read(topic).ConfigureAwait(false);
-        return !Of(topic).Overrides.SequenceEqual(before.Overrides);
-    }
+    /// nothing if the broker has never asked for the settings of this topic.</summary>
+    public Task<bool> ReadAgain(string topic) => ReadAll([topic], isNeeded: false);
 
-    /// <summary>The topics whose settings this broker has read from ZooKeeper.</summary>
-    public IEnumerable<string> CachedTopics => Volatile.Read(ref _cached).Keys.Order(StringComparer.Ordinal);
+    /// <summary>Reads all settings that the broker has asked for again, and returns whether any have changed.</summary>
+    internal async Task<bool> ReadAllAgain()
+    {
+        var hasChanged = await ReadBroker().ConfigureAwait(false);
+        return await ReadAll(CachedTopics, isNeeded: false).ConfigureAwait(false) || hasChanged;
+    }
 
     /// <summary>Removes the cached settings of a deleted topic, because a new topic with the same name can have
     /// different settings.</summary>
     public void Forget(string topic)
     {
-        lock (_gate) Volatile.Write(ref _cached, _cached.Remove(topic));
-    }
-
-    private async Task Read(string topic)
-    {
-        var overrides = await read(ConfigKind.Topic, topic).ConfigureAwait(false);
         lock (_gate)
         {
-            overrides ??= _cached.TryGetValue(topic, out var before) ? before.Overrides : NoOverrides;
+            _reads.Remove(topic);
+            Volatile.Write(ref _cached, _cached.Remove(topic));
+        }
+    }
+
+    /// <summary>Makes <see cref="ReadUncached"/> read each topic once more, because the broker may have missed that a
+    /// topic was deleted and created again.</summary>
+    internal void DoubtAll()
+    {
+        lock (_gate) foreach (var reads in _reads.Values) reads.DoubtedUpTo = reads.Begun;
+    }
+
+    private async Task<bool> ReadAll(IEnumerable<string> topics, bool isNeeded)
+    {
+        var changes = await Task.WhenAll([.. topics.Select(topic => Read(topic, isNeeded))]).ConfigureAwait(false);
+        if (!changes.Contains(true)) return false;
+        Changed?.Invoke();
+        return true;
+    }
+
+    [Rule("CTRL-CONFIG-4")]
+    private async Task<bool> Read(string topic, bool isNeeded)
+    {
+        Reads? reads;
+        long number;
+        lock (_gate)
+        {
+            if (!_reads.TryGetValue(topic, out reads) && !isNeeded) return false;
+            reads ??= _reads[topic] = new();
+            number = ++reads.Begun;
+        }
+        if (await read(ConfigKind.Topic, topic).ConfigureAwait(false) is not { } overrides) return false;
+        lock (_gate)
+        {
+            if (_reads.GetValueOrDefault(topic) != reads || !reads.TryApply(number)) return false;
+            if (_cached.TryGetValue(topic, out var before) && before.Overrides.SequenceEqual(overrides)) return false;
             Volatile.Write(ref _cached, _cached.SetItem(topic, TopicSettings.Of(_layers.Settings, overrides)));
+            return true;
+        }
+    }
+
+    /// <summary>Numbers the reads of one znode, because their results can arrive in any order.</summary>
+    private sealed class Reads
+    {
+        public long Begun { get; set; }
+
+        public long Applied { get; private set; }
+
+        public long DoubtedUpTo { get; set; }
+
+        public bool IsCurrent => Applied > DoubtedUpTo;
+
+        public bool TryApply(long number)
+        {
+            if (number < Applied) return false;
+            Applied = number;
+            return true;
         }
     }
 }

@@ -82,6 +82,12 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
             log.LogInformation("the missing topic {Topic} can't be created now: {Reason}", name, e.Message);
             return ErrorCode.LeaderNotAvailable;
         }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            // The client may no longer wait for this task.
+            log.LogError(e, "the missing topic {Topic} can't be created", name);
+            return ErrorCode.UnknownServerError;
+        }
         finally
         {
             _inFlight.TryRemove(name, out _);

@@ -31,6 +31,7 @@ public sealed class KafkaServer(
     private readonly object _gate = new();
     private readonly CancellationTokenSource _disposed = new();
     private readonly HashSet<ServerConnection> _connections = [];
+    private readonly BackgroundTasks _background = new();
     private IListener? _listener;
     private long _next;
     private bool _ended;
@@ -56,7 +57,12 @@ public sealed class KafkaServer(
     /// <summary>Accepts and serves connections until the server is disposed.</summary>
     public async Task RunAsync()
     {
-        if (maxIdleMs >= 0) _ = CloseIdleAsync();
+        if (maxIdleMs >= 0) _background.Run(CloseIdleAsync());
+        await await Task.WhenAny([AcceptAllAsync(), _background.Failed]).ConfigureAwait(false);
+    }
+
+    private async Task AcceptAllAsync()
+    {
         var acceptor = new Acceptor(_listener!, clock, log);
         while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
@@ -65,7 +71,7 @@ public sealed class KafkaServer(
             {
                 if (!_ended) _connections.Add(connection);
             }
-            _ = ServeAsync(connection);
+            _background.Run(ServeAsync(connection));
         }
     }
 

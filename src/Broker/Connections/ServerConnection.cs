@@ -80,6 +80,10 @@ public sealed class ServerConnection(
         {
             log.LogDebug("{Remote}: {Reason}", connection.Remote, e.Message);
         }
+        catch (Exception e)
+        {
+            log.LogError(e, "{Remote}: closed, because a request couldn't be read", connection.Remote);
+        }
     }
 
     private void Take(Frame frame)
@@ -204,9 +208,10 @@ public sealed class ServerConnection(
             await connection.SendAsync(writer).ConfigureAwait(false);
             return true;
         }
-        catch (IOException e)
+        catch (Exception e)
         {
-            log.LogDebug("{Remote}: {Reason}", connection.Remote, e.Message);
+            if (e is IOException) log.LogDebug("{Remote}: {Reason}", connection.Remote, e.Message);
+            else log.LogError(e, "{Remote}: closed, because a response couldn't be sent", connection.Remote);
             connection.Abort();
             return false;
         }

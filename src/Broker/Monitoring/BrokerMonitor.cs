@@ -37,7 +37,11 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     }
 
     /// <inheritdoc/>
-    public Task PingAsync() => Task.WhenAll(partitions.Do(() => { }), controller.StateAsync(), groups.GroupsAsync());
+    public string? WhyNotHealthy => registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble;
+
+    /// <inheritdoc/>
+    public Task PingAsync() =>
+        Task.WhenAll(partitions.Do(() => { }), controller.StateAsync(), registrar.StateAsync(), groups.GroupsAsync());
 
     /// <inheritdoc/>
     public async Task<IEnumerable<Metric>> MetricsAsync()

@@ -169,9 +169,9 @@ public sealed class KafkaConnection : IDisposable
         {
             while (TrySwapBuffers()) await _connection.SendAsync(_sending).ConfigureAwait(false);
         }
-        catch (IOException e)
+        catch (Exception e)
         {
-            FailAll(e);
+            FailAll(e as IOException ?? new IOException($"a request to {Remote} can't be sent: {e.Message}", e));
             _connection.Abort();
         }
     }
@@ -216,7 +216,7 @@ public sealed class KafkaConnection : IDisposable
         {
             FailAll(e);
         }
-        catch (MalformedRequestException e)
+        catch (Exception e)
         {
             FailAll(new IOException($"{Remote} sent a response that can't be read: {e.Message}", e));
             _connection.Abort();
@@ -279,7 +279,7 @@ public sealed class KafkaConnection : IDisposable
                 if (response is not FetchResponse) response.Dispose();
                 _answered.SetResult(response);
             }
-            catch (MalformedRequestException e)
+            catch (Exception e)
             {
                 frame.Dispose();
                 Fail(new IOException($"the response to {api.Key} version {version} can't be read: {e.Message}", e));

@@ -184,15 +184,19 @@ public partial class Controller
     protected virtual LeaderEpoch EpochAfter(PartitionState current) => current.LeaderEpoch.Next;
 
     private int MinInsyncReplicas(ControllerState s, string topic) =>
-        s.Topics[topic].Settings.Values.TryGetValue(TopicConfigs.MinInsyncReplicas, out var text)
-        && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var min)
-            ? min
+        SettingOf(s, topic, TopicConfigs.MinInsyncReplicas) is { } text
+            ? int.Parse(text, CultureInfo.InvariantCulture)
             : settings.MinInsyncReplicas;
 
     private bool AllowsUnclean(ControllerState s, string topic) =>
-        s.Topics[topic].Settings.Values.TryGetValue(TopicConfigs.UncleanLeaderElection, out var text)
+        SettingOf(s, topic, TopicConfigs.UncleanLeaderElection) is { } text
             ? text == "true"
             : settings.UncleanLeaderElection;
+
+    /// <summary>Returns a topic's own value of a setting as the brokers read it, or null if it has no valid
+    /// one.</summary>
+    private static string? SettingOf(ControllerState s, string topic, string name) =>
+        s.Topics[topic].Settings.Values.TryGetValue(name, out var text) ? TopicConfigs.FormOf(name).Read(text) : null;
 
     private Step OnLeadersChanged(ControllerState s, ChangeLeaders m) =>
         m.Changes.Aggregate(Done(s), (step, change) => step.Then(s =>

@@ -8,6 +8,8 @@ namespace Reference.Replication.Controllers;
 /// results.</summary>
 public partial class Controller
 {
+    private const int NotificationsPerRound = 200;
+
     private Step OnChanged(ControllerState s, MetadataKey key)
     {
         if (key.Kind == MetadataKind.Controller) return OnControllerChanged(s);
@@ -31,7 +33,7 @@ public partial class Controller
             MetadataKind.Brokers => OnBrokersListed(next, m.Names),
             MetadataKind.Topics => OnTopicsListed(next, m.Names),
             MetadataKind.Deletions => Done(next with { Deletions = next.Deletions.Clear().Union(m.Names) }),
-            MetadataKind.IsrChanges => Read(next, m.Names.Order(StringComparer.Ordinal).Select(MetadataKey.IsrChange)),
+            MetadataKind.IsrChanges => OnIsrChangesListed(next, m.Names),
             _ => Ignore(next, "the controller lists no such folder"),
         };
     }
@@ -90,6 +92,41 @@ public partial class Controller
         ClearLossReport => ReadWatched(s, MetadataKey.Brokers),
         _ => Done(s),
     };
+
+    /// <summary>The ensemble denies a request. If a client asked for it, the client gets the reason. If the controller
+    /// can't work without it, the controller makes way for another broker, and stands for election again
+    /// later.</summary>
+    [Rule("CTRL-STORE-2")]
+    protected virtual Step OnDenied(ControllerState s, Denied m)
+    {
+        if (s.Phase == ControllerPhase.Unconnected) return Ignore(s, "there is no session");
+        if (!m.IsWrite) return GiveUp(s, m.Why);
+        var next = s with { Writes = s.Writes.RemoveFirst(1) };
+        return s.Writes[0] switch
+        {
+            CreateTopic p => Refuse(p.Call, p.Topic),
+            GrowTopic p => Refuse(p.Call, p.Topic),
+            RequestDeletion p => Refuse(p.Call, p.Topic),
+            RemoveNotifications or StaleWrite => Done(next),
+            _ => GiveUp(s, m.Why),
+        };
+
+        Step Refuse(CallId call, string topic) =>
+            EndTopic(next, call, new(topic, ErrorCode.UnknownServerError, $"The controller can't write: {m.Why}."));
+    }
+
+    private Step GiveUp(ControllerState s, string why)
+    {
+        var resigned = OnSessionLost(s, why);
+        if (s.IsController) resigned = resigned.Then(new Write([.. Fence(s), new RemoveEntry(MetadataKey.Controller)]));
+        return resigned.Then(new StartOver());
+    }
+
+    /// <summary>Reads only as many notifications as one write can delete. Their deletion triggers the watch, and so the
+    /// next round. The newest come first, so that old ones that can't be deleted hold up nothing.</summary>
+    [Rule("CTRL-STORE-3")]
+    private static Step OnIsrChangesListed(ControllerState s, ImmutableArray<string> names) =>
+        Read(s, names.Order(StringComparer.Ordinal).TakeLast(NotificationsPerRound).Select(MetadataKey.IsrChange));
 
     /// <summary>A leader that changes an ISR creates a znode to notify the controller. The controller reads the changed
     /// partition state, and deletes the znode.</summary>

@@ -23,6 +23,7 @@ public partial class Controller(ControllerSettings settings)
         Listed m => OnListed(s, m),
         Found m => OnFound(s, m),
         Wrote m => OnWrote(s, m),
+        Denied m => OnDenied(s, m),
         Answered m => OnAnswered(s, m),
         Unanswered m => OnUnanswered(s, m),
         ConnectionRefused m => OnConnectionRefused(s, m),

@@ -124,6 +124,15 @@ public sealed partial record Resign(string Why) : Effect
     public override string ToString() => $"no longer the controller: {Why}";
 }
 
+/// <summary>The state machine has given up after a <see cref="Denied"/>. The host returns no more results of earlier
+/// requests. After a pause it reports <see cref="Connected"/> again, unless the connection has changed by
+/// then.</summary>
+public sealed partial record StartOver : Effect
+{
+    /// <inheritdoc/>
+    public override string ToString() => "start over after a pause";
+}
+
 /// <summary>This broker is registered, and has a new broker epoch. From now on, requests from the controller must name
 /// this epoch.</summary>
 public sealed partial record Registered(BrokerEpoch Epoch) : Effect

@@ -23,4 +23,5 @@ public enum ErrorCode : short
     StaleBrokerEpoch = 77,
     PreferredLeaderNotAvailable = 80,
     ElectionNotNeeded = 84,
+    UnknownServerError = -1,
 }

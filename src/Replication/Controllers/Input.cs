@@ -66,6 +66,16 @@ public sealed partial record Wrote(long Zxid, MetadataError Error = MetadataErro
         Error == MetadataError.None ? $"wrote in {Zxid}" : $"refused, {Error} at {FailedIndex}";
 }
 
+/// <summary>A request to the ensemble has failed for a reason that only an operator can remove, such as an ACL. This
+/// input takes the place of the request's result.</summary>
+/// <param name="IsWrite">Whether the request was a <see cref="Write"/>. Otherwise it was a read or a watch.</param>
+/// <param name="Why">The reason, for people.</param>
+public sealed partial record Denied(bool IsWrite, string Why) : Input
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"{(IsWrite ? "write" : "read")} denied: {Why}";
+}
+
 /// <summary>A broker has responded to the last request that the controller sent to it.</summary>
 /// <param name="Broker">The broker that answered.</param>
 /// <param name="BrokerEpoch">The broker epoch in the request.</param>

@@ -19,6 +19,7 @@ public class Registrar(RegistrarSettings settings)
         Changed m => OnChanged(s, m),
         Found m => OnFound(s, m.Entries),
         Wrote m => OnWrote(s, m),
+        Denied => OnDenied(s),
         AlarmFired { Alarm: RegistrationDue } => OnDue(s),
         _ => new(s, [], "the registration doesn't need this input"),
     };
@@ -46,6 +47,12 @@ public class Registrar(RegistrarSettings settings)
             ? new(lost, [])
             : new(lost with { Epoch = BrokerEpoch.Unknown }, [new Unregistered(ended)]);
     }
+
+    /// <summary>The ensemble denies a request, so the broker starts its registration again after a pause.</summary>
+    [Rule("CTRL-STORE-2")]
+    private static Step OnDenied(RegistrarState s) => s.Phase is RegistrarPhase.Unconnected or RegistrarPhase.Refused
+        ? new(s, [], "this broker isn't about to register")
+        : OnSessionLost(s, null).Then(new StartOver());
 
     /// <summary>Reads the cluster id and this broker's registration. A watch then reports the next change of the
     /// registration.</summary>

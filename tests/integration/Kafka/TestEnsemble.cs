@@ -17,7 +17,11 @@ internal sealed class TestEnsemble : IAsyncDisposable
 
     public string Connect => string.Join(',', _servers.Select(s => s.Server.ClientAddress));
 
-    public static TestEnsemble Start()
+    /// <summary>The servers, starting with server 1.</summary>
+    public IReadOnlyList<EnsembleServer> Servers => [.. _servers.Select(s => s.Server)];
+
+    /// <param name="networkOf">Returns the network of the server with the given id.</param>
+    public static TestEnsemble Start(Func<int, INetwork>? networkOf = null)
     {
         var ensemble = new TestEnsemble();
         var peers = Enumerable.Range(1, Size).ToImmutableSortedDictionary(id => id, _ => ("127.0.0.1", Ports.Free()));
@@ -33,8 +37,8 @@ internal sealed class TestEnsemble : IAsyncDisposable
                 MinSessionTimeout = 400,
             };
             var disk = new FileDisk(settings.DataDir);
-            var server = EnsembleServer.Open(
-                settings, TcpNetwork.Instance, disk, SystemClock.Instance, NullLoggerFactory.Instance);
+            var network = networkOf?.Invoke(id) ?? TcpNetwork.Instance;
+            var server = EnsembleServer.Open(settings, network, disk, SystemClock.Instance, NullLoggerFactory.Instance);
             ensemble._servers.Add((server, disk, server.RunAsync()));
         }
         return ensemble;

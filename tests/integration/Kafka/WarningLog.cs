@@ -12,6 +12,14 @@ internal sealed class WarningLog : ILogger, ILoggerProvider
 
     public async Task<string> NextAsync() => await _warnings.Reader.ReadAsync();
 
+    /// <summary>Skips warnings until one contains the given text, and returns that one.</summary>
+    public async Task<string> NextWithAsync(string text)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        while (true)
+            if (await _warnings.Reader.ReadAsync(limit.Token) is var warning && warning.Contains(text)) return warning;
+    }
+
     public bool IsEmpty => !_warnings.Reader.TryPeek(out _);
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception,

@@ -1,0 +1,251 @@
+using Microsoft.Extensions.Logging;
+using Reference.Clients.ZooKeeper;
+using Reference.Coordination;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
+using static Reference.Broker.Cluster.EnsembleTroubles;
+
+namespace Reference.Broker.Cluster;
+
+/// <summary>The reads and writes that every broker sends to the ensemble, whether or not it is the
+/// controller.</summary>
+public sealed partial class BrokerCluster
+{
+    private const int ReconnectMs = 20;
+
+    private readonly SharedSync _sync = new();
+    private readonly HashSet<(ConfigKind, string)> _unread = [];
+
+    /// <inheritdoc/>
+    public async Task<int?> WriteIsr(PartitionId partition, WriteIsr order)
+    {
+        using var write = Writes.Begin();
+        var client = _session.Client;
+        var state = new PartitionState(Self, order.LeaderEpoch, order.Isr, order.Elr, order.ControllerEpoch,
+            order.ExpectedVersion);
+        try
+        {
+            if (order.Joiner != BrokerId.None)
+            {
+                var joiner = await client.ExistsAsync(MetadataKey.Broker(order.Joiner).Path).ConfigureAwait(false);
+                if (joiner?.Czxid != order.JoinerEpoch.Value) return null;
+            }
+            var path = MetadataKey.Partition(partition).Path;
+            var data = ZnodeDataOf(new PartitionEntry(state));
+            var stat = await client.SetDataAsync(path, data, order.ExpectedVersion).ConfigureAwait(false);
+            Background.Run(NotifyIsrChange(partition));
+            return stat.Version;
+        }
+        catch (ZooKeeperException e) when (IsConnectionLost(e))
+        {
+            // ZooKeeper may still have carried out the write.
+            Background.Run(NotifyIsrChange(partition));
+            return null;
+        }
+        catch (ZooKeeperException e) when (e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NoNode)
+        {
+            return null;
+        }
+        catch (ZooKeeperException e)
+        {
+            Troubles.Report("change an ISR", e);
+            await _clock.TryDelay(RetryMs, _closing).ConfigureAwait(false);
+            return null;
+        }
+    }
+
+    /// <summary>Waits until ZooKeeper has applied or dropped all of this broker's pending changes to ISRs and
+    /// settings.</summary>
+    public async Task FinishWrites()
+    {
+        await Writes.WaitForAllAsync().ConfigureAwait(false);
+        // ZooKeeper can still apply a write whose connection broke, but not after it has responded to a later sync.
+        await Retry(async client =>
+        {
+            await client.SyncAsync().ConfigureAwait(false);
+            return true;
+        }).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public Task<PartitionState?> ReadState(PartitionId partition) => Insist("read an ISR", async client =>
+    {
+        // ZooKeeper completes earlier writes of this session before it responds to the sync.
+        await client.SyncAsync().ConfigureAwait(false);
+        var key = MetadataKey.Partition(partition);
+        try
+        {
+            var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
+            return ((PartitionEntry)ZnodeJson.Read(key, data.Memory, stat.Version)).State;
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
+        {
+            return null;
+        }
+    });
+
+    /// <summary>Reads the current controller epoch from ZooKeeper. Returns 0 if the epoch doesn't exist yet or can't be
+    /// read.</summary>
+    public async Task<int> ReadControllerEpoch()
+    {
+        try
+        {
+            // The ZooKeeper server may not have the latest data yet, so the broker must sync first.
+            var (client, key) = (_session.Client, MetadataKey.ControllerEpoch);
+            var (sync, read) = (client.SyncAsync(), client.GetDataAsync(key.Path));
+            await sync.ConfigureAwait(false);
+            var (data, stat) = await read.ConfigureAwait(false);
+            return ((ControllerEpochZnode)ZnodeJson.Read(key, data.Memory, stat.Version)).Epoch;
+        }
+        catch (Exception e) when (e is ZooKeeperException or InvalidDataException)
+        {
+            if (e is ZooKeeperException { Error: not ZooKeeperError.NoNode } && IsDenial(e))
+                Troubles.Report("check the orders of a controller", e);
+            else _log.LogInformation("the controller epoch can't be read from the ensemble: {Reason}", e.Message);
+            return 0;
+        }
+    }
+
+    /// <summary>Reads from ZooKeeper which partitions this broker must store.</summary>
+    public async Task<IReadOnlyCollection<PartitionId>> ReadAssigned()
+    {
+        var topics =
+            await ReadLatest(client => client.GetChildrenAsync(MetadataKey.Topics.Path)).ConfigureAwait(false);
+        var assigned = await Task.WhenAll([.. topics.Select(ReadAssigned)]).ConfigureAwait(false);
+        return [.. assigned.SelectMany(partitions => partitions)];
+    }
+
+    private Task<PartitionId[]> ReadAssigned(string topic) => ReadLatest(async client =>
+    {
+        var key = MetadataKey.Topic(topic);
+        try
+        {
+            var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
+            var replicas = ((TopicAssignment)ZnodeJson.Read(key, data.Memory, stat.Version)).Partitions;
+            return Enumerable.Range(0, replicas.Length).Where(p => replicas[p].Contains(Self))
+                .Select(p => new PartitionId(topic, p)).ToArray();
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
+        {
+            return [];      // deleted in the meantime
+        }
+    });
+
+    /// <summary>Repeats a request to ZooKeeper until a response arrives, if necessary with a new connection or
+    /// session.</summary>
+    /// <exception cref="OperationCanceledException">The broker is closing.</exception>
+    public async Task<T> Retry<T>(Func<ZooKeeperClient, Task<T>> ask)
+    {
+        while (true)
+        {
+            _closing.ThrowIfCancellationRequested();
+            try
+            {
+                return await ask(_session.Client).ConfigureAwait(false);
+            }
+            catch (ZooKeeperException e) when (IsConnectionLost(e))
+            {
+                await _clock.Delay(ReconnectMs, _closing).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Like <see cref="Retry"/>, but the read shows all changes from before this call. Otherwise a server that
+    /// lags behind could report a znode as missing although it exists.</summary>
+    [Rule("CTRL-CONFIG-4")]
+    internal Task<T> ReadLatest<T>(Func<ZooKeeperClient, Task<T>> read) => Retry(async client =>
+    {
+        await _sync.CatchUpAsync(client).ConfigureAwait(false);
+        return await read(client).ConfigureAwait(false);
+    });
+
+    /// <summary>Like <see cref="Retry"/>, but also repeats a request that the ensemble denies, after it has told the
+    /// operator.</summary>
+    /// <param name="task">What the request is for, such as "read an ISR".</param>
+    /// <param name="ask">Sends the request.</param>
+    internal async Task<T> Insist<T>(string task, Func<ZooKeeperClient, Task<T>> ask)
+    {
+        while (true)
+        {
+            try
+            {
+                return await Retry(ask).ConfigureAwait(false);
+            }
+            catch (Exception e) when (IsDenial(e))
+            {
+                Troubles.Report(task, e);
+                await _clock.Delay(RetryMs, _closing).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Notifies the controller of a partition's new ISR by creating a znode. Retries until ZooKeeper has
+    /// created the znode.</summary>
+    /// <remarks>If this notification got lost, the metadata would show the old ISR until the partition's next
+    /// change.</remarks>
+    private Task<string> NotifyIsrChange(PartitionId partition) =>
+        Insist("notify the controller of a changed ISR", async client =>
+        {
+            // If the response to the ISR write got lost, the sync waits until this write is complete. So the controller
+            // reads the new ISR.
+            await client.SyncAsync().ConfigureAwait(false);
+            var note = ZnodeDataOf(new PartitionList([partition]));
+            var path = $"{MetadataKey.IsrChanges.Path}/isr_change_";
+            return await client.CreateAsync(path, note, CreateMode.PersistentSequential).ConfigureAwait(false);
+        });
+
+    /// <summary>Reads the settings of a topic or of brokers from ZooKeeper. Returns null if the topic doesn't exist, or
+    /// if the settings can't be read. In the second case, the broker tries again later.</summary>
+    private async Task<ImmutableSortedDictionary<string, string>?> ReadConfig(ConfigKind kind, string name)
+    {
+        try
+        {
+            return await ReadLatest(client => ReadConfig(client, kind, name)).ConfigureAwait(false);
+        }
+        catch (InvalidDataException e)
+        {
+            Troubles.Log($"the znode {ConfigPath(kind, name)} doesn't contain settings in JSON "
+                + $"({e.InnerException?.Message}). The broker keeps the earlier settings, and deletes no records if it "
+                + """has none. Write the znode in this form: {"version":1,"config":{"name":"value"}}""");
+        }
+        catch (ZooKeeperException e)
+        {
+            Troubles.Report($"read the settings of {(kind == ConfigKind.Topic ? "a topic" : "brokers")}", e);
+        }
+        Background.Run(ReadConfigLater(kind, name));
+        return null;
+    }
+
+    private static async Task<ImmutableSortedDictionary<string, string>?> ReadConfig(ZooKeeperClient client,
+        ConfigKind kind, string name)
+    {
+        // Missing settings mean "none" only if the topic existed before they were read.
+        var topic = kind == ConfigKind.Topic ? client.ExistsAsync(MetadataKey.Topic(name).Path) : null;
+        try
+        {
+            var (data, stat) = await client.GetDataAsync(ConfigPath(kind, name)).ConfigureAwait(false);
+            return ((TopicOverrides)ZnodeJson.Read(MetadataKey.TopicSettings(name), data.Memory, stat.Version)).Values;
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
+        {
+            return topic is null || await topic.ConfigureAwait(false) is not null ? TopicOverrides.None.Values : null;
+        }
+    }
+
+    private async Task ReadConfigLater(ConfigKind kind, string name)
+    {
+        lock (_unread) if (!_unread.Add((kind, name))) return;
+        await _clock.Delay(RetryMs, _closing).ConfigureAwait(false);
+        lock (_unread) _unread.Remove((kind, name));
+        await (kind == ConfigKind.Topic ? Configs.ReadAgain(name) : Configs.ReadBroker()).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the path of the znode that contains the settings of a topic, of one broker or of all
+    /// brokers.</summary>
+    public static string ConfigPath(ConfigKind kind, string name) =>
+        kind == ConfigKind.Topic ? MetadataKey.TopicSettings(name).Path : $"/config/brokers/{name}";
+
+    private Blob ZnodeDataOf(MetadataValue value) => Blob.Wrap(ZnodeJson.Write(value, _clock.WallMs));
+}
