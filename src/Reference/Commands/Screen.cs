@@ -3,7 +3,7 @@ using Spectre.Console;
 namespace Reference.Commands;
 
 /// <summary>Prints the program's messages. On a terminal, they have colours and tables. If the output is redirected,
-/// they are plain text.</summary>
+/// they are plain text. Characters that could control a terminal are escaped in both cases.</summary>
 public static class Screen
 {
     /// <summary>Whether the output goes to a terminal that understands colours.</summary>
@@ -13,7 +13,8 @@ public static class Screen
     /// Spectre.Console style.</summary>
     public static void Line(string text, string style = "default")
     {
-        if (IsTerminal) AnsiConsole.MarkupLineInterpolated($"[{style}]{text}[/]");
+        text = Printable.Lines(text);
+        if (IsTerminal) AnsiConsole.Write(new Text(text + "\n", Style.Parse(style)));
         else Console.Out.WriteLine(text);
     }
 
@@ -22,13 +23,16 @@ public static class Screen
     {
         try
         {
-            Console.Error.WriteLine(text);
+            Console.Error.WriteLine(Printable.Lines(text));
         }
         catch (IOException)
         {
             // Standard error may be a file on a full disk. The exit code must then be enough.
         }
     }
+
+    /// <summary>Writes one line to standard error, about something that doesn't stop the command.</summary>
+    internal static void Warn(string text) => Error($"warning: {Printable.Of(text)}");
 
     /// <summary>Prints a table. If the output isn't a terminal, the table is plain text whose columns are aligned with
     /// spaces.</summary>
@@ -39,7 +43,7 @@ public static class Screen
             var table = new Table().Border(TableBorder.Rounded);
             foreach (var heading in headings)
                 table.AddColumn(new TableColumn(new Text(heading, new Style(decoration: Decoration.Bold))));
-            foreach (var row in rows) table.AddRow(row.Select(cell => new Text(cell)));
+            foreach (var row in rows) table.AddRow(row.Select(cell => new Text(Printable.Of(cell))));
             AnsiConsole.Write(table);
             return;
         }
@@ -55,6 +59,7 @@ public static class Screen
     /// <summary>Returns the lines of a table whose columns are aligned with spaces.</summary>
     public static IEnumerable<string> Aligned(IReadOnlyList<string> headings, IReadOnlyList<IReadOnlyList<string>> rows)
     {
+        rows = [.. rows.Select(row => row.Select(Printable.Of).ToArray())];
         var widths = headings.Select((h, i) => Math.Max(h.Length, rows.Count == 0 ? 0 : rows.Max(r => r[i].Length)))
             .ToArray();
         return rows.Prepend(headings)

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Console;
 using Reference.Admin;
 using Reference.Broker;
 using Reference.Broker.Settings;
@@ -130,13 +129,7 @@ public static class ServerCommands
     private static async Task<int> RunAsync(bool untilStdinEnds, Func<ILoggerFactory, StopSignal, Task> serve)
     {
         using var stop = new StopSignal(untilStdinEnds);
-        using var loggers = LoggerFactory.Create(logging => logging.AddSimpleConsole(console =>
-        {
-            console.SingleLine = true;
-            console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
-            console.ColorBehavior = LoggerColorBehavior.Disabled;
-            console.UseUtcTimestamp = true;
-        }));
+        using var loggers = ServerLog.Create();
         _ = new IdleMemory(SystemClock.Instance).RunAsync(stop.Token);
         try
         {
