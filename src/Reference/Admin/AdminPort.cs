@@ -15,7 +15,7 @@ namespace Reference.Admin;
 public sealed class AdminPort : HttpPort
 {
     private const string Index = """
-        /health   200 while this process works
+        /health   200 while this process works, and otherwise 503 with the reason
         /ready    200 while this server can serve clients, and otherwise 503 with the reason
         /metrics  the metrics in the format of Prometheus
         /state    the state of the protocols as JSON
@@ -76,6 +76,7 @@ public sealed class AdminPort : HttpPort
     private Task Respond(HttpContext context, IMonitored server) => context.Request.Path.Value switch
     {
         _ when context.Request.Method is not ("GET" or "HEAD") => RefuseMethod(context),
+        _ when HasForeignHost(context) => RefuseHost(context),
         "/health" => Health(context, server),
         "/ready" => server.WhyNotReady is { } why ? SendText(context, 503, why) : SendText(context, 200, "ready"),
         "/metrics" => SendLargePage(context, server.MetricsAsync, PrometheusPage.WriteAsync),
@@ -93,7 +94,7 @@ public sealed class AdminPort : HttpPort
     private static async Task Health(HttpContext context, IMonitored server)
     {
         await server.PingAsync().WaitAsync(RequestTimeout);
-        await SendText(context, 200, "ok");
+        await (server.WhyNotHealthy is { } why ? SendText(context, 503, why) : SendText(context, 200, "ok"));
     }
 
     /// <summary>Sends an HTTP response that can be many megabytes long. To limit memory use, the server handles at most

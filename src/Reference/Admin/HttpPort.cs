@@ -16,9 +16,11 @@ public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
     protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly KestrelServer _kestrel;
+    private readonly bool _isLocal;
 
     protected HttpPort(IPEndPoint address)
     {
+        _isLocal = IPAddress.IsLoopback(address.Address);
         var options = new KestrelServerOptions { AddServerHeader = false };
         options.Limits.MaxRequestBodySize = 0;
         options.Limits.RequestHeadersTimeout = RequestTimeout;
@@ -38,6 +40,15 @@ public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
         return context.Response.WriteAsync(text + "\n");
     }
 
+    /// <summary>Returns whether a request to a loopback address names another machine in its Host header. A web site
+    /// can point its own name at 127.0.0.1, and read our responses through its visitor's browser (DNS
+    /// rebinding).</summary>
+    private protected bool HasForeignHost(HttpContext context) =>
+        _isLocal && !NamesThisMachine(context.Request.Host.Host);
+
+    private protected Task RefuseHost(HttpContext context) =>
+        SendText(context, 403, $"the Host header must name this machine: use the address {Url}");
+
     /// <inheritdoc/>
     public abstract Task ProcessRequestAsync(HttpContext context);
 
@@ -51,4 +62,11 @@ public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
     public void Dispose() => _kestrel.Dispose();
 
     protected Task ListenAsync() => _kestrel.StartAsync(this, CancellationToken.None);
+
+    /// <summary>A request without a Host header passes, because browsers always send one and simple health checks
+    /// don't.</summary>
+    private static bool NamesThisMachine(string host) => IPAddress.TryParse(host, out var address)
+        ? IPAddress.IsLoopback(address)
+        : host is "" || host.TrimEnd('.').Equals("localhost", StringComparison.OrdinalIgnoreCase)
+            || host.Equals(Environment.MachineName, StringComparison.OrdinalIgnoreCase);
 }

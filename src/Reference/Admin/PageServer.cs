@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Reference.Hosting;
 
@@ -37,9 +38,7 @@ public sealed class PageServer : HttpPort
     public override Task ProcessRequestAsync(HttpContext context)
     {
         var (request, path) = (context.Request, context.Request.Path.Value ?? "");
-        // Checking the Host header stops other web sites from reading our responses through DNS rebinding.
-        if (request.Host.Host is not ("127.0.0.1" or "localhost"))
-            return SendText(context, 403, $"use the address {Url}");
+        if (HasForeignHost(context)) return RefuseHost(context);
         if (_live is not null && path.StartsWith("/live/", StringComparison.Ordinal)) return _live(context);
         if (request.Method is not ("GET" or "HEAD"))
             return SendText(context, 405, "these files can only be read: use GET");
@@ -49,7 +48,9 @@ public sealed class PageServer : HttpPort
     /// <inheritdoc/>
     public override void DisposeContext(HttpContext context, Exception? exception)
     {
-        if (exception is not null) Console.Error.WriteLine($"{context.Request.Path} has failed: {exception.Message}");
+        if (exception is null) return;
+        // A path is shown with percent escapes, and a JSON string has no raw control characters.
+        Console.Error.WriteLine($"{context.Request.Path} has failed: {JsonEncodedText.Encode(exception.Message)}");
     }
 
     private static Task SendFile(HttpContext context, string name)

@@ -53,6 +53,11 @@ public sealed class AdminPortTests : IMonitored, IAsyncLifetime
     [InlineData("GET /health HTTP/9.9\r\n\r\n", 505)]
     [InlineData("GET /health HTTP/1.1\r\nHost: a\r\nContent-Length: -1\r\n\r\n", 400)]
     [InlineData("GET /../../etc/passwd HTTP/1.0\r\n\r\n", 404)]
+    [InlineData("GET /state HTTP/1.1\r\nHost: other.example:8080\r\n\r\n", 403)]
+    [InlineData("GET /metrics HTTP/1.1\r\nHost: localhost.other.example\r\n\r\n", 403)]
+    [InlineData("GET /health HTTP/1.1\r\nHost: 127.0.0.1.other.example\r\n\r\n", 403)]
+    [InlineData("GET /nothing HTTP/1.1\r\nHost: LocalHost:1\r\n\r\n", 404)]
+    [InlineData("GET /nothing HTTP/1.1\r\nHost: [::1]:1\r\n\r\n", 404)]
     [InlineData("DELETE /state HTTP/1.0\r\n\r\n", 405)]
     [InlineData("POST /state HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999999\r\n\r\n", 405)]
     public async Task A_bad_request_is_refused_and_harms_no_other_client(string request, int status)

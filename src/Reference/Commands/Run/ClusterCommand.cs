@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Reference.Admin;
+using Reference.Hosting;
 using Reference.Live;
 
 namespace Reference.Commands;
@@ -26,6 +27,12 @@ public static class ClusterCommand
                 + "that are 100 higher, to talk to each other. The admin ports are 50 higher.",
             DefaultValueFactory = _ => 12181,
         };
+        var livePort = new Option<int>("--live-port")
+        {
+            Description = "The port of the live view in the browser. Without this option, any free port is used.",
+            HelpName = "port",
+            CustomParser = argument => NumberRange.Read(argument, "--live-port", 0, 65535),
+        };
         var trace = new Option<bool>("--trace")
         {
             Description = "Record every input of the protocols. The command replay can repeat the inputs.",
@@ -37,26 +44,28 @@ public static class ClusterCommand
         var command = new Command("cluster",
             "Run three ensemble servers and three brokers on this machine until Ctrl-C. Example: cluster --dir data")
         {
-            dir, ports, ensemblePorts, trace, check,
+            dir, ports, ensemblePorts, livePort, trace, check,
         };
         foreach (var option in new[] { ports, ensemblePorts })
             option.CustomParser = argument => NumberRange.Read(argument, option.Name, 1, 65535 - 102);
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(dir), parsed.GetValue(ports),
-            parsed.GetValue(ensemblePorts), parsed.GetValue(trace), parsed.GetValue(check)));
+            parsed.GetValue(ensemblePorts), parsed.GetValue(livePort), parsed.GetValue(trace), parsed.GetValue(check)));
         return command;
     }
 
-    private static async Task<int> RunAsync(string? dir, int ports, int ensemblePorts, bool trace, bool check)
+    private static async Task<int> RunAsync(string? dir, int ports, int ensemblePorts, int livePort, bool trace,
+        bool check)
     {
+        if (dir is "" || File.Exists(dir)) throw new UserError($"--dir {dir}: must name a folder");
         using var stop = new StopSignal(untilStdinEnds: false);
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-").FullName;
         try
         {
             await using var cluster = LocalCluster.Prepare(folder, ports, ensemblePorts, trace, check);
+            var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true);
+            using var page = await PageServer.OpenAsync(livePort, live.RespondAsync);
             cluster.Start();
             var deaths = cluster.Processes.Select(ReportEnd).ToArray();
-            var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true);
-            using var page = await PageServer.OpenAsync(0, live.RespondAsync);
             try
             {
                 await ClusterProbe.WaitUntilServing(cluster, stop.Token);
