@@ -51,6 +51,7 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         DescribeGroupsRequest r => await groups.DescribeAsync(r).ConfigureAwait(false),
         ListGroupsRequest => await groups.ListAsync().ConfigureAwait(false),
         DeleteGroupsRequest r => await groups.DeleteAsync(r).ConfigureAwait(false),
+        OffsetDeleteRequest r => await groups.DeleteOffsetsAsync(r).ConfigureAwait(false),
         LeaderAndIsrRequest r => await RunOrder(r.ControllerEpoch, () => LeaderAndIsr(r, caller)).ConfigureAwait(false),
         StopReplicaRequest r =>
             await Confirm(r, RunOrder(r.ControllerEpoch, () => StopReplica(r, caller))).ConfigureAwait(false),

@@ -7,13 +7,15 @@ using Reference.Replication.Groups;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 using ErrorCode = Reference.Wire.Protocol.ErrorCode;
+using MetadataKey = Reference.Replication.Controllers.MetadataKey;
 
 namespace Reference.Broker.Groups;
 
 /// <summary>Stores the committed offsets of very old Kafka clients in znodes. Newer clients store their offsets in the
 /// topic <c>__consumer_offsets</c> instead.</summary>
 /// <remarks>The znodes are <c>/consumers/group/offsets/topic/partition</c>, as before Kafka 0.8.2. Any client can
-/// overwrite the offsets of any group.</remarks>
+/// overwrite the offsets of any group. A znode that is older than its topic belongs to a deleted topic, and counts as
+/// missing.</remarks>
 public sealed class ConsumerZnodes(BrokerCluster cluster)
 {
     /// <summary>Handles an OffsetCommit request of version 0, which stores a consumer group's offsets.</summary>
@@ -74,7 +76,11 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
         {
             try
             {
-                var (data, _) = await client.GetDataAsync(PathOf(group, partition)).ConfigureAwait(false);
+                // The offset may have been committed through another broker, and so through another ensemble server.
+                await client.SyncAsync().ConfigureAwait(false);
+                var (data, stat) = await client.GetDataAsync(PathOf(group, partition)).ConfigureAwait(false);
+                var topic = await client.ExistsAsync(MetadataKey.Topic(partition.Topic).Path).ConfigureAwait(false);
+                if (topic is null || stat.Mzxid < topic.Value.Czxid) return result;
                 var text = Encoding.ASCII.GetString(data.Memory.Span);
                 if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var offset))
                     return result;

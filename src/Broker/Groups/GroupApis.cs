@@ -17,6 +17,8 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
     private const short FirstVersionRequiringId = 4;
     private const short FirstVersionWithBatchLeave = 3;
 
+    private readonly TopicWatch _watch = groups.WatchTopics(cluster);
+
     /// <summary>Handles a FindCoordinator request, with which a client looks up the coordinator of a consumer group.
     /// Creates the topic <c>__consumer_offsets</c> if it doesn't exist yet.</summary>
     public async Task<FindCoordinatorResponse> FindAsync(FindCoordinatorRequest request)
@@ -118,32 +120,60 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
     public async Task<OffsetCommitResponse> CommitAsync(OffsetCommitRequest r)
     {
         var refused = new Dictionary<TopicPartition, ErrorCode>();
-        var offsets =
-            ImmutableSortedDictionary.CreateBuilder<TopicPartition, (long Offset, int Epoch, string Metadata)>();
-        foreach (var topic in r.Topics)
-        {
-            foreach (var p in topic.Partitions)
-            {
-                var partition = new TopicPartition(topic.Name, p.Index);
-                if (!Exists(partition)) refused[partition] = ErrorCode.UnknownTopicOrPartition;
-                else if ((p.Metadata?.Length ?? 0) > settings.OffsetMetadataMaxBytes)
-                    refused[partition] = ErrorCode.OffsetMetadataTooLarge;
-                else offsets[partition] = (p.Offset, p.LeaderEpoch, p.Metadata ?? "");
-            }
-        }
-        var answer = await Ask(r.GroupId, (token, now) =>
-        {
-            var commits = offsets.ToImmutableSortedDictionary(
-                o => o.Key, o => new CommittedOffset(o.Value.Offset, o.Value.Epoch, o.Value.Metadata, now));
-            return new CommitRequested(token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, commits, now);
-        }).ConfigureAwait(false);
+        var answer = await Ask(r.GroupId, (token, now) => new CommitRequested(
+            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, Accepted(now), now)).ConfigureAwait(false);
         return ConsumerZnodes.Answer(r, p => refused.GetValueOrDefault(p, (ErrorCode)answer.Error));
+
+        // This runs on the coordinators' event loop. Otherwise a topic's deletion could pass between check and commit.
+        ImmutableSortedDictionary<TopicPartition, CommittedOffset> Accepted(long nowMs)
+        {
+            var offsets = ImmutableSortedDictionary.CreateBuilder<TopicPartition, CommittedOffset>();
+            foreach (var topic in r.Topics)
+            {
+                var id = _watch.IdOf(topic.Name);
+                foreach (var p in topic.Partitions)
+                {
+                    var partition = new TopicPartition(topic.Name, p.Index);
+                    if (!Exists(partition)) refused[partition] = ErrorCode.UnknownTopicOrPartition;
+                    else if ((p.Metadata?.Length ?? 0) > settings.OffsetMetadataMaxBytes)
+                        refused[partition] = ErrorCode.OffsetMetadataTooLarge;
+                    else offsets[partition] = new(p.Offset, p.LeaderEpoch, p.Metadata ?? "", nowMs) { TopicId = id };
+                }
+            }
+            return offsets.ToImmutable();
+        }
+    }
+
+    /// <summary>Handles an OffsetDelete request, which deletes a group's offsets for some partitions.</summary>
+    public async Task<OffsetDeleteResponse> DeleteOffsetsAsync(OffsetDeleteRequest r)
+    {
+        var known = r.Topics.SelectMany(t => t.Partitions, (t, p) => new TopicPartition(t.Name, p)).Where(Exists)
+            .ToImmutableSortedSet();
+        var answer = await Ask(r.GroupId, (token, now) => new OffsetDeletionRequested(
+            token, r.GroupId, [.. known], now)).ConfigureAwait(false);
+        if (answer is not OffsetDeletionAnswer { TopicsInUse: var inUse })
+            return new() { Error = (ErrorCode)answer.Error };
+        return new()
+        {
+            Topics = [.. r.Topics.Select(t => new OffsetCommitTopicResult
+            {
+                Name = t.Name,
+                Partitions = [.. t.Partitions.Select(p => new OffsetCommitPartitionResult
+                {
+                    Index = p,
+                    Error = !known.Contains(new(t.Name, p)) ? ErrorCode.UnknownTopicOrPartition
+                        : inUse.Contains(t.Name) ? ErrorCode.GroupSubscribedToTopic
+                        : ErrorCode.None,
+                })],
+            })],
+        };
     }
 
     /// <summary>Handles an OffsetFetch request of version 1 or later, which asks for a consumer group's committed
     /// offsets.</summary>
     public async Task<OffsetFetchResponse> FetchAsync(OffsetFetchRequest r)
     {
+        await _watch.CaughtUp.ConfigureAwait(false);
         ImmutableArray<TopicPartition>? asked = r.Topics is { } topicsAsked
             ? [.. topicsAsked.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p)))]
             : null;

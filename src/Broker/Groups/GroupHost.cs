@@ -1,4 +1,6 @@
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Hosting;
@@ -51,6 +53,13 @@ public sealed class GroupHost
     /// <summary>The current Unix time in milliseconds. Changes of the system clock after the broker's start don't
     /// affect this time.</summary>
     public long NowMs => _clock.NowMs + _wallOffsetMs;
+
+    /// <summary>The source of deleted topics, or null before <see cref="WatchTopics"/> is called.</summary>
+    internal TopicWatch? Topics { get; private set; }
+
+    /// <summary>The coordinators that are active or reading their logs.</summary>
+    internal GroupPartition[] Coordinators =>
+        [.. _partitions.Values.Where(p => p.State.Phase != CoordinatorPhase.Idle)];
 
     /// <summary>Runs the group coordinators until <see cref="Close"/> is called. The task fails if a coordinator throws
     /// an exception.</summary>
@@ -109,6 +118,37 @@ public sealed class GroupHost
     /// <summary>Runs an action on the event loop of the coordinators. Returns false if the coordinators have
     /// stopped.</summary>
     internal bool Post(Action run) => _loop.Inbox.Post(run);
+
+    /// <summary>Makes the coordinators follow the cluster's topics. Call it before the broker takes requests.</summary>
+    internal TopicWatch WatchTopics(BrokerCluster cluster)
+    {
+        if (Topics is null) cluster.ViewChanged += (Topics = new(this, cluster)).OnViewChanged;
+        return Topics;
+    }
+
+    /// <summary>Passes a task's result to the event loop. If the task fails, so does the loop, which stops the
+    /// broker.</summary>
+    internal void RunInBackground<T>(Task<T> task, Action<T> done)
+    {
+        _ = WatchAsync();
+
+        async Task WatchAsync()
+        {
+            try
+            {
+                var result = await task.ConfigureAwait(false);
+                Post(() => done(result));
+            }
+            catch (OperationCanceledException)
+            {
+                // The broker is closing.
+            }
+            catch (Exception e)
+            {
+                Post(() => ExceptionDispatchInfo.Throw(e));
+            }
+        }
+    }
 
     /// <inheritdoc cref="LoopScope.AssertInside"/>
     internal void AssertInside() => _loop.AssertInside();

@@ -96,9 +96,18 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
             host.Log.LogWarning("{Partition}: skipped {Count} records of an unknown type ({Why}). "
                 + "The first one is at offset {Offset} of {File}",
                 _id, count, why, first, file);
+        if (host.Topics is { } topics) topics.LookUp(TopicWatch.TopicsOf(this), report => Activate(epoch, report));
+        else Activate(epoch, _ => { });
+    }
+
+    /// <summary>Lets the coordinator serve its groups. Before any request, it hears which topics were deleted while
+    /// its log had another coordinator, or none.</summary>
+    private void Activate(int epoch, Action<GroupPartition> reportTopics)
+    {
         Take(new LogRead(epoch, host.NowMs));
-        if (State.Phase == CoordinatorPhase.Active)
-            host.LogInfo($"{_id}: coordinating {State.Groups.Count} consumer groups, in leader epoch {epoch}");
+        if (State.Phase != CoordinatorPhase.Active || State.Epoch != epoch) return;
+        reportTopics(this);
+        host.LogInfo($"{_id}: coordinating {State.Groups.Count} consumer groups, in leader epoch {epoch}");
     }
 
     private void RunAppend(Append e)

@@ -12,6 +12,7 @@ public partial class Coordinator
         if (group is null && i.Member.Length > 0) return Refuse(s, i, GroupError.UnknownMemberId);
         group ??= Group.New(i.Group, i.NowMs);
         if (!IsCompatible(group, i)) return Refuse(s, i, GroupError.InconsistentProtocol);
+        if (IsFull(group, i)) return Refuse(s, i, GroupError.GroupMaxSizeReached);
         if (i.Member.Length == 0) return OnNewMember(s, group, i);
         if (Fence(group, i.Member, i.Instance) is { } error)
             return group.Pending.ContainsKey(i.Member) && i.Instance is null
@@ -39,6 +40,13 @@ public partial class Coordinator
         return (group.Members.IsEmpty || group.ProtocolType == i.ProtocolType)
             && i.Protocols.Any(p => others.TrueForAll(m => m.Protocols.Any(q => q.Name == p.Name)));
     }
+
+    /// <summary>Returns whether a group has no room for a new member. A member that has only got its id counts
+    /// too.</summary>
+    [Rule("GROUP-JOIN-7")]
+    protected virtual bool IsFull(Group group, JoinRequested i) =>
+        i.Member.Length == 0 && group.OfInstance(i.Instance) is null
+        && group.Members.Count + group.Pending.Count >= settings.MaxSize;
 
     private Step OnNewMember(CoordinatorState s, Group group, JoinRequested i)
     {
@@ -81,7 +89,7 @@ public partial class Coordinator
     }
 
     /// <summary>A static member that restarts gets a new member id, but keeps its place in the group. A stable group
-    /// doesn't rebalance if the member's subscription hasn't changed.</summary>
+    /// doesn't rebalance if the member wants the same topics, and the group would choose the same protocol.</summary>
     [Rule("GROUP-STATIC-1")]
     protected virtual Step Replace(CoordinatorState s, Group group, Member former, JoinRequested i) =>
         CanSkipRebalance(group, former, former with { Protocols = i.Protocols })
@@ -101,10 +109,14 @@ public partial class Coordinator
             group.Members.ToImmutableSortedDictionary(m => m.Key, m => m.Value.Assignment, StringComparer.Ordinal));
     }
 
-    private static bool CanSkipRebalance(Group group, Member former, Member member) =>
+    /// <summary>Compares topics rather than whole subscriptions. These also contain the partitions that the member owns
+    /// and its assignor's memory, and a restart loses both.</summary>
+    private bool CanSkipRebalance(Group group, Member former, Member member) =>
         group.Phase == GroupPhase.Stable
-        && former.MetadataFor(group.Protocol) == member.MetadataFor(group.Protocol)
-        && member.Protocols.Any(p => p.Name == group.Protocol);
+        && ElectProtocol(group.With(member)) == group.Protocol
+        && (SubscribedTopics.Of(group, former.MetadataFor(group.Protocol)) is not { } before
+            || SubscribedTopics.Of(group, member.MetadataFor(group.Protocol)) is not { } after
+            || before.SetEquals(after));
 
     /// <summary>Copies the values of a JoinGroup request to a member, and restarts the member's session.</summary>
     private static Member AfterJoin(Member member, JoinRequested i, long nowMs) => member with

@@ -64,7 +64,8 @@ public partial class Coordinator
     {
         if (s.Phase != CoordinatorPhase.Loading || i.Epoch != s.Epoch) return new(s, [], Ignored: "for another term");
 
-        var step = new Step(s with { Phase = CoordinatorPhase.Active }, []);
+        var step = new Step(s with { Phase = CoordinatorPhase.Active, DeletedTopics = s.DeletedTopics.Clear() }, []);
+        if (!s.DeletedTopics.IsEmpty) step = step.Then(after => OnTopicsDeleted(after, new(s.DeletedTopics)));
         foreach (var group in s.Groups.Values)
             foreach (var member in group.Members.Values)
                 step = step.Then(after => ExtendSession(after, group.Name, member.Id, i.NowMs));
@@ -97,6 +98,8 @@ public partial class Coordinator
             if (pending is StoreReplacement replacement)
                 answers.Add(new Answer(
                     replacement.Join.Token, JoinAnswer.Refused(GroupError.NotCoordinator, replacement.Join.Member)));
+            if (pending is StoreOffsetDeletion some)
+                answers.Add(new Answer(some.Token, new(GroupError.NotCoordinator)));
             if (pending is StoreDeletion deletion)
                 answers.Add(new Answer(deletion.Token, new(GroupError.NotCoordinator)));
         }

@@ -66,14 +66,14 @@ public partial class Coordinator
                 [.. group.Offsets.Where(o => IsExpired(group, o.Value, i.NowMs)).Select(o => o.Key)];
             var isLast = old.Length == group.Offsets.Count;
             if (old.IsEmpty && !isLast) continue;
-            step = step.Then(after => Append(after, new StoreExpiry(group.Name, old),
-            [
-                .. TombstonesOf(group.Name, old),
-                .. isLast ? (GroupRecord[])[new GenerationRecord(group.Name, null)] : [],
-            ]));
+            step = step.Then(after => Expire(after, group.Name, old, isLast));
         }
         return step;
     }
+
+    private Step Expire(CoordinatorState s, string group, ImmutableArray<TopicPartition> offsets, bool isLast) =>
+        Append(s, new StoreExpiry(group, offsets),
+            [.. TombstonesOf(group, offsets), .. isLast ? (GroupRecord[])[new GenerationRecord(group, null)] : []]);
 
     private bool IsExpired(Group group, CommittedOffset offset, long nowMs) =>
         nowMs - Math.Max(offset.CommittedMs, group.ProtocolType is null ? 0 : group.SinceMs)

@@ -21,6 +21,8 @@ public partial class Coordinator(GroupSettings settings)
         SessionDue i => OnSessionDue(s, i),
         RebalanceDue i => OnRebalanceDue(s, i),
         ExpiryDue i => OnExpiryDue(s, i),
+        TopicsDeleted i => OnTopicsDeleted(s, i),
+        TopicsFound i => OnTopicsFound(s, i),
         GroupRequest i =>
             Refusal(s, i) is { } error ? new(s, [new Answer(i.Token, Refused(i, error))]) : OnRequest(s, i),
         ListRequested i => OnListRequested(s, i),
@@ -37,6 +39,7 @@ public partial class Coordinator(GroupSettings settings)
         OffsetsRequested i => OnOffsetsRequested(s, i),
         DescribeRequested i => OnDescribeRequested(s, i),
         DeleteRequested i => OnDeleteRequested(s, i),
+        OffsetDeletionRequested i => OnOffsetDeletionRequested(s, i),
         _ => throw new ArgumentException($"A coordinator can't handle the request {input}.", nameof(input)),
     };
 
@@ -88,6 +91,7 @@ public partial class Coordinator(GroupSettings settings)
         return pending switch
         {
             StoreOffsets p => OnOffsetsStored(next, group ?? Group.New(p.Group, i.NowMs), p),
+            StoreOffsetDeletion p => OnOffsetDeletionStored(next, group, p),
             StoreReplacement p => OnReplacementStored(next, group, p, i.NowMs),
             StoreDeletion p =>
                 new(next with { Groups = next.Groups.Remove(p.Group) }, [new Answer(p.Token, new(GroupError.None))]),
@@ -111,6 +115,7 @@ public partial class Coordinator(GroupSettings settings)
         return pending switch
         {
             StoreOffsets p => new(next, [new Answer(p.Token, new(i.Error))]),
+            StoreOffsetDeletion p => new(next, [new Answer(p.Token, new(i.Error))]),
             StoreReplacement p => Refuse(next, p.Join, i.Error),
             StoreDeletion p => new(
                 group is null ? next : next.With(group with { Deleting = false }),

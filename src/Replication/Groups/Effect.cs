@@ -51,6 +51,10 @@ public sealed record LeaveAnswer(GroupError Error, ImmutableArray<GroupError> Me
 public sealed record OffsetsAnswer(GroupError Error,
     ImmutableArray<(TopicPartition Partition, CommittedOffset? Offset)> Offsets) : GroupAnswer(Error);
 
+/// <summary>The response to an OffsetDelete request that isn't refused as a whole. The offsets of the topics in use
+/// were kept.</summary>
+public sealed record OffsetDeletionAnswer(GroupError Error, ImmutableArray<string> TopicsInUse) : GroupAnswer(Error);
+
 /// <summary>The response to a DescribeGroups request. The group is null if it doesn't exist.</summary>
 public sealed record DescribeAnswer(GroupError Error, Group? Group) : GroupAnswer(Error);
 

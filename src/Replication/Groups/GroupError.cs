@@ -17,4 +17,5 @@ public enum GroupError : short
     GroupIdNotFound = 69,
     MemberIdRequired = 79,
     FencedInstanceId = 82,
+    GroupMaxSizeReached = 81,
 }

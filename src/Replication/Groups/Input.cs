@@ -35,6 +35,14 @@ public sealed record RebalanceDue(string Group, long NowMs) : GroupInput;
 /// <summary>The coordinator must now look for expired offsets. This input arrives at regular intervals.</summary>
 public sealed record ExpiryDue(long NowMs) : GroupInput;
 
+/// <summary>These topics have been deleted. The input comes before any request for a new topic with one of these
+/// names.</summary>
+public sealed record TopicsDeleted(ImmutableSortedSet<string> Topics) : GroupInput;
+
+/// <summary>The broker has looked up some topic names. For each name, every topic that precedes the given id has been
+/// deleted.</summary>
+public sealed record TopicsFound(ImmutableSortedDictionary<string, TopicId> Topics) : GroupInput;
+
 /// <summary>A client's request about one group. The coordinator produces exactly one <see cref="Answer"/> for each
 /// request.</summary>
 public abstract record GroupRequest(long Token, string Group, long NowMs) : GroupInput;
@@ -79,6 +87,10 @@ public sealed record DescribeRequested(long Token, string Group, long NowMs) : G
 
 /// <summary>A client has sent a DeleteGroups request, which asks the coordinator to delete a group.</summary>
 public sealed record DeleteRequested(long Token, string Group, long NowMs) : GroupRequest(Token, Group, NowMs);
+
+/// <summary>A client has sent an OffsetDelete request, which deletes a group's offsets for some partitions.</summary>
+public sealed record OffsetDeletionRequested(long Token, string Group, ImmutableArray<TopicPartition> Partitions,
+    long NowMs) : GroupRequest(Token, Group, NowMs);
 
 /// <summary>A client has sent a ListGroups request, which asks for a list of all groups of this coordinator.</summary>
 public sealed record ListRequested(long Token) : GroupInput;

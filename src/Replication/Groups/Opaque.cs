@@ -1,7 +1,7 @@
 namespace Reference.Replication.Groups;
 
 /// <summary>Bytes that the members of a group exchange, such as subscriptions and assignments. The coordinator passes
-/// these bytes on, but never reads them.</summary>
+/// these bytes on, and reads only which topics a consumer wants.</summary>
 public readonly struct Opaque(ImmutableArray<byte> bytes) : IEquatable<Opaque>, IFingerprinted
 {
     public ImmutableArray<byte> Bytes => bytes.IsDefault ? [] : bytes;
@@ -51,4 +51,18 @@ public readonly partial record struct TopicPartition(string Topic, int Partition
 /// <param name="Metadata">A text that the client stores with the offset.</param>
 /// <param name="CommittedMs">When the offset was committed, by the coordinator's clock.</param>
 public sealed partial record CommittedOffset(long Offset, int LeaderEpoch, string Metadata, long CommittedMs)
-    : IFingerprinted;
+    : IFingerprinted
+{
+    /// <summary>The topic for which the offset was committed, or null if the coordinator didn't know its id.</summary>
+    public TopicId? TopicId { get; init; }
+}
+
+/// <summary>Tells a topic from a deleted topic that had the same name.</summary>
+/// <param name="Origin">When the znode <c>/brokers/topics</c> was created. An operator who copies the znodes to another
+/// ensemble gives all topics new zxids, and this value keeps them from looking re-created.</param>
+/// <param name="Created">The zxid that created the topic's znode.</param>
+public readonly partial record struct TopicId(long Origin, long Created) : IFingerprinted
+{
+    /// <summary>Returns whether this topic is known to be older than another one.</summary>
+    public bool Precedes(TopicId other) => Origin == other.Origin && Created < other.Created;
+}

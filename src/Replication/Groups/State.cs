@@ -105,7 +105,11 @@ public sealed partial record StoreOffsets(
 /// result.</summary>
 public sealed partial record StoreDeletion(string Group, long Token) : PendingAppend(Group);
 
-/// <summary>A pending write that records the removal of a group's expired offsets in the coordinator's log. If no
+/// <summary>A pending write that deletes offsets for an administrator, who is waiting for the result.</summary>
+public sealed partial record StoreOffsetDeletion(string Group, long Token, ImmutableArray<TopicPartition> Offsets,
+    ImmutableArray<string> TopicsInUse) : PendingAppend(Group);
+
+/// <summary>A pending write that records the removal of offsets that have expired, or whose topic is deleted. If no
 /// offsets remain, the group is deleted too.</summary>
 public sealed partial record StoreExpiry(string Group, ImmutableArray<TopicPartition> Offsets) : PendingAppend(Group);
 
@@ -141,6 +145,15 @@ public sealed partial record CoordinatorState(
     public static readonly CoordinatorState Start =
         new(CoordinatorPhase.Idle, -1, Group.ByName<Group>(), ImmutableSortedDictionary<long, PendingAppend>.Empty, 0);
 
+    /// <summary>The topics that were deleted while the coordinator was reading its log.</summary>
+    public ImmutableSortedSet<string> DeletedTopics { get; init; } =
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    /// <summary>Returns the offsets of all groups, followed by the offsets that are still being written.</summary>
+    public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> AllOffsets() =>
+        Groups.Values.SelectMany(g => g.Offsets, (g, o) => (g.Name, o.Key, o.Value)).Concat(
+            Appends.Values.OfType<StoreOffsets>().SelectMany(p => p.Offsets, (p, o) => (p.Group, o.Key, o.Value)));
+
     /// <summary>Adds a group, or replaces the group with the same name. Returns the coordinator's changed
     /// state.</summary>
     public CoordinatorState With(Group group) => this with { Groups = Groups.SetItem(group.Name, group) };
@@ -161,4 +174,8 @@ public sealed partial record CoordinatorState(
 /// <param name="StoreRetryMs">How long the coordinator waits before it writes again that a group is empty, in
 /// milliseconds.</param>
 public sealed record GroupSettings(int MinSessionTimeoutMs = 6_000, int MaxSessionTimeoutMs = 1_800_000,
-    int InitialDelayMs = 3_000, long OffsetsRetentionMs = 7L * 24 * 3600 * 1000, int StoreRetryMs = 1_000);
+    int InitialDelayMs = 3_000, long OffsetsRetentionMs = 7L * 24 * 3600 * 1000, int StoreRetryMs = 1_000)
+{
+    /// <summary>The largest number of members in a group (group.max.size).</summary>
+    public int MaxSize { get; init; } = int.MaxValue;
+}

@@ -106,13 +106,16 @@ public static class Apis
     public static readonly Api<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>
         IncrementalAlterConfigs = new(ApiKey.IncrementalAlterConfigs, 0, 0, Versions.Parse("1+"));
 
+    public static readonly Api<OffsetDeleteRequest, OffsetDeleteResponse> OffsetDelete =
+        new(ApiKey.OffsetDelete, 0, 0, Versions.Parse("1+"));
+
     /// <summary>All APIs, ordered by their keys.</summary>
     public static readonly ImmutableArray<Api> All =
     [
         Produce, Fetch, ListOffsets, Metadata, LeaderAndIsr, StopReplica, UpdateMetadata, ControlledShutdown,
         OffsetCommit, OffsetFetch, FindCoordinator, JoinGroup, Heartbeat, LeaveGroup, SyncGroup, DescribeGroups,
         ListGroups, ApiVersions, CreateTopics, DeleteTopics, DeleteRecords, InitProducerId, OffsetForLeaderEpoch,
-        DescribeConfigs, AlterConfigs, CreatePartitions, DeleteGroups, IncrementalAlterConfigs,
+        DescribeConfigs, AlterConfigs, CreatePartitions, DeleteGroups, IncrementalAlterConfigs, OffsetDelete,
     ];
 
     private static readonly ImmutableDictionary<ApiKey, Api> ByKey = All.ToImmutableDictionary(api => api.Key);

@@ -10,17 +10,19 @@ namespace Reference.Wire.Offsets;
 /// <summary>Reads and writes the records of the topic <c>__consumer_offsets</c>. New records have the format of Kafka
 /// 2.4. Older formats can be read.</summary>
 /// <remarks>A key and a value each begin with a version (int16). Keys of versions 0 and 1 name a committed offset, and
-/// keys of version 2 name a group. A record without a value deletes what its key names.</remarks>
+/// keys of version 2 name a group. A record without a value deletes what its key names. The header
+/// <c>topic-id</c> of an offset holds the two int64 of its <see cref="TopicId"/>. It is a header because readers that
+/// don't know it pass over it.</remarks>
 public static class OffsetsRecords
 {
     private const short OffsetKeyVersion = 1, GroupKeyVersion = 2, ValueVersion = 3;
+    private const string TopicIdHeader = "topic-id";
     private const int MaxBatchBytes = 100 * 1024 * 1024;
 
     public static void Add(BatchBuilder batch, GroupRecord record, long nowMs)
     {
-        var key = KeyOf(record);
-        var value = ValueOf(record);
-        batch.Add(true, key, value is not null, value, nowMs);
+        RecordHeader[] headers = record is OffsetRecord { Value.TopicId: { } id } ? [HeaderOf(id)] : [];
+        batch.Add(KeyOf(record), ValueOf(record), headers, nowMs);
     }
 
     /// <summary>Returns the bytes of a record's key.</summary>
@@ -134,7 +136,7 @@ public static class OffsetsRecords
                 var key = reader.HasKey ? reader.Key.ToArray() : null;
                 var value = reader.HasValue ? reader.Value.ToArray() : null;
                 if (WhyUnknown(key, value) is { } type) onSkipped(at, type);
-                else to.Add(Of(key!, value));
+                else to.Add(WithTopicId(Of(key!, value), reader.Headers()));
             }
         }
         catch (UnreadableRecordsException e)
@@ -146,6 +148,23 @@ public static class OffsetsRecords
         {
             throw new DamagedRecordException(at, e.Message);
         }
+    }
+
+    private static RecordHeader HeaderOf(TopicId id)
+    {
+        var bytes = new byte[2 * sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, id.Origin);
+        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(sizeof(long)), id.Created);
+        return new(TopicIdHeader, bytes);
+    }
+
+    private static GroupRecord WithTopicId(GroupRecord record, IReadOnlyList<RecordHeader> headers)
+    {
+        if (record is not OffsetRecord { Value: { } offset } stored) return record;
+        if (headers is not [{ Name: TopicIdHeader, Value: { Length: 2 * sizeof(long) } bytes }, ..]) return record;
+        var id = new TopicId(BinaryPrimitives.ReadInt64BigEndian(bytes),
+            BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(sizeof(long))));
+        return stored with { Value = offset with { TopicId = id } };
     }
 
     private static StoredGeneration Generation(GroupValue g) => new(

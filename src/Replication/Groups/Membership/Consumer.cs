@@ -184,6 +184,8 @@ public class GroupConsumer(ConsumerGroupSettings settings)
         GroupError.InvalidSessionTimeout => CloseWithError(s, error,
             $"the brokers allow no session.timeout.ms={settings.SessionTimeoutMs}. See their settings "
             + $"group.min.session.timeout.ms and group.max.session.timeout.ms"),
+        GroupError.GroupMaxSizeReached =>
+            CloseWithError(s, error, "the group has as many members as the brokers' group.max.size allows"),
         _ => CloseWithError(s, error, "the coordinator has refused this member"),
     };
 

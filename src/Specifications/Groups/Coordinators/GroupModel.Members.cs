@@ -42,13 +42,13 @@ internal sealed partial class GroupModel
         if (hasChanged || (Phase == GroupPhase.Stable && member.Id == _leader)) Rebalance();
     }
 
-    /// <summary>A static member's restart causes a rebalance, unless the group is stable and the member's subscription
-    /// is unchanged (GROUP-STATIC-1).</summary>
+    /// <summary>A static member's restart causes a rebalance, unless the group is stable and would keep its protocol
+    /// (GROUP-STATIC-1). The subscriptions in this model name no topics.</summary>
     private void Restart(MemberModel member, JoinRequested join)
     {
-        var subscription = Print.Of(member.Subscription(_protocol));
-        var isUnchanged = join.Protocols.Any(p => p.Name == _protocol && Print.Of(p.Metadata) == subscription);
-        if (Phase == GroupPhase.Stable && isUnchanged)
+        var future = Copy(new(NowMs, 0));
+        future.GiveNewId(join);
+        if (Phase == GroupPhase.Stable && future.MostPopularProtocol() == _protocol)
         {
             StoreNewId(member, join);
             return;

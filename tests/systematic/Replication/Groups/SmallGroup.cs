@@ -1,4 +1,5 @@
 using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
 
 namespace Reference.Systematic.Replication.Groups;
 
@@ -153,5 +154,6 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
     public JoinAnswer Joined(long token) => Assert.IsType<JoinAnswer>(Answers[token]);
     public bool IsWaiting(long token) => !Answers.ContainsKey(token);
     public static Opaque Bytes(string text) => new([.. text.Select(c => (byte)c)]);
+    public static string Text(Subscription wish) => new([.. ConsumerProtocol.Write(wish).Bytes.Select(b => (char)b)]);
     public static readonly TopicPartition T0 = new("t", 0);
 }

@@ -1,0 +1,18 @@
+namespace Reference.Integration.Kafka;
+
+/// <summary>Runs an ensemble and one broker in the process of the tests.</summary>
+public sealed class OneBrokerFixture : IAsyncLifetime
+{
+    private readonly TestEnsemble _ensemble = TestEnsemble.Start();
+    private TestBroker _broker = null!;
+
+    public string Bootstrap => $"127.0.0.1:{_broker.Port}";
+
+    public async Task InitializeAsync() => _broker = await TestBroker.StartAsync(1, _ensemble.Connect);
+
+    public async Task DisposeAsync()
+    {
+        await _broker.DisposeAsync();
+        await _ensemble.DisposeAsync();
+    }
+}
