@@ -75,6 +75,18 @@ public sealed partial class AdminClient
             r => r.Topics.SelectMany(t => t.Partitions, (_, p) => p.Error).FirstOrDefault(e => e != ErrorCode.None));
     }
 
+    /// <summary>Deletes a group's offsets for some partitions, and returns the outcome for each.</summary>
+    public async Task<Dictionary<TopicPartition, ErrorCode>> DeleteOffsetsAsync(string group,
+        IReadOnlyCollection<TopicPartition> partitions)
+    {
+        var topics = partitions.Distinct().GroupBy(p => p.Topic, p => p.Partition)
+            .Select(topic => new OffsetFetchTopic { Name = topic.Key, Partitions = [.. topic] });
+        var request = new OffsetDeleteRequest { GroupId = group, Topics = [.. topics] };
+        var response = await AskCoordinator(group, Apis.OffsetDelete, request, r => r.Error).ConfigureAwait(false);
+        return response.Topics.SelectMany(t => t.Partitions, (t, p) => (new TopicPartition(t.Name, p.Index), p.Error))
+            .ToDictionary();
+    }
+
     /// <summary>Returns whether an error means that a group is getting a new coordinator.</summary>
     private static bool IsCoordinatorError(ErrorCode error) =>
         error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress;

@@ -9,7 +9,8 @@ namespace Reference.Clients.Kafka;
 /// <param name="timeoutMs">How long to retry a request, and how long to wait for each response.</param>
 public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 30_000)
 {
-    private const int RetryMs = 50;
+    private const int RetryMs = 50, TopicsPerDescription = 200;
+    private const sbyte TopicResource = 2;
 
     /// <summary>Returns the cluster's brokers, its controller, and the given topics. If <paramref name="topics"/> is
     /// null, returns all topics.</summary>
@@ -43,7 +44,32 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
 
     /// <summary>Returns the settings of a topic.</summary>
     public Task<DescribeConfigsResult> DescribeTopicAsync(string topic) =>
-        DescribeAsync(2, topic, () => cluster.AnyConnection());
+        DescribeAsync(TopicResource, topic, () => cluster.AnyConnection());
+
+    /// <summary>Returns the settings of several topics.</summary>
+    public async Task<DescribeConfigsResult[]> DescribeTopicsAsync(IReadOnlyList<string> topics)
+    {
+        List<DescribeConfigsResult> results = [];
+        foreach (var some in topics.Chunk(TopicsPerDescription))
+        {
+            var request = new DescribeConfigsRequest
+            {
+                Resources = [.. some.Select(name => new ConfigResource { Type = TopicResource, Name = name })],
+            };
+            results.AddRange((await AskAnyBroker(Apis.DescribeConfigs, request).ConfigureAwait(false)).Results);
+        }
+        return [.. results];
+    }
+
+    /// <summary>Changes some settings of topics and keeps the others, or only checks the changes. Returns one result
+    /// for each topic.</summary>
+    public async Task<AlterConfigsResult[]> AlterTopicsAsync(IEnumerable<string> topics, ChangedConfig[] changes,
+        bool validateOnly)
+    {
+        var resources = topics.Select(t => new ChangedResource { Type = TopicResource, Name = t, Configs = changes });
+        var request = new IncrementalAlterConfigsRequest { Resources = [.. resources], ValidateOnly = validateOnly };
+        return (await AskAnyBroker(Apis.IncrementalAlterConfigs, request).ConfigureAwait(false)).Results;
+    }
 
     /// <summary>Returns the settings of a broker.</summary>
     public Task<DescribeConfigsResult> DescribeBrokerAsync(int broker) =>
@@ -83,6 +109,14 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
             var request = new DescribeConfigsRequest { Resources = [new() { Type = type, Name = name }] };
             var asked = connection.Send(Apis.DescribeConfigs, request);
             return (await cluster.WithTimeout(asked, timeoutMs).ConfigureAwait(false)).Results[0];
+        }, _ => false);
+
+    private Task<TResponse> AskAnyBroker<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request)
+        where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new() =>
+        Retry(async () =>
+        {
+            var connection = await cluster.AnyConnection().ConfigureAwait(false);
+            return await cluster.WithTimeout(connection.Send(api, request), timeoutMs).ConfigureAwait(false);
         }, _ => false);
 
     private Task<TResponse> AskController<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request,

@@ -1,3 +1,4 @@
+using Reference.Replication.Groups;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -7,7 +8,13 @@ namespace Reference.Clients.Kafka;
 /// <summary>A record that a consumer has read. The timestamp is in milliseconds since 1970, or −1 if the record has no
 /// timestamp. The value is null if the record deletes its key.</summary>
 public sealed record ConsumedRecord(string Topic, int Partition, long Offset, long TimestampMs, byte[]? Key,
-    byte[]? Value);
+    byte[]? Value)
+{
+    public IReadOnlyList<RecordHeader> Headers { get; init; } = [];
+
+    /// <summary>Whether the broker has set the timestamp, and not the producer.</summary>
+    public bool IsLogAppendTime { get; init; }
+}
 
 /// <summary>The settings of a <see cref="Consumer"/>. Most of them correspond to settings of Kafka's own
 /// consumer.</summary>
@@ -33,6 +40,19 @@ public sealed record ConsumerSettings
 
     /// <summary>How long the consumer waits before a retry (<c>retry.backoff.ms</c>).</summary>
     public int RetryBackoffMs { get; init; } = 50;
+
+    /// <summary>How many bytes of records a broker waits for (<c>fetch.min.bytes</c>).</summary>
+    public int FetchMinBytes { get; init; } = 1;
+
+    /// <summary>Where to go on if a partition doesn't have the consumer's offset (<c>auto.offset.reset</c>): −2 for its
+    /// start, −1 for its end, or null to fail.</summary>
+    public long? ResetTo { get; init; }
+
+    /// <summary>Called with the partition, the old offset and the new one after each such reset.</summary>
+    public Action<TopicPartition, long, long>? WasReset { get; init; }
+
+    /// <summary>Whether to fail at a record of a transaction. The consumer can't tell whether it was aborted.</summary>
+    public bool RefusesTransactions { get; init; }
 }
 
 /// <summary>Reads records from partitions that the caller assigns. The consumer finds out which brokers lead these
@@ -44,6 +64,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     private readonly Dictionary<(string Topic, int Partition), long> _positions = [];
     private readonly Dictionary<int, PendingFetch> _inFlight = [];
     private readonly Dictionary<(string Topic, int Partition), long> _highWatermarks = [];
+    private readonly HashSet<(string Topic, int Partition)> _outOfRange = [];
     private readonly SingleCallerGuard _guard = new("a consumer");
 
     /// <summary>The assigned partitions, each with the offset of the next record that the consumer will read.</summary>
@@ -56,7 +77,11 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
 
     /// <summary>Starts to read a partition at a given offset. Call <see cref="AdminClient.OffsetAsync"/> to get the
     /// offset of the partition's start or end.</summary>
-    public void Assign(string topic, int partition, long offset) => _positions[(topic, partition)] = offset;
+    public void Assign(string topic, int partition, long offset)
+    {
+        _positions[(topic, partition)] = offset;
+        _outOfRange.Remove((topic, partition));
+    }
 
     /// <summary>Stops reading a partition.</summary>
     public void Unassign(string topic, int partition) => _positions.Remove((topic, partition));
@@ -72,6 +97,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         using var call = _guard.Enter();
         try
         {
+            if (_outOfRange.Count > 0) await ResetOffsets().ConfigureAwait(false);
             await SendFetches().ConfigureAwait(false);
         }
         catch (IOException)
@@ -96,6 +122,19 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         return records;
     }
 
+    private async Task ResetOffsets()
+    {
+        var partitions = _outOfRange.Where(_positions.ContainsKey).ToList();
+        _outOfRange.Clear();
+        foreach (var (topic, partition) in partitions)
+        {
+            var offset = await new AdminClient(cluster).OffsetAsync(topic, partition, settings.ResetTo!.Value)
+                .ConfigureAwait(false);
+            settings.WasReset?.Invoke(new(topic, partition), _positions[(topic, partition)], offset);
+            _positions[(topic, partition)] = offset;
+        }
+    }
+
     /// <summary>Asks each leader for new records of the assigned partitions. Skips a leader that hasn't responded to
     /// the previous request yet.</summary>
     private async Task SendFetches()
@@ -108,7 +147,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             var request = new FetchRequest
             {
                 MaxWaitMs = settings.MaxWaitMs,
-                MinBytes = 1,
+                MinBytes = settings.FetchMinBytes,
                 MaxBytes = settings.FetchMaxBytes,
                 Topics = [.. leader.GroupBy(p => p.Topic).Select(topic => new FetchTopic
                 {
@@ -130,7 +169,8 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     {
         var connection = await cluster.ConnectionTo(broker).ConfigureAwait(false);
         var asked = connection.Send(Apis.Fetch, request);
-        return await cluster.WithTimeout(asked, settings.RequestTimeoutMs + settings.MaxWaitMs).ConfigureAwait(false);
+        return await cluster.WithTimeout(asked, (long)settings.RequestTimeoutMs + settings.MaxWaitMs)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Adds the records in a broker's response to a list. Returns false if the consumer needs new metadata,
@@ -164,6 +204,11 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     private bool Take(string topic, FetchPartitionResult partition, List<ConsumedRecord> records)
     {
         if (partition.Error.IsRetriable()) return false;
+        if (partition.Error == ErrorCode.OffsetOutOfRange && settings.ResetTo is not null)
+        {
+            _outOfRange.Add((topic, partition.Index));
+            return true;
+        }
         if (partition.Error != ErrorCode.None)
             throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index}");
         var position = _positions[(topic, partition.Index)];
@@ -189,6 +234,9 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
 
     private void Read(string topic, int partition, long from, RecordBatch batch, List<ConsumedRecord> records)
     {
+        if (settings.RefusesTransactions && batch.IsTransactional)
+            throw new InvalidDataException($"{topic}-{partition} at offset {batch.BaseOffset}: these records belong to "
+                + "a transaction, and this consumer can't tell whether it was committed");
         try
         {
             ReadRecords(topic, partition, from, batch, records);
@@ -211,7 +259,11 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             if (reader.Offset < from) continue;
             var key = reader.HasKey ? reader.Key.ToArray() : null;
             var value = reader.HasValue ? reader.Value.ToArray() : null;
-            records.Add(new(topic, partition, reader.Offset, reader.Timestamp, key, value));
+            records.Add(new(topic, partition, reader.Offset, reader.Timestamp, key, value)
+            {
+                Headers = reader.Headers(),
+                IsLogAppendTime = batch.IsLogAppendTime,
+            });
         }
     }
 

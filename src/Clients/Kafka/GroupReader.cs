@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Reference.Hosting;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
@@ -36,6 +37,12 @@ public sealed record GroupReaderSettings
     /// <summary>If set, records this group member's steps in a trace for the <c>replay</c> command. The caller must
     /// dispose the <c>TraceWriter</c>.</summary>
     public TraceWriter? Trace { get; init; }
+
+    /// <summary>Whether to fail if the group has no offset for a partition (<c>auto.offset.reset=none</c>).</summary>
+    public bool NeedsCommittedOffsets { get; init; }
+
+    /// <summary>How the reader fetches records.</summary>
+    public ConsumerSettings Fetching { get; init; } = new() { MaxWaitMs = 200 };
 }
 
 /// <summary>Reads topics as a member of a consumer group. It sends heartbeats, takes part in rebalances, and commits
@@ -63,6 +70,7 @@ public sealed class GroupReader : IAsyncDisposable
     private readonly CancellationTokenSource _ended = new();
     private volatile int _coordinator = -1;
     private long _lastCommitMs;
+    private volatile ExceptionDispatchInfo? _failure;
 
     /// <param name="cluster">The client that reads records. The caller disposes it.</param>
     /// <param name="coordination">A second client, for requests to the coordinator. The reader disposes it.</param>
@@ -79,8 +87,8 @@ public sealed class GroupReader : IAsyncDisposable
             settings.Trace is { } trace
                 ? [trace.ObserverFor(TracedCores.GroupMember, $"of group {group}", membership)]
                 : []);
-        (_consumer, _admin) = (new(cluster, new() { MaxWaitMs = 200 }), new(cluster));
-        _ = TickAsync();
+        (_consumer, _admin) = (new(cluster, settings.Fetching), new(cluster));
+        _ = WatchAsync(TickAsync());
     }
 
     private long NowMs => _cluster.Clock.NowMs;
@@ -93,6 +101,7 @@ public sealed class GroupReader : IAsyncDisposable
     public async Task<List<ConsumedRecord>> PollAsync()
     {
         using var call = _guard.Enter();
+        _failure?.Throw();
         Take(new Polled(NowMs));
         await ApplyRebalance().ConfigureAwait(false);
         if (_settings.AutoCommit && NowMs - _lastCommitMs >= _settings.AutoCommitMs)
@@ -108,6 +117,18 @@ public sealed class GroupReader : IAsyncDisposable
             _positions[new(record.Topic, record.Partition)] = record.Offset + 1;
         }
         return records;
+    }
+
+    /// <summary>Takes back the last records of the latest poll, which the caller hasn't processed. They aren't
+    /// committed, and the next poll returns them again.</summary>
+    public void PutBack(IReadOnlyList<ConsumedRecord> records)
+    {
+        if (records.Count == 0) return;
+        using var call = _guard.Enter();
+        foreach (var record in records.Reverse()) _positions[new(record.Topic, record.Partition)] = record.Offset;
+        List<ConsumedRecord> all = [.. records, .. _fetched];
+        _fetched.Clear();
+        foreach (var record in all) _fetched.Enqueue(record);
     }
 
     /// <summary>Leaves the group. If <see cref="GroupReaderSettings.AutoCommit"/> is set, the reader first commits the
@@ -144,13 +165,26 @@ public sealed class GroupReader : IAsyncDisposable
     {
         switch (effect)
         {
-            case FindCoordinator: _ = FindCoordinatorAsync(); break;
-            case SendJoin e: _ = AskCoordinator(() => JoinAsync(e)); break;
-            case SendSync e: _ = AskCoordinator(() => SyncAsync(e)); break;
-            case SendHeartbeat e: _ = AskCoordinator(() => HeartbeatAsync(e)); break;
+            case FindCoordinator: _ = WatchAsync(FindCoordinatorAsync()); break;
+            case SendJoin e: _ = WatchAsync(AskCoordinator(() => JoinAsync(e))); break;
+            case SendSync e: _ = WatchAsync(AskCoordinator(() => SyncAsync(e))); break;
+            case SendHeartbeat e: _ = WatchAsync(AskCoordinator(() => HeartbeatAsync(e))); break;
             case SendLeave e: _leaveRequest = LeaveAsync(e); break;
             case NotifyUser e: _log(e.Text); break;
             default: _pendingEffects.Enqueue(effect); break;
+        }
+    }
+
+    /// <summary>Keeps the failure of a background task for the next poll, so that the caller hears of it.</summary>
+    private async Task WatchAsync(Task task)
+    {
+        try
+        {
+            await task.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            _failure ??= ExceptionDispatchInfo.Capture(e);
         }
     }
 
@@ -360,6 +394,9 @@ public sealed class GroupReader : IAsyncDisposable
         foreach (var p in partitions)
         {
             var offset = committed.GetValueOrDefault(p, -1);
+            if (offset < 0 && _settings.NeedsCommittedOffsets)
+                throw new KafkaException(ErrorCode.OffsetOutOfRange,
+                    $"group {_group} has no offset for {p}, and auto.offset.reset is none");
             if (offset < 0) offset = await InitialOffsetOf(p).ConfigureAwait(false);
             _consumer.Assign(p.Topic, p.Partition, offset);
         }

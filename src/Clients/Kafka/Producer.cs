@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -38,6 +39,16 @@ public sealed record ProducerSettings
 
     /// <summary>How long the producer waits before a retry (<c>retry.backoff.ms</c>).</summary>
     public int RetryBackoffMs { get; init; } = 20;
+
+    /// <summary>How often the producer sends a batch again within the delivery timeout (<c>retries</c>).</summary>
+    public int Retries { get; init; } = int.MaxValue;
+
+    /// <summary>How long a caller waits for the topic's metadata or for free memory (<c>max.block.ms</c>). With null,
+    /// only the delivery timeout limits the wait.</summary>
+    public int? MaxBlockMs { get; init; }
+
+    /// <summary>Whether keys have no say in the choice of a partition (<c>partitioner.ignore.keys</c>).</summary>
+    public bool IgnoresKeys { get; init; }
 }
 
 /// <summary>The outcome of sending one record.</summary>
@@ -77,6 +88,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
     private uint _roundRobin;
     private bool _running;
     private bool _flushing;
+    private ExceptionDispatchInfo? _failure;
 
     /// <summary>The size of the buffers of all batches that wait to be sent, in bytes.</summary>
     public long WaitingBufferBytes
@@ -107,19 +119,29 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
     /// distributed round-robin.</param>
     /// <param name="timestampMs">The time in milliseconds since 1970, or −1 for the current time.</param>
     /// <exception cref="KafkaException">The topic doesn't exist and couldn't be created.</exception>
-    public async ValueTask PostAsync(string topic, byte[]? key, byte[]? value, Action<Delivery>? delivered,
-        int partition = -1, long timestampMs = -1)
+    public ValueTask PostAsync(string topic, byte[]? key, byte[]? value, Action<Delivery>? delivered,
+        int partition = -1, long timestampMs = -1) =>
+        PostWithHeadersAsync(topic, key, value, [], delivered, partition, timestampMs);
+
+    /// <summary>Queues a record that has headers, as <see cref="PostAsync"/> does.</summary>
+    public async ValueTask PostWithHeadersAsync(string topic, byte[]? key, byte[]? value,
+        IReadOnlyList<RecordHeader> headers, Action<Delivery>? delivered, int partition = -1, long timestampMs = -1)
     {
         var partitions = cluster.Topic(topic)?.Partitions.Length ?? await AwaitTopic(topic).ConfigureAwait(false);
         if (partition < 0)
-            partition = key is null
+            partition = key is null || settings.IgnoresKeys
                 ? (int)(Interlocked.Increment(ref _roundRobin) % (uint)partitions)
                 : Murmur2.PartitionOf(key, partitions);
-        var size = BatchBuilder.MaxSizeOf(key?.Length ?? 0, value?.Length ?? 0);
-        while (true)
+        var size = BatchBuilder.MaxSizeOf(key?.Length ?? 0, value?.Length ?? 0)
+            + (headers.Count == 0 ? 0 : RecordHeader.MaxSizeOf(headers));
+        for (long? untilMs = null; ;)
         {
             var recordTimeMs = timestampMs < 0 ? cluster.Clock.WallMs : timestampMs;
-            if (TryAdd(topic, partition, key, value, recordTimeMs, delivered, size, out var room)) return;
+            if (TryAdd(topic, partition, key, value, headers, recordTimeMs, delivered, size, out var room)) return;
+            untilMs ??= cluster.Clock.NowMs + settings.MaxBlockMs;
+            if (untilMs is { } until
+                && !await CompletesWithin(room, (int)Math.Max(0, until - cluster.Clock.NowMs)).ConfigureAwait(false))
+                throw new KafkaException(ErrorCode.RequestTimedOut, "buffer.memory has stayed full for max.block.ms");
             await room.ConfigureAwait(false);
         }
     }
@@ -130,6 +152,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         Task idle;
         lock (_gate)
         {
+            _failure?.Throw();
             if (_pendingRecords == 0) return;
             _flushing = true;
             _idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -146,12 +169,13 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         Wake();
     }
 
-    private bool TryAdd(string topic, int partition, byte[]? key, byte[]? value, long timestampMs,
-        Action<Delivery>? delivered, int size, out Task room)
+    private bool TryAdd(string topic, int partition, byte[]? key, byte[]? value, IReadOnlyList<RecordHeader> headers,
+        long timestampMs, Action<Delivery>? delivered, int size, out Task room)
     {
         bool wake;
         lock (_gate)
         {
+            _failure?.Throw();
             ObjectDisposedException.ThrowIf(_ended.IsCancellationRequested, this);
             room = Task.CompletedTask;
             if (_bufferedBytes > 0 && _bufferedBytes + size > settings.BufferBytes)
@@ -166,7 +190,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             if (queue.OpenBatch is null || queue.OpenBatch.Builder.Length + size > settings.BatchBytes)
                 queue.Waiting.AddLast(new Batch(new(settings.BatchBytes), now));
             var batch = queue.OpenBatch!;
-            batch.Builder.Add(key is not null, key, value is not null, value, timestampMs);
+            batch.Builder.Add(key, value, headers, timestampMs);
             batch.Deliveries.Add(delivered);
             batch.Size += size;
             _bufferedBytes += size;
@@ -175,7 +199,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             if (!_running)
             {
                 _running = true;
-                _ = RunAsync();
+                _ = WatchAsync(RunAsync());
             }
         }
         if (wake) Wake();
@@ -184,7 +208,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
 
     private async ValueTask<int> AwaitTopic(string topic)
     {
-        var until = cluster.Clock.NowMs + settings.DeliveryTimeoutMs;
+        var until = cluster.Clock.NowMs + (settings.MaxBlockMs ?? settings.DeliveryTimeoutMs);
         while (true)
         {
             var error = ErrorCode.LeaderNotAvailable;
@@ -207,6 +231,28 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         wake.TrySetResult();
     }
 
+    /// <summary>Stops the producer if a background task fails. Callers get the exception, instead of waiting for ever
+    /// for records that nobody sends.</summary>
+    private async Task WatchAsync(Task task)
+    {
+        try
+        {
+            await task.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            lock (_gate)
+            {
+                _failure ??= ExceptionDispatchInfo.Capture(e);
+                _idle?.SetException(e);
+                _bufferFreed?.SetException(e);
+                (_idle, _bufferFreed) = (null, null);
+            }
+            Dispose();
+            FailAll();
+        }
+    }
+
     /// <summary>Runs the producer's background loop, which sends batches of records to the brokers. The loop sleeps
     /// while no batch is ready to be sent.</summary>
     private async Task RunAsync()
@@ -222,7 +268,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             await RefreshStale().ConfigureAwait(false);
             if (_isIdempotent) await InitProducerId().ConfigureAwait(false);
             var (requests, nextMs) = TakeReady();
-            foreach (var (leader, batches) in requests) _ = SendToAsync(leader, batches);
+            foreach (var (leader, batches) in requests) _ = WatchAsync(SendToAsync(leader, batches));
             if (nextMs == long.MaxValue) await woken.ConfigureAwait(false);
             else await WaitForWake(woken, nextMs).ConfigureAwait(false);
         }
@@ -360,7 +406,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
                             CompleteOrRetry(answered.Queue, answered.Batch, partition.Error, partition.BaseOffset);
             }
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
             // Close the connection before the retry, so that this client can't send the old request after the new one.
             cluster.Disconnect(leader);
@@ -403,7 +449,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
 
     private void CompleteOrRetry(PartitionQueue queue, Batch batch, ErrorCode error, long baseOffset)
     {
-        var retry = error.IsRetriable() && !_ended.IsCancellationRequested
+        var retry = error.IsRetriable() && !_ended.IsCancellationRequested && batch.Retries < settings.Retries
             && cluster.Clock.NowMs - batch.CreatedMs < settings.DeliveryTimeoutMs;
         lock (_gate)
         {

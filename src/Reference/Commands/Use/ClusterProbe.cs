@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Reference.Clients.Kafka;
@@ -10,7 +11,7 @@ namespace Reference.Commands;
 /// <summary>Asks running servers for their state, as a client does.</summary>
 public static class ClusterProbe
 {
-    private const int PollIntervalMs = 20;
+    private const int PollIntervalMs = 20, MaxHostLength = 253;
 
     /// <summary>Sends a four-letter command to an ensemble server and returns the response. Returns null if the server
     /// doesn't respond.</summary>
@@ -79,19 +80,27 @@ public static class ClusterProbe
     public static ClusterClient Client(string bootstrap, string clientId = "reference") =>
         new(TcpNetwork.Instance, new SystemClock(), ParseAddresses(bootstrap, "--bootstrap-server"), clientId);
 
-    /// <summary>Parses addresses such as <c>host:port,host:port</c>.</summary>
+    /// <summary>Parses addresses such as <c>host:port,[::1]:port</c>. As in Kafka, an address may begin with the name
+    /// of a listener, such as <c>PLAINTEXT://</c>.</summary>
     public static IReadOnlyList<(string Host, int Port)> ParseAddresses(string text, string option)
     {
         var addresses = new List<(string, int)>();
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
-            var colon = part.LastIndexOf(':');
-            if (colon <= 0 || !int.TryParse(part[(colon + 1)..], out var port) || port is < 1 or > 65535)
-                throw new UserError($"{option} {text}: '{part}' must be host:port");
-            addresses.Add((part[..colon], port));
+            var address = part.Split("://", 2)[^1];
+            var colon = address.LastIndexOf(':');
+            if (colon <= 0 || !IsHost(address[..colon]) || !int.TryParse(address[(colon + 1)..], out var port)
+                || port is < 1 or > 65535)
+                throw new UserError(Printable.Of($"{option} {text}: '{part}' must be host:port"));
+            if (part.Split("://")[0].ToUpperInvariant() is "SSL" or "SASL_SSL" or "SASL_PLAINTEXT")
+                throw new UserError(Printable.Of($"{option} {text}: these commands have neither TLS nor SASL"));
+            addresses.Add((address[..colon], port));
         }
         return addresses.Count > 0 ? addresses : throw new UserError($"{option}: name at least one host:port");
     }
+
+    private static bool IsHost(string host) => IPAddress.TryParse(host, out _)
+        || (host.Length <= MaxHostLength && host.All(c => char.IsLetterOrDigit(c) || c is '.' or '-' or '_'));
 
     private static async Task<bool> EnsembleServes(LocalCluster cluster, CancellationToken cancellation)
     {

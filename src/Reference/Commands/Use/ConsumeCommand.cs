@@ -1,165 +1,204 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using System.Globalization;
-using System.Text;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
-using Reference.Replication.Groups;
-using Reference.Replication.Groups.Membership;
-using Reference.Wire.Protocol;
 using Reference.Wire.Traces;
 
 namespace Reference.Commands;
 
-/// <summary>The command <c>consume</c> writes the records of a topic to standard output. It reads one partition, all
-/// partitions, or its share as a member of a consumer group.</summary>
+/// <summary>The command <c>consume</c> writes records to standard output. It reads one partition, all partitions, or
+/// its share as a member of a consumer group. Its options are those of Kafka's <c>kafka-console-consumer</c>.</summary>
 public static class ConsumeCommand
 {
+    private const string GroupId = "group.id", Reset = "auto.offset.reset", MaxAge = "metadata.max.age.ms";
+
     private static readonly Option<string> Bootstrap = ClientCommands.BootstrapOption();
-    private static readonly Option<string> Topic = new("--topic")
-    {
-        Description = "The name of the topic.",
-        Required = true,
-    };
-    private static readonly Option<int?> Partition = new("--partition") { Description = "Read only this partition." };
-    private static readonly Option<long?> Offset = new("--offset")
-    {
-        Description = "Start at this offset. This needs --partition.",
-    };
+    private static readonly Option<string?> Topic = Valued<string?>("--topic", "name", "The name of the topic.");
+    private static readonly Option<string?> Include =
+        Valued<string?>("--include", "pattern", "Instead of --topic: read all topics that match a regular expression.");
+    private static readonly Option<string?> Whitelist = new("--whitelist") { Hidden = true };
+    private static readonly Option<int?> Partition = Valued<int?>("--partition", "number", "Read only this partition.");
+    private static readonly Option<string?> Offset =
+        Valued<string?>("--offset", "offset", "With --partition: start at a number, at earliest, or at latest.");
     private static readonly Option<bool> Beginning = new("--from-beginning")
     {
-        Description = "Start with the oldest record. Without this option, wait for new records. A group that has "
-            + "committed an offset continues from this offset.",
+        Description = "Start with the oldest record instead of waiting for new ones. "
+            + "A group that has committed an offset continues from this offset.",
     };
-    private static readonly Option<long?> MaxMessages = new("--max-messages")
+    private static readonly Option<long?> MaxMessages =
+        Valued<long?>("--max-messages", "count", "Stop after this number of records.");
+    private static readonly Option<long?> Timeout =
+        Valued<long?>("--timeout-ms", "ms", "Stop when no record has arrived for this long.");
+    private static readonly Option<bool> ToEnd =
+        new("--exit-at-end") { Description = "Stop after the records that existed when the command started." };
+    private static readonly Option<bool> PrintKey =
+        new("--print-key") { Description = "Write the key and a tab before the value." };
+    private static readonly Option<bool> PrintOffset =
+        new("--print-offset") { Description = "Write the partition and the offset at the beginning of each line." };
+    private static readonly Option<string[]> Property = Valued<string[]>("--property", "name=value",
+        "How to write a record: print.timestamp, print.partition, print.offset, "
+        + "print.headers, print.key, print.value, key.separator, line.separator, "
+        + "headers.separator, null.literal, key.deserializer, value.deserializer "
+        + "or headers.deserializer. You can repeat this option.");
+    private static readonly Option<string?> FormatterConfig =
+        Valued<string?>("--formatter-config", "file", "A file with such properties.");
+    private static readonly Option<string?> Formatter =
+        Valued<string?>("--formatter", "class", "Kafka's DefaultMessageFormatter, or NoOpMessageFormatter.");
+    private static readonly Option<string?> KeyDeserializer =
+        Valued<string?>("--key-deserializer", "class", "A deserializer of Kafka, such as LongDeserializer.");
+    private static readonly Option<string?> ValueDeserializer =
+        Valued<string?>("--value-deserializer", "class", "The same for values. The default keeps all bytes.");
+    private static readonly Option<bool> SkipErrors =
+        new("--skip-message-on-error") { Description = "Go on after a record that a deserializer can't read." };
+    private static readonly Option<string?> Isolation = Valued<string?>("--isolation-level", "level",
+        "read_uncommitted or read_committed. Without transactions, they are equal.");
+    private static readonly Option<string?> Group =
+        Valued<string?>("--group", "name", "Read as a member of this consumer group, and commit offsets.");
+    private static readonly Option<string[]> ConsumerProperty = new("--consumer-property")
     {
-        Description = "Stop after this number of records.",
-    };
-    private static readonly Option<bool> ToEnd = new("--exit-at-end")
-    {
-        Description = "Stop after the records that existed when the command started.",
-    };
-    private static readonly Option<bool> PrintKey = new("--print-key")
-    {
-        Description = "Write the key and a tab before the value.",
-    };
-    private static readonly Option<bool> PrintOffset = new("--print-offset")
-    {
-        Description = "Write the partition and the offset at the beginning of each line.",
-    };
-    private static readonly Option<string?> Group = new("--group")
-    {
-        Description = "Read as a member of this consumer group, and commit offsets.",
-    };
-    private static readonly Option<string[]> Property = new("--consumer-property")
-    {
-        Description = "With --group: the settings of the group member, as name=value. The names are "
-            + string.Join(", ", GroupProperties.Names) + ".",
+        Description = "A setting of Kafka's consumer. You can repeat this option.",
+        HelpName = "name=value",
         AllowMultipleArgumentsPerToken = true,
     };
-    private static readonly Option<int> Processing = new("--processing-time-ms")
+    private static readonly Option<string?> ConsumerConfig =
+        Valued<string?>("--consumer.config", "file", "A file with settings of Kafka's consumer.");
+    private static readonly Option<int> Processing =
+        Valued<int>("--processing-time-ms", "ms", "With a group: wait after each record, like a slow application.");
+    private static readonly Option<string?> Trace =
+        Valued<string?>("--trace", "file", "With a group: record the member's steps for the command replay.");
+    private static readonly Option<bool> SystestEvents = new("--enable-systest-events") { Hidden = true };
+
+    public static Command Make() => ClientCommands.Make("consume",
+        "Write the records of a topic to standard output. Example: consume --topic orders --from-beginning",
+        [
+            Bootstrap, Topic, Include, Partition, Offset, Beginning, MaxMessages, Timeout, ToEnd, PrintKey, PrintOffset,
+            Property, FormatterConfig, Formatter, KeyDeserializer, ValueDeserializer, SkipErrors, Isolation, Group,
+            ConsumerProperty, ConsumerConfig, Processing, Trace, Whitelist, SystestEvents,
+        ], RunAsync);
+
+    private static Option<T> Valued<T>(string name, string value, string description) =>
+        new(name) { HelpName = value, Description = description };
+
+    private static async Task<int> RunAsync(ParseResult parsed)
     {
-        Description = "With --group: wait this many milliseconds after each record, like a slow application.",
-        DefaultValueFactory = _ => 0,
-    };
-    private static readonly Option<string?> Trace = new("--trace")
+        var properties = ClientProperties.From(parsed, ConsumerConfig, ConsumerProperty);
+        properties.Add(parsed, Isolation, "isolation.level");
+        UnusedClientSettings.RefuseClasses(properties, "interceptor.classes");
+        var (bootstrap, connect) = properties.Cluster(parsed, Bootstrap);
+        var (choice, format) = (ReadChoice(parsed, properties), ReadFormat(parsed));
+        var read = GroupOf(parsed, properties) is { } group
+            ? InGroup(parsed, properties, group, connect)
+            : WithoutGroup(parsed, properties);
+        var adminMs = properties.Int("default.api.timeout.ms", 30_000, min: 1);
+        var (maxRecords, timeoutMs) = (Limit(parsed, MaxMessages), Limit(parsed, Timeout));
+        properties.ReportUnread(UnusedClientSettings.Why);
+        return await ClientCommands.WithCluster(bootstrap, connect, async cluster =>
+        {
+            await ClientCommands.FirstContactAsync(cluster, properties.Has("default.api.timeout.ms") ? adminMs : null);
+            using var stop = new StopSignal(untilStdinEnds: false);
+            var output = new RecordOutput(format, maxRecords, timeoutMs, parsed.Has(SkipErrors), stop.Token);
+            await read(cluster, new(cluster, new(cluster, adminMs), choice, output));
+            if (output.IsTimedOut) Screen.Error($"no record has arrived for {timeoutMs} ms");
+            if (parsed.Has(SystestEvents)) Screen.Line("shutdown_complete");
+            return output.HasFailed ? 1 : 0;
+        });
+    }
+
+    /// <summary>As in Kafka's tool, −1 means no limit.</summary>
+    private static long Limit(ParseResult parsed, Option<long?> option) => parsed.GetValue(option) switch
     {
-        Description = "With --group: record the steps of the group member in this file, for the command replay.",
+        null or -1 => long.MaxValue,
+        >= 0 and var limit => limit,
+        var wrong => throw new UserError($"{option.Name} {wrong}: must be 0 or more, or -1 for no limit"),
     };
 
-    public static Command Make()
+    private static TopicChoice ReadChoice(ParseResult parsed, ClientProperties properties)
     {
-        var command = new Command("consume",
-            "Write the records of a topic to standard output. Example: consume --topic orders --from-beginning")
+        const string ExcludeInternal = "exclude.internal.topics";
+        parsed.NotWith(Include, "they mean the same", Whitelist);
+        var include = parsed.Has(Whitelist) ? Whitelist : Include;
+        var hasName = parsed.OneOf(Topic, include) == Topic;
+        parsed.OnlyWith([Topic], Partition);
+        if (hasName) properties.WithoutEffect("it needs --include", ExcludeInternal);
+        if (parsed.Has(ToEnd) || parsed.Has(Partition) || (hasName && (parsed.Has(Group) || properties.Has(GroupId))))
+            properties.WithoutEffect("these options look for no new topics or partitions", MaxAge);
+        return new(hasName ? GivenOptions.Name(Topic.Name, parsed.GetValue(Topic)!) : null,
+            hasName ? null : TopicPattern.Whole(include.Name, parsed.GetValue(include)!),
+            properties.Bool(ExcludeInternal, true), properties.Long(MaxAge, 5_000));
+    }
+
+    private static RecordFormat? ReadFormat(ParseResult parsed)
+    {
+        var formatter = parsed.GetValue(Formatter);
+        switch (formatter?.Replace("org.apache.kafka.tools.consumer.", "").Replace("kafka.tools.", ""))
         {
-            Bootstrap, Topic, Partition, Offset, Beginning, MaxMessages, ToEnd, PrintKey, PrintOffset, Group, Property,
-            Processing, Trace,
+            case null or "DefaultMessageFormatter": break;
+            case "NoOpMessageFormatter":
+                parsed.NotWith(Formatter, "NoOpMessageFormatter writes nothing",
+                    PrintKey, PrintOffset, Property, FormatterConfig, KeyDeserializer, ValueDeserializer);
+                return null;
+            default:
+                throw new UserError($"--formatter {formatter}: this program can't load Java classes, and has only "
+                    + "DefaultMessageFormatter and NoOpMessageFormatter. dump-log decodes __consumer_offsets");
+        }
+        var properties = ClientProperties.From(parsed, FormatterConfig, Property);
+        properties.Add(parsed, PrintKey, RecordFormat.PrintKey);
+        properties.Add(parsed, KeyDeserializer, RecordFormat.KeyDeserializer);
+        properties.Add(parsed, ValueDeserializer, RecordFormat.ValueDeserializer);
+        var format = new RecordFormat(properties, parsed.Has(PrintOffset), escapes: !Console.IsOutputRedirected);
+        properties.ReportUnread(key => key.Contains(".deserializer.", StringComparison.Ordinal)
+            ? "the deserializers have no settings, and text is UTF-8"
+            : UnusedClientSettings.Why(key) is null ? null : "settings of the consumer need --consumer-property");
+        return format;
+    }
+
+    private static string? GroupOf(ParseResult parsed, ClientProperties properties)
+    {
+        var (given, set) = (parsed.GetValue(Group), properties.Name(GroupId));
+        if (given is not null && set is not null && given != set)
+            throw properties.Invalid(GroupId, $"differs from --group {given}: leave out one of them");
+        return (given ?? set) is "" ? throw new UserError("--group: the name of a group can't be empty")
+            : given is null ? set : GivenOptions.Name(Group.Name, given);
+    }
+
+    private static Func<ClusterClient, ConsumeJob, Task> WithoutGroup(ParseResult parsed, ClientProperties properties)
+    {
+        if (parsed.Has(Offset) && !parsed.Has(Partition)) throw new UserError("--offset needs --partition");
+        if (Array.Find<Option>([Trace, Processing], parsed.Has) is { } stray)
+            throw new UserError($"{stray.Name} needs --group");
+        parsed.NotWith(Offset, "both say where to start", Beginning);
+        var reset = GroupProperties.ResetOf(properties, parsed.Has(Beginning));
+        properties.WithoutEffect("it needs --group", [.. GroupProperties.Names, GroupProperties.Protocol]);
+        var start = parsed.GetValue(Offset)?.ToLowerInvariant() switch
+        {
+            null => reset ?? throw properties.Invalid(Reset, "without a group, this needs --partition and --offset"),
+            "earliest" => ConsumeJob.Earliest,
+            "latest" => ConsumeJob.Latest,
+            var text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+                ? offset
+                : throw new UserError($"--offset {text}: must be earliest, latest, or a number from 0 on"),
         };
-        command.SetAction((parsed, cancellation) => ClientCommands.WithCluster(parsed.GetValue(Bootstrap)!, cluster =>
-            parsed.GetValue(Group) is { } group
-                ? ConsumeInGroup(parsed, cluster, group, cancellation)
-                : ConsumeWithoutGroup(parsed, cluster, cancellation)));
-        return command;
+        // Whoever names an offset wants to hear that it doesn't exist.
+        var settings = GroupProperties.Fetching(properties, new(), start >= 0 && !properties.Has(Reset) ? null : reset);
+        return (_, job) => job.ReadAsync(settings, parsed.GetValue(Partition), start, parsed.Has(ToEnd));
     }
 
-    private static async Task<int> ConsumeWithoutGroup(ParseResult parsed, ClusterClient cluster,
-        CancellationToken cancellation)
+    private static Func<ClusterClient, ConsumeJob, Task> InGroup(ParseResult parsed, ClientProperties properties,
+        string group, Func<ClusterClient> connect)
     {
-        var name = parsed.GetValue(Topic)!;
-        if (parsed.GetValue(Offset) is not null && parsed.GetValue(Partition) is null)
-            throw new UserError("--offset needs --partition");
-        if (parsed.GetValue(Trace) is not null) throw new UserError("--trace needs --group");
-        var admin = new AdminClient(cluster);
-        var metadata = (await admin.MetadataAsync([name])).Topics[0];
-        if (metadata.Error != ErrorCode.None) throw new KafkaException(metadata.Error, $"topic {name}");
-        var consumer = new Consumer(cluster, new());
-        var ends = new Dictionary<int, long>();
-        var chosen = metadata.Partitions.Select(p => p.Index)
-            .Where(i => parsed.GetValue(Partition) is not { } one || one == i);
-        foreach (var index in chosen.Order())
-        {
-            ends[index] = await admin.OffsetAsync(name, index, -1);
-            var start = parsed.GetValue(Offset)
-                ?? (parsed.GetValue(Beginning) ? await admin.OffsetAsync(name, index, -2) : ends[index]);
-            consumer.Assign(name, index, start);
-        }
-        if (ends.Count == 0)
-            throw new UserError($"topic {name} has no partition {parsed.GetValue(Partition)}: its partitions are 0 to "
-                + $"{metadata.Partitions.Length - 1}");
-        await using var output = Output();
-        long seen = 0;
-        while (!cancellation.IsCancellationRequested)
-        {
-            if (parsed.GetValue(ToEnd) && ends.All(e => consumer.Positions[(name, e.Key)] >= e.Value)) break;
-            foreach (var record in await consumer.PollAsync())
-            {
-                if (parsed.GetValue(ToEnd) && record.Offset >= ends[record.Partition]) continue;
-                Write(parsed, output, record);
-                if (++seen == parsed.GetValue(MaxMessages)) return 0;
-            }
-            await output.FlushAsync(CancellationToken.None);
-        }
-        return 0;
-    }
-
-    private static async Task<int> ConsumeInGroup(ParseResult parsed, ClusterClient cluster, string group,
-        CancellationToken cancellation)
-    {
-        if (parsed.GetValue(Partition) is not null || parsed.GetValue(ToEnd))
+        if (parsed.Has(Partition) || parsed.Has(Offset) || parsed.Has(ToEnd))
             throw new UserError("--group can't be combined with --partition, --offset or --exit-at-end, because the "
                 + "group assigns the partitions");
-        var topic = parsed.GetValue(Topic)!;
-        var metadata = (await new AdminClient(cluster).MetadataAsync([topic])).Topics[0];
-        if (metadata.Error != ErrorCode.None) throw new KafkaException(metadata.Error, $"topic {topic}");
-        var (membership, settings) =
-            GroupProperties.Read(topic, parsed.GetValue(Property) ?? [], parsed.GetValue(Beginning));
-        using var trace = parsed.GetValue(Trace) is { } path ? TraceWriter.Create(path) : null;
-        await using var reader = new GroupReader(cluster, ClusterProbe.Client(parsed.GetValue(Bootstrap)!), group,
-            membership, settings with { Trace = trace }, what => Screen.Error($"group {group}: {what}"));
-        await using var output = Output();
-        long seen = 0;
-        while (!cancellation.IsCancellationRequested && seen != parsed.GetValue(MaxMessages))
+        if (parsed.GetValue(Processing) < 0) throw new UserError("--processing-time-ms must be 0 or more");
+        if (parsed.GetValue(Trace) is "") throw new UserError("--trace: name a file");
+        var (membership, settings) = GroupProperties.Read(properties, parsed.Has(Beginning));
+        return async (cluster, job) =>
         {
-            foreach (var record in await reader.PollAsync())
-            {
-                Write(parsed, output, record);
-                await output.FlushAsync(CancellationToken.None);
-                if (parsed.GetValue(Processing) is > 0 and var ms) await Task.Delay(ms, CancellationToken.None);
-                if (++seen == parsed.GetValue(MaxMessages) || cancellation.IsCancellationRequested) break;
-            }
-        }
-        await reader.CloseAsync();
-        return 0;
-    }
-
-    private static StreamWriter Output() => new(Console.OpenStandardOutput(), new UTF8Encoding(false), 1 << 16);
-
-    private static void Write(ParseResult parsed, StreamWriter output, ConsumedRecord record)
-    {
-        if (parsed.GetValue(PrintOffset))
-            output.Write(string.Create(CultureInfo.InvariantCulture, $"{record.Partition}\t{record.Offset}\t"));
-        if (parsed.GetValue(PrintKey))
-            output.Write($"{(record.Key is null ? "null" : Encoding.UTF8.GetString(record.Key))}\t");
-        output.WriteLine(record.Value is null ? "null" : Encoding.UTF8.GetString(record.Value));
+            using var trace = parsed.GetValue(Trace) is { } path ? TraceWriter.Create(path) : null;
+            await job.ReadAsync(
+                member => new(cluster, connect(), group, member, settings with { Trace = trace },
+                    what => Screen.Error(Printable.Of($"group {group}: {what}"))),
+                membership, parsed.GetValue(Processing));
+        };
     }
 }

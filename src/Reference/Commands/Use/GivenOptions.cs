@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Reference.Hosting;
 
 namespace Reference.Commands;
@@ -16,4 +17,23 @@ internal static class GivenOptions
             ? only
             : throw new UserError(
                 $"give exactly one of {string.Join(", ", options[..^1].Select(o => o.Name))} and {options[^1].Name}");
+
+    /// <summary>Refuses options that have a meaning only beside one of some others.</summary>
+    public static void OnlyWith(this ParseResult parsed, Option[] needed, params Option[] options)
+    {
+        if (!needed.Any(parsed.Has) && Array.Find(options, parsed.Has) is { } stray)
+            throw new UserError($"{stray.Name} works only with {string.Join(" or ", needed.Select(o => o.Name))}");
+    }
+
+    /// <summary>Refuses options that contradict another one.</summary>
+    public static void NotWith(this ParseResult parsed, Option option, string why, params Option[] others)
+    {
+        if (parsed.Has(option) && Array.Find(others, parsed.Has) is { } other)
+            throw new UserError($"{option.Name} can't be combined with {other.Name}, because {why}");
+    }
+
+    /// <summary>Returns a text if it fits into a string of Kafka's protocol.</summary>
+    public static string Name(string option, string text) => Encoding.UTF8.GetByteCount(text) <= short.MaxValue
+        ? text
+        : throw new UserError($"{option}: the value must have at most {short.MaxValue} bytes");
 }

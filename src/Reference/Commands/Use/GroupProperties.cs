@@ -1,4 +1,3 @@
-using System.Globalization;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication.Groups.Membership;
@@ -9,12 +8,13 @@ namespace Reference.Commands;
 /// consumer.</summary>
 public static class GroupProperties
 {
+    internal const string Protocol = "group.protocol";
     private const string Session = "session.timeout.ms", Heartbeat = "heartbeat.interval.ms",
         MaxPoll = "max.poll.interval.ms", MaxRecords = "max.poll.records", Strategy = "partition.assignment.strategy",
         Reset = "auto.offset.reset", Instance = "group.instance.id", AutoCommit = "enable.auto.commit",
         AutoCommitMs = "auto.commit.interval.ms";
 
-    /// <summary>The names of all settings that a group member accepts.</summary>
+    /// <summary>The names of the settings that say how a member takes part in its group.</summary>
     public static readonly ImmutableArray<string> Names =
         [Session, Heartbeat, MaxPoll, MaxRecords, Strategy, Reset, Instance, AutoCommit, AutoCommitMs];
 
@@ -23,51 +23,80 @@ public static class GroupProperties
     public static (ConsumerGroupSettings Membership, GroupReaderSettings Reading) Read(string topic,
         IReadOnlyList<string> pairs, bool fromBeginning)
     {
-        var given = new Dictionary<string, string>();
-        foreach (var pair in pairs)
-        {
-            var at = pair.IndexOf('=', StringComparison.Ordinal);
-            if (at <= 0) throw new UserError($"--consumer-property {pair}: must be name=value");
-            if (!Names.Contains(pair[..at]))
-                throw new UserError($"--consumer-property {pair[..at]}: unknown setting: the settings are "
-                    + string.Join(", ", Names));
-            given[pair[..at]] = pair[(at + 1)..];
-        }
-        var session = Number(Session, 10_000);
-        var heartbeat = Number(Heartbeat, Math.Min(3_000, Math.Max(1, session / 6)));
+        var properties = new ClientProperties();
+        properties.Add("--consumer-property", pairs);
+        var (membership, reading) = Read(properties, fromBeginning);
+        properties.ReportUnread(UnusedClientSettings.Why);
+        return (membership with { Topics = [topic] }, reading);
+    }
+
+    /// <summary>Reads the settings of a member that has no topics yet.</summary>
+    internal static (ConsumerGroupSettings Membership, GroupReaderSettings Reading) Read(ClientProperties properties,
+        bool fromBeginning)
+    {
+        if (properties.OneOf(Protocol, "classic", "classic", "consumer") != "classic")
+            throw properties.Invalid(Protocol, "the brokers have only the classic protocol");
+        var session = properties.Int(Session, 10_000, min: 1);
+        var heartbeat = properties.Int(Heartbeat, Math.Min(3_000, Math.Max(1, session / 6)), min: 1);
         if (heartbeat >= session)
             throw new UserError(
                 $"{Heartbeat}={heartbeat} must be less than {Session}={session}: a third of that or less is usual");
-        var strategy = Text(Strategy, Assignor.Range)
-            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (strategy.Length == 0 || strategy.Any(s => !Assignor.All.Contains(s))
-            || (strategy.Length > 1 && strategy.Contains(Assignor.CooperativeSticky)))
-            throw new UserError($"{Strategy}={string.Join(',', strategy)}: must be some of {Assignor.Range} and "
-                + $"{Assignor.RoundRobin}, or only {Assignor.CooperativeSticky}");
-        var membership = new ConsumerGroupSettings(
-            [topic], [.. strategy], given.GetValueOrDefault(Instance), session, heartbeat, Number(MaxPoll, 300_000));
+        var membership = new ConsumerGroupSettings([], StrategiesOf(properties), properties.Name(Instance), session,
+            heartbeat, properties.Int(MaxPoll, 300_000, min: 1));
+        var (reset, commits) = (ResetOf(properties, fromBeginning), properties.Bool(AutoCommit, true));
+        if (!commits) properties.WithoutEffect($"it needs {AutoCommit}=true", AutoCommitMs);
         var reading = new GroupReaderSettings
         {
-            MaxPollRecords = Number(MaxRecords, 500),
-            FromEarliest = OneOf(Reset, fromBeginning ? "earliest" : "latest", "earliest", "latest") == "earliest",
-            AutoCommit = OneOf(AutoCommit, "true", "true", "false") == "true",
-            AutoCommitMs = Number(AutoCommitMs, 5_000),
+            MaxPollRecords = properties.Int(MaxRecords, 500, min: 1),
+            FromEarliest = reset == ConsumeJob.Earliest,
+            NeedsCommittedOffsets = reset is null,
+            AutoCommit = commits,
+            AutoCommitMs = properties.Int(AutoCommitMs, 5_000),
         };
-        return (membership, reading);
+        return (membership, reading with { Fetching = Fetching(properties, reading.Fetching, reset) });
+    }
 
-        string Text(string name, string otherwise) => given.GetValueOrDefault(name, otherwise);
+    /// <summary>Returns where a consumer without a valid offset starts, or null if it must fail.</summary>
+    internal static long? ResetOf(ClientProperties properties, bool fromBeginning)
+    {
+        var reset = properties.OneOf(Reset, fromBeginning ? "earliest" : "latest", "earliest", "latest", "none");
+        if (fromBeginning && reset != "earliest")
+            throw properties.Invalid(Reset, "contradicts --from-beginning: leave out one of them");
+        return reset switch { "earliest" => ConsumeJob.Earliest, "latest" => ConsumeJob.Latest, _ => null };
+    }
 
-        int Number(string name, int otherwise)
-        {
-            var text = Text(name, otherwise.ToString(CultureInfo.InvariantCulture));
-            return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
-                ? number
-                : throw new UserError($"{name}={given[name]}: must be a whole number above 0");
-        }
+    /// <summary>Reads the settings that a consumer has with or without a group.</summary>
+    internal static ConsumerSettings Fetching(ClientProperties properties, ConsumerSettings defaults,
+        long? reset) => new()
+    {
+        FetchMinBytes = properties.Int("fetch.min.bytes", defaults.FetchMinBytes),
+        FetchMaxBytes = properties.Int("fetch.max.bytes", defaults.FetchMaxBytes),
+        PartitionMaxBytes = properties.Int("max.partition.fetch.bytes", defaults.PartitionMaxBytes),
+        MaxWaitMs = properties.Int("fetch.max.wait.ms", defaults.MaxWaitMs),
+        RequestTimeoutMs = properties.Int("request.timeout.ms", defaults.RequestTimeoutMs, min: 1),
+        RetryBackoffMs = properties.Int("retry.backoff.ms", defaults.RetryBackoffMs),
+        RefusesTransactions =
+            properties.OneOf("isolation.level", "", "read_uncommitted", "read_committed") == "read_committed",
+        ResetTo = reset,
+        WasReset = (partition, from, to) =>
+            Screen.Warn($"{partition} has no offset {from}, so reading goes on at {to}"),
+    };
 
-        string OneOf(string name, string otherwise, params string[] allowed) =>
-            Text(name, otherwise) is var value && allowed.Contains(value)
-                ? value
-                : throw new UserError($"{name}={value}: must be one of {string.Join(", ", allowed)}");
+    private static ImmutableArray<string> StrategiesOf(ClientProperties properties)
+    {
+        ImmutableArray<string> strategies = [.. (properties.Text(Strategy) ?? Assignor.Range)
+            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .Select(name => name.Replace("org.apache.kafka.clients.consumer.", "") switch
+            {
+                "RangeAssignor" => Assignor.Range,
+                "RoundRobinAssignor" => Assignor.RoundRobin,
+                "CooperativeStickyAssignor" => Assignor.CooperativeSticky,
+                _ => name,
+            })];
+        if (strategies.IsEmpty || strategies.Any(s => !Assignor.All.Contains(s))
+            || (strategies.Length > 1 && strategies.Contains(Assignor.CooperativeSticky)))
+            throw properties.Invalid(Strategy,
+                $"must be some of {Assignor.Range} and {Assignor.RoundRobin}, or only {Assignor.CooperativeSticky}");
+        return strategies;
     }
 }

@@ -41,16 +41,19 @@ public sealed record GroupReport(DescribedGroup Group, string Coordinator, Dicti
     {
         "Stable" => null,
         "Dead" => NotFoundText(Name),
-        Unavailable => $"the coordinator of group {Name} doesn't respond: the command status shows the brokers",
-        "Empty" => $"group {Name} has no active members",
-        _ => $"group {Name} is rebalancing",
+        Unavailable =>
+            $"the coordinator of group {Printable.Of(Name)} doesn't respond: the command status shows the brokers",
+        "Empty" => $"group {Printable.Of(Name)} has no active members",
+        _ => $"group {Printable.Of(Name)} is rebalancing",
     };
 
     private IEnumerable<TopicPartition> Partitions => Committed.Keys.Union(Group.Members.SelectMany(AssignmentOf));
 
-    public static string NotFoundText(string name) => $"group {name} doesn't exist: groups --list shows all groups";
+    public static string NotFoundText(string name) =>
+        $"group {Printable.Of(name)} doesn't exist: groups --list shows all groups";
 
-    public static string InUseText(string name) => $"group {name} has active members: stop its consumers first";
+    public static string InUseText(string name) =>
+        $"group {Printable.Of(name)} has active members: stop its consumers first";
 
     public static async Task<GroupReport[]> ReadAsync(ClusterClient cluster, string[] names, int timeoutMs)
     {

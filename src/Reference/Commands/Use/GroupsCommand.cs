@@ -9,26 +9,47 @@ namespace Reference.Commands;
 /// <c>kafka-consumer-groups</c>.</summary>
 public sealed class GroupsCommand
 {
+    private const string Classic = "Classic";
+
+    private static readonly string[] Types = [Classic, "Consumer"];
+    private static readonly string[] States =
+        ["Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Dead", "Assigning", "Reconciling"];
+
     private readonly Option<string> _bootstrap = ClientCommands.BootstrapOption();
+    private readonly Option<string?> _commandConfig = ClientCommands.CommandConfigOption();
     private readonly Option<bool> _list = new("--list") { Description = "List all groups." };
     private readonly Option<bool> _describe =
         new("--describe") { Description = "Show offsets and lag. Without --group, show all groups." };
     private readonly Option<bool> _delete = new("--delete") { Description = "Delete groups and their offsets." };
     private readonly Option<bool> _reset =
         new("--reset-offsets") { Description = "Change the committed offsets of groups that have no members." };
+    private readonly Option<bool> _deleteOffsets =
+        new("--delete-offsets") { Description = "Delete one group's offsets for topics that it no longer reads." };
     private readonly Option<string[]> _group =
-        new("--group") { Description = "The name of a group. You can repeat this option." };
+        new("--group") { Description = "The name of a group. You can repeat this option.", HelpName = "name" };
     private readonly Option<bool> _allGroups = new("--all-groups") { Description = "Use all groups." };
     private readonly Option<bool> _offsets =
         new("--offsets") { Description = "With --describe: show offsets and lag. This is the default." };
     private readonly Option<bool> _members = new("--members") { Description = "With --describe: show the members." };
     private readonly Option<bool> _verbose =
         new("--verbose") { Description = "With --members: show each member's partitions." };
-    private readonly Option<bool> _state =
-        new("--state") { Description = "With --describe or --list: show each group's state and coordinator." };
+    private readonly Option<string?> _state = new("--state")
+    {
+        Description = "With --describe or --list: show each group's state and coordinator. "
+            + "With --list, a value such as stable,empty shows only groups in these states.",
+        HelpName = "states",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+    private readonly Option<string?> _type = new("--type")
+    {
+        Description = "With --list: show each group's type, or only groups of a type. All are classic.",
+        HelpName = "types",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
     private readonly Option<int> _timeout = new("--timeout")
     {
         Description = "How many milliseconds to retry a request.",
+        HelpName = "ms",
         DefaultValueFactory = _ => 10_000,
         CustomParser = argument => NumberRange.Read(argument, "--timeout", 1, int.MaxValue),
     };
@@ -36,48 +57,96 @@ public sealed class GroupsCommand
 
     public static Command Make() => new GroupsCommand().Build();
 
-    private Command Build()
+    private Command Build() => ClientCommands.Make("groups",
+        "List, describe and delete consumer groups, or change their offsets. "
+            + "Example: groups --describe --group billing",
+        [
+            _bootstrap, _commandConfig, _list, _describe, _delete, _reset, _deleteOffsets, _group, _allGroups, _offsets,
+            _members, _verbose, _state, _type, _timeout, _offsetReset.Topic, .. _offsetReset.Options,
+        ], RunAsync);
+
+    private Task<int> RunAsync(ParseResult parsed)
     {
-        var command = new Command("groups", "List, describe and delete consumer groups, or reset their offsets. "
-            + "Example: groups --describe --group billing")
+        var action = parsed.OneOf(_list, _describe, _delete, _reset, _deleteOffsets);
+        CheckOptions(parsed, action);
+        var properties = ClientProperties.From(parsed, _commandConfig);
+        properties.Add(parsed, _timeout, "default.api.timeout.ms");
+        var (bootstrap, connect) = properties.Cluster(parsed, _bootstrap);
+        var timeoutMs = ClientCommands.AdminTimeout(properties) ?? parsed.GetValue(_timeout);
+        properties.ReportUnread(UnusedClientSettings.Why);
+        return ClientCommands.WithCluster(bootstrap, connect, async cluster =>
         {
-            _bootstrap, _list, _describe, _delete, _reset, _group, _allGroups, _offsets, _members, _verbose, _state,
-            _timeout,
-        };
-        foreach (var option in _offsetReset.Options) command.Add(option);
-        command.SetAction((parsed, _) =>
-            ClientCommands.WithCluster(parsed.GetValue(_bootstrap)!, cluster => RunAsync(parsed, cluster)));
-        return command;
+            // A wrong address is reported at once, without retries.
+            await cluster.RefreshAsync([]);
+            var admin = new AdminClient(cluster, timeoutMs);
+            string[] names =
+                parsed.Has(_group) ? [.. parsed.GetValue(_group)!.Distinct()] : await admin.ListGroupsAsync();
+            if (action == _delete) return await Delete(admin, names);
+            if (action == _reset) return await _offsetReset.RunAsync(parsed, admin, names);
+            if (action == _deleteOffsets)
+                return await DeleteOffsets(admin, names[0], parsed.GetValue(_offsetReset.Topic)!);
+            // All groups have the classic protocol.
+            if (!Chosen(parsed, _type, Types).Contains(Classic)) names = [];
+            if (action == _list && !parsed.Has(_state)) return List(names, parsed.Has(_type));
+            return Report(parsed, await GroupReport.ReadAsync(cluster, names, timeoutMs));
+        });
     }
 
-    private async Task<int> RunAsync(ParseResult parsed, ClusterClient cluster)
+    private void CheckOptions(ParseResult parsed, Option action)
     {
-        var action = parsed.OneOf(_list, _describe, _delete, _reset);
         if (action == _delete || action == _reset) parsed.OneOf(_group, _allGroups);
-        if (action != _reset && _offsetReset.Options.FirstOrDefault(parsed.Has) is { } stray)
-            throw new UserError($"{stray.Name} works only with --reset-offsets");
+        parsed.OnlyWith([_reset], _offsetReset.Options);
+        parsed.OnlyWith([_reset, _deleteOffsets], _offsetReset.Topic);
+        parsed.OnlyWith([_describe], _offsets, _members, _verbose);
+        parsed.OnlyWith([_describe, _list], _state);
+        parsed.OnlyWith([_list], _type);
+        parsed.NotWith(_allGroups, "it names all groups", _group);
         if (action == _list && parsed.Has(_group)) throw new UserError("--list shows all groups: leave out --group");
+        if (action == _deleteOffsets && (parsed.GetValue(_group) is not [_] || !parsed.Has(_offsetReset.Topic)))
+            throw new UserError("--delete-offsets needs one --group, and at least one --topic");
+        if (action == _describe && parsed.GetValue(_state) is not null)
+            throw new UserError("--state takes a value only with --list");
+        if (action == _reset) _offsetReset.Check(parsed);
+        foreach (var name in parsed.GetValue(_group) ?? []) GivenOptions.Name(_group.Name, name);
+        _ = (Chosen(parsed, _state, States), Chosen(parsed, _type, Types));
+        if (ViewOf(parsed) != _members && parsed.Has(_verbose))
+            Screen.Warn("--verbose has no effect without --members");
+    }
+
+    private Option ViewOf(ParseResult parsed)
+    {
         Option[] views = [_offsets, _members, _state];
-        var view = views.Any(parsed.Has) ? parsed.OneOf(views) : _offsets;
+        return views.Any(parsed.Has) ? parsed.OneOf(views) : _offsets;
+    }
 
-        // A wrong address is reported at once, without retries.
-        await cluster.RefreshAsync([]);
-        var admin = new AdminClient(cluster, parsed.GetValue(_timeout));
-        string[] names = parsed.Has(_group) ? [.. parsed.GetValue(_group)!.Distinct()] : await admin.ListGroupsAsync();
-        if (action == _delete) return await Delete(admin, names);
-        if (action == _reset) return await _offsetReset.RunAsync(parsed, admin, names);
-        if (action == _list && view != _state)
-        {
-            foreach (var name in names) Screen.Line(name);
-            return 0;
-        }
+    /// <summary>Returns the words that an option lists, or all allowed words if it lists none.</summary>
+    private static string[] Chosen(ParseResult parsed, Option<string?> option, string[] allowed) =>
+        parsed.GetValue(option) is { Length: > 0 } list
+            ? [.. list.Split(',', StringSplitOptions.TrimEntries).Select(given =>
+                Array.Find(allowed, word => word.Equals(given, StringComparison.OrdinalIgnoreCase))
+                    ?? throw new UserError($"{option.Name} {given}: must be some of {string.Join(", ", allowed)}"))]
+            : allowed;
 
-        var reports = await GroupReport.ReadAsync(cluster, names, parsed.GetValue(_timeout));
-        if (names.Length == 0) Screen.Error("the cluster has no consumer groups");
+    private static int List(string[] names, bool withType)
+    {
+        if (withType) Screen.Columns(["GROUP", "TYPE"], [.. names.Select(name => new[] { name, Classic })]);
+        else foreach (var name in names) Screen.Line(Printable.Of(name));
+        return 0;
+    }
+
+    private int Report(ParseResult parsed, GroupReport[] all)
+    {
+        if (all.Length == 0 && !parsed.Has(_type)) Screen.Error("the cluster has no consumer groups");
+        var states = Chosen(parsed, _state, States);
+        var reports = Array.FindAll(all, r => !r.IsKnown || states.Contains(r.Group.State));
         foreach (var report in reports)
             if (report.Remark is { } remark) Screen.Error(remark);
-        if (reports.Any(r => r.IsKnown)) Describe(reports.Where(r => r.IsKnown), view, parsed.Has(_verbose));
-        return reports.All(r => r.IsKnown) ? 0 : 1;
+        var known = Array.FindAll(reports, r => r.IsKnown);
+        if (known.Length > 0 && parsed.Has(_type))
+            Screen.Columns([.. GroupReport.StateHeadings, "TYPE"],
+                [.. known.Select(string[] (g) => [.. g.StateRow(), Classic])]);
+        else if (known.Length > 0) Describe(known, ViewOf(parsed), parsed.Has(_verbose));
+        return known.Length == reports.Length ? 0 : 1;
     }
 
     private void Describe(IEnumerable<GroupReport> groups, Option view, bool verbose)
@@ -102,7 +171,7 @@ public sealed class GroupsCommand
             try
             {
                 await admin.DeleteGroupAsync(name);
-                Screen.Line($"deleted group {name}");
+                Screen.Line($"deleted group {Printable.Of(name)}");
             }
             catch (KafkaException e) when (e.Error is ErrorCode.NonEmptyGroup or ErrorCode.GroupIdNotFound)
             {
@@ -112,5 +181,22 @@ public sealed class GroupsCommand
             }
         }
         return failed ? 1 : 0;
+    }
+
+    private static async Task<int> DeleteOffsets(AdminClient admin, string group, string[] given)
+    {
+        var topics = (await admin.MetadataAsync()).Topics.ToDictionary(topic => topic.Name);
+        var partitions = given.SelectMany(text => OffsetReset.PartitionsIn(GivenOptions.Name("--topic", text), topics));
+        var results = await admin.DeleteOffsetsAsync(group, [.. partitions.Distinct()]);
+        Screen.Columns(["TOPIC", "PARTITION", "STATUS"], [.. results.OrderBy(r => r.Key).Select(r => new[]
+        {
+            r.Key.Topic, $"{r.Key.Partition}", r.Value switch
+            {
+                ErrorCode.None => "Successful",
+                ErrorCode.GroupSubscribedToTopic => "Error: a member of the group reads this topic",
+                var error => $"Error: {error}",
+            },
+        })]);
+        return results.Values.All(error => error == ErrorCode.None) ? 0 : 1;
     }
 }

@@ -17,40 +17,53 @@ internal sealed class OffsetReset
 
     private readonly Option<string[]> _topic = new("--topic")
     {
-        Description = "A topic to reset, such as orders, or some of its partitions, such as orders:0,1.",
+        Description = "A topic, such as orders, or some partitions, such as orders:0,1. You can repeat it.",
+        HelpName = "name",
     };
     private readonly Option<bool> _allTopics =
         new("--all-topics") { Description = "Reset all partitions for which the group has committed offsets." };
     private readonly Option<bool> _earliest = new("--to-earliest") { Description = "Reset to the oldest record." };
     private readonly Option<bool> _latest = new("--to-latest") { Description = "Reset to the end of the log." };
     private readonly Option<bool> _current = new("--to-current") { Description = "Keep the committed offsets." };
-    private readonly Option<long> _offset = new("--to-offset") { Description = "Reset to this offset." };
+    private readonly Option<long> _offset =
+        new("--to-offset") { Description = "Reset to this offset.", HelpName = "n" };
     private readonly Option<long> _shift =
-        new("--shift-by") { Description = "Add this number to the committed offsets. It can be negative." };
+        new("--shift-by") { Description = "Move the offsets, forward or back (negative).", HelpName = "n" };
     private readonly Option<string> _datetime = new("--to-datetime")
     {
         Description = "Reset to a time, such as 2026-01-31T08:00:00.000. The default zone is UTC.",
+        HelpName = "time",
     };
     private readonly Option<string> _duration =
-        new("--by-duration") { Description = "Reset to a time this long ago, such as PT1H30M." };
+        new("--by-duration") { Description = "Reset to a time this long ago, such as PT1H30M.", HelpName = "span" };
     private readonly Option<string> _file =
-        new("--from-file") { Description = "Reset to the offsets in a CSV file that --export has written." };
+        new("--from-file") { Description = "Reset to the offsets that --export has written.", HelpName = "file" };
     private readonly Option<bool> _execute = new("--execute") { Description = "Really change the offsets." };
     private readonly Option<bool> _dryRun =
         new("--dry-run") { Description = "Only show the new offsets. This is the default." };
     private readonly Option<bool> _export = new("--export") { Description = "Show the new offsets as CSV." };
 
-    public Option[] Options => [_topic, _allTopics, .. Targets, _execute, _dryRun, _export];
+    /// <summary>The option <c>--topic</c>, which <c>--delete-offsets</c> shares.</summary>
+    public Option<string[]> Topic => _topic;
+
+    /// <summary>The options that only a reset has.</summary>
+    public Option[] Options => [_allTopics, .. Targets, _execute, _dryRun, _export];
 
     private Option[] Targets => [_earliest, _latest, _current, _offset, _shift, _datetime, _duration, _file];
+
+    /// <summary>Refuses options that are missing or contradict each other.</summary>
+    public void Check(ParseResult parsed)
+    {
+        if (parsed.OneOf(Targets) != _file) parsed.OneOf(_topic, _allTopics);
+        else parsed.OneOf(_file, _topic, _allTopics);
+        if (parsed.Has(_dryRun)) parsed.OneOf(_dryRun, _execute);
+        TimeIn(parsed);
+    }
 
     /// <summary>Resets the offsets of the given consumer groups. All new offsets are computed before the first is
     /// committed, so a wrong command-line option leaves every group unchanged.</summary>
     public async Task<int> RunAsync(ParseResult parsed, AdminClient admin, string[] groups)
     {
-        if (parsed.OneOf(Targets) != _file) parsed.OneOf(_topic, _allTopics);
-        else parsed.OneOf(_file, _topic, _allTopics);
-        if (parsed.Has(_dryRun)) parsed.OneOf(_dryRun, _execute);
         var topics = (await admin.MetadataAsync()).Topics.ToDictionary(topic => topic.Name);
         List<(string Group, Offsets Offsets)> plans = [];
         foreach (var group in groups)
@@ -68,7 +81,9 @@ internal sealed class OffsetReset
                 (plan, o) => new[] { plan.Group, o.Key.Topic, $"{o.Key.Partition}", $"{o.Value}" })
             .ToList();
         if (!parsed.Has(_export)) Screen.Columns(["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"], rows);
-        else foreach (var row in rows) Console.Out.WriteLine(string.Join(',', groups.Length == 1 ? row[1..] : row));
+        else
+            foreach (var row in rows)
+                Console.Out.WriteLine(Printable.Of(string.Join(',', groups.Length == 1 ? row[1..] : row)));
         return 0;
     }
 
@@ -86,7 +101,8 @@ internal sealed class OffsetReset
                 throw new UserError($"topic {p.Topic} has no partition {p.Partition}: see topics --describe");
             plan[p] = await NewOffsetAsync(parsed, admin, p, given.TryGetValue(p, out var offset) ? offset : null);
         }
-        if (plan.Count == 0) Screen.Error($"group {group} has no offsets to reset: name a topic with --topic");
+        if (plan.Count == 0)
+            Screen.Error($"group {Printable.Of(group)} has no offsets to reset: name a topic with --topic");
         return plan;
     }
 
@@ -131,7 +147,7 @@ internal sealed class OffsetReset
         topics.GetValueOrDefault(topic)?.Partitions.Length
         ?? throw new UserError($"topic {topic} doesn't exist: topics --list shows all topics");
 
-    private static IEnumerable<TopicPartition> PartitionsIn(string text, Dictionary<string, MetadataTopic> topics)
+    public static IEnumerable<TopicPartition> PartitionsIn(string text, Dictionary<string, MetadataTopic> topics)
     {
         if (text.Split(':', 2) is not [var topic, var numbers])
             return Enumerable.Range(0, CountOf(text, topics)).Select(n => new TopicPartition(text, n));
@@ -152,8 +168,12 @@ internal sealed class OffsetReset
                 || !int.TryParse(number, out var partition) || !long.TryParse(position, out var offset))
                 throw new UserError(
                     $"{path}:{index + 1}: must be topic,partition,offset or group,topic,partition,offset");
-            if (name is [] || string.Join(',', name) == group) offsets[new(topic.Trim(), partition)] = offset;
+            if (name is [] || Plain(string.Join(',', name)) == Plain(group))
+                offsets[new(topic.Trim(), partition)] = offset;
         }
         return offsets;
+
+        // A name is compared in the form that --export writes, without the quotes that Kafka's tool may add.
+        static string Plain(string name) => Printable.Of(name).Replace("\"", "");
     }
 }

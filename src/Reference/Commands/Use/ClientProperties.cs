@@ -1,0 +1,133 @@
+using System.CommandLine;
+using System.Globalization;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+
+namespace Reference.Commands;
+
+/// <summary>The settings of a client, from a file, from name=value pairs and from options. A later source wins, as in
+/// Kafka's tools.</summary>
+/// <remarks>Reading a setting counts as obeying it. <see cref="ReportUnread"/> speaks of all others, so that none is
+/// dropped in silence. It never shows their values, which may be passwords.</remarks>
+internal sealed class ClientProperties
+{
+    private readonly SortedDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _read = new(StringComparer.Ordinal);
+
+    public static ClientProperties From(ParseResult parsed, Option<string?> file, Option<string[]>? pairs = null)
+    {
+        var properties = new ClientProperties();
+        if (parsed.GetValue(file) is { } path)
+        {
+            if (!File.Exists(path)) throw new UserError($"{file.Name} {path}: this file doesn't exist");
+            foreach (var (key, value) in Properties.ReadFile(path).WithPrefix(""))
+                properties._entries[key] = new(value, $"{path}: {key}", Source.File);
+        }
+        if (pairs is not null) properties.Add(pairs.Name, parsed.GetValue(pairs) ?? []);
+        return properties;
+    }
+
+    /// <summary>Splits the value of an option at its first equals sign.</summary>
+    public static (string Name, string Value) Split(string option, string pair) =>
+        pair.Split('=', 2) is [{ Length: > 0 } name, var value]
+            ? (name.Trim(), value)
+            : throw new UserError($"{option} {pair.Split(':', ' ', '=')[0]}: must be name=value");
+
+    public void Add(string option, IEnumerable<string> pairs)
+    {
+        foreach (var (key, value) in pairs.Select(pair => Split(option, pair)))
+            _entries[key] = new(value, $"{option} {key}", Source.Pair);
+    }
+
+    /// <summary>Lets an option stand for a setting, if the user has given this option.</summary>
+    /// <param name="parsed">The command line.</param>
+    /// <param name="option">The option.</param>
+    /// <param name="key">The name of the setting.</param>
+    /// <param name="bare">The value if the option is given without one.</param>
+    public void Add(ParseResult parsed, Option option, string key, string bare = "true")
+    {
+        if (parsed.GetResult(option) is not { Implicit: false } given) return;
+        var value = given.Tokens is [.., var last] ? last.Value : bare;
+        if (_entries.TryGetValue(key, out var earlier) && earlier.Value != value)
+            Screen.Warn($"{earlier.Name} has no effect, because {option.Name} takes its place");
+        _entries[key] = new(value, option.Name, Source.Option);
+    }
+
+    public bool Has(string key) => _entries.ContainsKey(key);
+
+    /// <summary>Returns a value with the blanks around it, or null.</summary>
+    public string? Raw(string key)
+    {
+        _read.Add(key);
+        return _entries.GetValueOrDefault(key)?.Value;
+    }
+
+    public string? Text(string key) => Raw(key)?.Trim();
+
+    /// <summary>Returns a name that is sent to brokers, or null.</summary>
+    public string? Name(string key) => Text(key) is { } name ? GivenOptions.Name(_entries[key].Name, name) : null;
+
+    public int Int(string key, int otherwise, int min = 0, int max = int.MaxValue) =>
+        (int)Long(key, otherwise, min, max);
+
+    public long Long(string key, long otherwise, long min = 0, long max = long.MaxValue)
+    {
+        if (Text(key) is not { } text) return otherwise;
+        return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+            && number >= min && number <= max
+                ? number
+                : throw Invalid(key, $"must be a whole number from {min} to {max}");
+    }
+
+    public bool Bool(string key, bool otherwise) => OneOf(key, otherwise ? "true" : "false", "true", "false") == "true";
+
+    /// <summary>Returns one of the allowed words. The user may write it in any case.</summary>
+    public string OneOf(string key, string otherwise, params string[] allowed) => Text(key) is { } text
+        ? Array.Find(allowed, word => word.Equals(text, StringComparison.OrdinalIgnoreCase))
+            ?? throw Invalid(key, $"must be one of {string.Join(", ", allowed)}")
+        : otherwise;
+
+    public UserError Invalid(string key, string why) => new(_entries.GetValueOrDefault(key) is { } entry
+        ? Printable.Of($"{entry.Name}{(entry.Source == Source.Option ? ' ' : '=')}{entry.Value}: {why}")
+        : $"{key}: {why}");
+
+    /// <summary>Warns about those of the settings that the user has given.</summary>
+    public void WithoutEffect(string why, params IEnumerable<string> keys)
+    {
+        foreach (var key in keys)
+            if (_read.Add(key) && _entries.TryGetValue(key, out var entry))
+                Screen.Warn($"{entry.Name} has no effect: {why}");
+    }
+
+    /// <summary>Returns the function that makes clients for the cluster that the settings name.</summary>
+    public (string Bootstrap, Func<ClusterClient> Connect) Cluster(ParseResult parsed, Option<string> bootstrap)
+    {
+        const string Servers = "bootstrap.servers", Protocol = "security.protocol";
+        if (Text(Protocol)?.ToUpperInvariant() is not (null or "PLAINTEXT"))
+            throw Invalid(Protocol, "these commands have neither TLS nor SASL, so it must be PLAINTEXT");
+        Add(parsed, bootstrap, Servers);
+        var (servers, id) = (Text(Servers) ?? parsed.GetValue(bootstrap)!, Name("client.id") ?? "reference");
+        ClusterProbe.ParseAddresses(servers, _entries.GetValueOrDefault(Servers)?.Name ?? bootstrap.Name);
+        return (servers, () => ClusterProbe.Client(servers, id));
+    }
+
+    /// <summary>Refuses, or warns about, each setting that nobody has read.</summary>
+    /// <param name="whyUnused">Explains a setting that exists in Kafka, and returns null for other names.</param>
+    /// <exception cref="UserError">The command line has an unknown name. A file may be shared with other programs, so
+    /// its unknown names get only a warning.</exception>
+    public void ReportUnread(Func<string, string?> whyUnused)
+    {
+        var known = string.Join(", ", _read);
+        foreach (var (key, entry) in _entries.Where(e => !_read.Contains(e.Key)))
+        {
+            if (whyUnused(key) is { } why) Screen.Warn($"{entry.Name} has no effect: {why}");
+            else if (entry.Source == Source.File) Screen.Warn($"{entry.Name} has no effect: unknown setting");
+            else throw new UserError(Printable.Of($"{entry.Name}: unknown setting: the settings are {known}"));
+        }
+    }
+
+    private enum Source { File, Pair, Option }
+
+    /// <summary>A value, and what messages call it.</summary>
+    private sealed record Entry(string Value, string Name, Source Source);
+}

@@ -1,0 +1,126 @@
+using System.Text.RegularExpressions;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+using Reference.Replication.Groups.Membership;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Commands;
+
+/// <summary>The topics that the command <c>consume</c> reads: one that it names, or all that match a pattern.</summary>
+/// <param name="Topic">The name, or null.</param>
+/// <param name="Pattern">The pattern, if there is no name.</param>
+/// <param name="ExcludesInternal">Whether the pattern passes over internal topics.</param>
+/// <param name="RefreshMs">How often to look for new topics and partitions.</param>
+internal sealed record TopicChoice(string? Topic, Regex? Pattern, bool ExcludesInternal, long RefreshMs);
+
+/// <summary>Reads records for the command <c>consume</c>, until the output has had enough.</summary>
+internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, TopicChoice choice, RecordOutput output)
+{
+    public const long Latest = -1, Earliest = -2;
+
+    private long _lookedMs;
+
+    /// <summary>Reads without a group. Partitions that appear later are read from their beginning.</summary>
+    /// <param name="settings">The settings of the consumer.</param>
+    /// <param name="only">The only partition to read, or null for all.</param>
+    /// <param name="start">An offset, <see cref="Latest"/> or <see cref="Earliest"/>.</param>
+    /// <param name="stopsAtEnd">Whether to stop after the records that exist at the start.</param>
+    public async Task ReadAsync(ConsumerSettings settings, int? only, long start, bool stopsAtEnd)
+    {
+        var consumer = new Consumer(cluster, settings);
+        var ends = new Dictionary<(string Topic, int Partition), long>();
+        var topics = await FirstTopicsAsync();
+        await AssignAsync(topics, start);
+        if (only is not null && ends.Count == 0)
+            throw new UserError($"topic {choice.Topic} has no partition {only}: its partitions are 0 to "
+                + $"{topics[0].Partitions.Length - 1}");
+        output.RestartTimeout();
+        do
+        {
+            if (stopsAtEnd && ends.All(e => consumer.Positions[e.Key] >= e.Value)) return;
+            if (!stopsAtEnd && await NewerTopicsAsync() is { } newer) await AssignAsync(newer, Earliest);
+            foreach (var record in await output.WaitFor(consumer.PollAsync()) ?? [])
+                if (!stopsAtEnd || record.Offset < ends[(record.Topic, record.Partition)])
+                    output.Write(record, flushes: false);
+            output.Flush();
+        }
+        while (!output.IsDone);
+
+        async Task AssignAsync(MetadataTopic[] all, long from)
+        {
+            foreach (var topic in all)
+                foreach (var index in topic.Partitions.Select(p => p.Index).Where(i => (only ?? i) == i).Order())
+                {
+                    if (ends.ContainsKey((topic.Name, index))) continue;
+                    var end = ends[(topic.Name, index)] = await admin.OffsetAsync(topic.Name, index, Latest);
+                    var offset = from == Earliest ? await admin.OffsetAsync(topic.Name, index, Earliest) : from;
+                    consumer.Assign(topic.Name, index, from == Latest ? end : offset);
+                }
+        }
+    }
+
+    /// <summary>Reads as a member of a group. The member joins anew whenever other topics match the pattern.</summary>
+    /// <param name="join">Makes a member.</param>
+    /// <param name="membership">The member's settings, without topics.</param>
+    /// <param name="processingMs">How long to wait after each record.</param>
+    public async Task ReadAsync(Func<ConsumerGroupSettings, GroupReader> join, ConsumerGroupSettings membership,
+        int processingMs)
+    {
+        var topics = NamesOf(await FirstTopicsAsync());
+        output.RestartTimeout();
+        while (!output.IsDone)
+        {
+            var subscribed = topics;
+            await using var reader = join(membership with { Topics = subscribed });
+            while (!output.IsDone && topics.SequenceEqual(subscribed))
+            {
+                if (await output.WaitFor(reader.PollAsync()) is not { } records) return;
+                var written = 0;
+                for (; written < records.Count && output.Write(records[written], flushes: true); written++)
+                {
+                    if (processingMs > 0) await Task.Delay(processingMs);
+                    output.RestartTimeout();
+                }
+                reader.PutBack(records[written..]);
+                if (choice.Pattern is not null && await NewerTopicsAsync() is { } newer) topics = NamesOf(newer);
+            }
+            await reader.CloseAsync();
+        }
+
+        static ImmutableArray<string> NamesOf(MetadataTopic[] all) => [.. all.Select(t => t.Name)];
+    }
+
+    private async Task<MetadataTopic[]> FirstTopicsAsync()
+    {
+        var topics = Chosen(await admin.MetadataAsync(choice.Topic is { } name ? [name] : null));
+        if (topics is [{ Error: not ErrorCode.None } wrong] && choice.Topic is not null)
+            throw new KafkaException(wrong.Error, $"topic {choice.Topic}");
+        if (topics.Length == 0) Screen.Warn("no topic matches --include yet");
+        return topics;
+    }
+
+    /// <summary>Returns null if it is too early to ask again, or if no broker responds.</summary>
+    private async Task<MetadataTopic[]?> NewerTopicsAsync()
+    {
+        if (cluster.Clock.NowMs - _lookedMs < choice.RefreshMs) return null;
+        try
+        {
+            return Chosen(await cluster.RefreshAsync(choice.Topic is { } name ? [name] : null));
+        }
+        catch (IOException)
+        {
+            _lookedMs = cluster.Clock.NowMs;
+            return null;
+        }
+    }
+
+    private MetadataTopic[] Chosen(MetadataResponse metadata)
+    {
+        _lookedMs = cluster.Clock.NowMs;
+        return [.. metadata.Topics
+            .Where(t => choice.Pattern is null
+                || (choice.Pattern.IsMatch(t.Name) && !(t.IsInternal && choice.ExcludesInternal)))
+            .OrderBy(t => t.Name, StringComparer.Ordinal)];
+    }
+}

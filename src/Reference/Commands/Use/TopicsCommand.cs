@@ -1,0 +1,228 @@
+using System.CommandLine;
+using System.Globalization;
+using Reference.Broker.Cluster;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Commands;
+
+/// <summary>The command <c>topics</c>, with the options of Kafka's tool <c>kafka-topics</c>.</summary>
+internal sealed class TopicsCommand
+{
+    private const sbyte Set = 0, Remove = 1;
+
+    private readonly Option<string> _bootstrap = ClientCommands.BootstrapOption();
+    private readonly Option<string?> _commandConfig = ClientCommands.CommandConfigOption();
+    private readonly Option<bool> _create = new("--create") { Description = "Create a topic." };
+    private readonly Option<bool> _list = new("--list") { Description = "List the names of topics." };
+    private readonly Option<bool> _describe =
+        new("--describe") { Description = "Show the partitions with their leaders, replicas and in-sync replicas." };
+    private readonly Option<bool> _alter =
+        new("--alter") { Description = "Add partitions to topics, or change their settings." };
+    private readonly Option<bool> _delete =
+        new("--delete") { Description = "Delete topics, and all groups' offsets for them." };
+    private readonly Option<string?> _topic = new("--topic")
+    {
+        Description = "The name of a topic or, except with --create, a regular expression.",
+        HelpName = "name",
+    };
+    private readonly Option<int?> _partitions = new("--partitions")
+    {
+        Description = "The number of partitions. With --alter, this is the new total.",
+        HelpName = "count",
+    };
+    private readonly Option<short?> _factor = new("--replication-factor")
+    {
+        Description = "With --create: the number of replicas of each partition.",
+        HelpName = "count",
+    };
+    private readonly Option<string?> _assignment = new("--replica-assignment")
+    {
+        Description = "The brokers of all partitions. 1:2,2:3 makes two partitions with two replicas.",
+        HelpName = "ids",
+    };
+    private readonly Option<string[]> _config = new("--config")
+    {
+        Description = "With --create or --alter: a setting of the topic. You can repeat this option.",
+        HelpName = "name=value",
+    };
+    private readonly Option<string[]> _deleteConfig = new("--delete-config")
+    {
+        Description = "With --alter: return a setting to its default. You can repeat this option.",
+        HelpName = "name",
+    };
+    private readonly Option<bool> _ifNotExists =
+        new("--if-not-exists") { Description = "With --create: do nothing if the topic already exists." };
+    private readonly Option<bool> _ifExists =
+        new("--if-exists") { Description = "With --describe, --alter or --delete: succeed if no topic matches." };
+    private readonly Option<bool> _excludeInternal =
+        new("--exclude-internal") { Description = "With --list or --describe: leave out __consumer_offsets." };
+    private readonly Option<string?> _topicId = new("--topic-id") { Hidden = true };
+    private readonly Option<int?> _sizeLimit = new("--partition-size-limit-per-response") { Hidden = true };
+    private readonly TopicDescription _description = new();
+
+    public Command Build() => ClientCommands.Make("topics",
+        "Create, list, describe, change and delete topics. Example: topics --create --topic orders --partitions 3",
+        [
+            _bootstrap, _commandConfig, _create, _list, _describe, _alter, _delete, _topic, _partitions, _factor,
+            _assignment, _config, _deleteConfig, _ifNotExists, _ifExists, _excludeInternal, .. _description.Options,
+            _topicId, _sizeLimit,
+        ], RunAsync);
+
+    private Task<int> RunAsync(ParseResult parsed)
+    {
+        var action = parsed.OneOf(_create, _list, _describe, _alter, _delete);
+        CheckOptions(parsed, action);
+        var properties = ClientProperties.From(parsed, _commandConfig);
+        var (bootstrap, connect) = properties.Cluster(parsed, _bootstrap);
+        var timeoutMs = ClientCommands.AdminTimeout(properties);
+        properties.ReportUnread(UnusedClientSettings.Why);
+        return ClientCommands.WithCluster(bootstrap, connect, async cluster =>
+        {
+            await ClientCommands.FirstContactAsync(cluster, timeoutMs);
+            var admin = new AdminClient(cluster, timeoutMs ?? 30_000);
+            if (action == _create) return await CreateAsync(parsed, admin);
+
+            var metadata = await admin.MetadataAsync();
+            var topics = Choose(parsed, action, metadata.Topics);
+            if (topics.Length == 0 && action != _list && parsed.Has(_topic))
+                return parsed.Has(_ifExists)
+                    ? 0
+                    : Report(ErrorCode.UnknownTopicOrPartition, $"topic {parsed.GetValue(_topic)} doesn't exist", "");
+            if (action == _describe) return await _description.ShowAsync(parsed, admin, metadata, topics);
+            if (action == _alter) return await AlterAsync(parsed, admin, topics);
+            if (action == _delete)
+                return (await admin.DeleteTopicsAsync([.. topics.Select(t => t.Name)]))
+                    .Max(t => Report(t.Error, $"topic {t.Name}", $"deleted topic {t.Name}"));
+            foreach (var topic in topics) Screen.Line(Printable.Of(topic.Name));
+            return 0;
+        });
+    }
+
+    private void CheckOptions(ParseResult parsed, Option action)
+    {
+        if (parsed.Has(_topicId)) throw new UserError("--topic-id: the brokers give topics no ids, so use --topic");
+        parsed.OnlyWith([_create], _factor, _ifNotExists);
+        parsed.OnlyWith([_create, _alter], _partitions, _assignment, _config);
+        parsed.OnlyWith([_alter], _deleteConfig);
+        parsed.OnlyWith([_describe, _alter, _delete], _ifExists);
+        parsed.OnlyWith([_list, _describe], _excludeInternal);
+        parsed.OnlyWith([_describe], [.. _description.Options, _sizeLimit]);
+        _description.Check(parsed);
+        if (parsed.GetValue(_topic) is { } name) GivenOptions.Name(_topic.Name, name);
+        else if (action != _list && (action != _describe || parsed.Has(_ifExists)))
+            throw new UserError("--topic is missing: name the topic");
+        if (action == _create) parsed.NotWith(_assignment, "it says how many there are", _partitions, _factor);
+        if (action == _alter && !parsed.Has(_partitions)
+            && (parsed.Has(_assignment) || !(parsed.Has(_config) || parsed.Has(_deleteConfig))))
+            throw new UserError("--alter needs --partitions with the new number of partitions"
+                + (parsed.Has(_assignment) ? "" : ", or --config or --delete-config"));
+        if (parsed.Has(_sizeLimit)) Screen.Warn($"{_sizeLimit.Name} has no effect: one response has all partitions");
+        _ = (Changes(parsed), Assignment(parsed));
+    }
+
+    /// <summary>Returns the topics that the user means. Where data is at stake, a text that can be a name is only a
+    /// name. Otherwise the deletion of <c>a.b</c> would take <c>a-b</c> with it.</summary>
+    private MetadataTopic[] Choose(ParseResult parsed, Option action, MetadataTopic[] all)
+    {
+        var topics = all.Where(t => !(t.IsInternal && parsed.Has(_excludeInternal)))
+            .OrderBy(t => t.Name, StringComparer.Ordinal).ToArray();
+        if (parsed.GetValue(_topic) is not { } text) return topics;
+        var changes = action == _alter || action == _delete;
+        var named = Array.FindAll(topics, t => t.Name == text);
+        if (changes ? MetadataAnswer.IsTopicName(text) : action == _describe && named.Length > 0) return named;
+
+        var pattern = TopicPattern.List(_topic.Name, text);
+        topics = Array.FindAll(topics, t => pattern.IsMatch(t.Name));
+        if (!changes) return topics;
+        foreach (var topic in topics.Where(t => t.IsInternal))
+            Screen.Warn($"the internal topic {topic.Name} is left alone: to change it, give its exact name");
+        return Array.FindAll(topics, t => !t.IsInternal);
+    }
+
+    private async Task<int> CreateAsync(ParseResult parsed, AdminClient admin)
+    {
+        var wanted = new CreatableTopic
+        {
+            Name = parsed.GetValue(_topic)!,
+            PartitionCount = parsed.GetValue(_partitions) ?? -1,
+            ReplicationFactor = parsed.GetValue(_factor) ?? -1,
+            Assignments = [.. (Assignment(parsed) ?? [])
+                .Select((brokers, index) => new ReplicaAssignment { Index = index, BrokerIds = brokers })],
+            Configs = [.. Changes(parsed).Select(c => new TopicSetting { Name = c.Name, Value = c.Value })],
+        };
+        var created = (await admin.CreateTopicsAsync(wanted))[0];
+        if (created.Error == ErrorCode.TopicAlreadyExists && parsed.Has(_ifNotExists)) return 0;
+        return Report(created.Error, created.ErrorMessage, $"created topic {created.Name}");
+    }
+
+    /// <summary>Has the settings checked before partitions are added, because those can't be taken back.</summary>
+    private async Task<int> AlterAsync(ParseResult parsed, AdminClient admin, MetadataTopic[] topics)
+    {
+        var (changes, names) = (Changes(parsed), topics.Select(t => t.Name).ToArray());
+        if (changes.Length > 0
+            && (await admin.AlterTopicsAsync(names, changes, validateOnly: true))
+                .FirstOrDefault(r => r.Error != ErrorCode.None) is { } refused)
+            return Report(refused.Error, refused.ErrorMessage, "");
+        if (parsed.GetValue(_partitions) is { } count)
+        {
+            var grown = await admin.CreatePartitionsAsync([.. topics.Select(t => Growth(parsed, t, count))]);
+            if (grown.Max(t => Report(t.Error, t.ErrorMessage, $"topic {t.Name} has {count} partitions")) != 0)
+            {
+                if (changes.Length > 0) Screen.Error("no setting is changed");
+                return 1;
+            }
+        }
+        if (changes.Length == 0) return 0;
+        var changed = string.Join(", ", changes.Select(c => c.Name));
+        return (await admin.AlterTopicsAsync(names, changes, validateOnly: false))
+            .Max(t => Report(t.Error, t.ErrorMessage, $"changed {changed} of topic {t.Name}"));
+    }
+
+    private CreatePartitionsTopic Growth(ParseResult parsed, MetadataTopic topic, int count)
+    {
+        var growth = new CreatePartitionsTopic { Name = topic.Name, Count = count };
+        if (Assignment(parsed) is not { } all) return growth;
+        if (all.Length != count)
+            throw new UserError($"--replica-assignment must list all {count} partitions, the existing ones first");
+        if (topic.Partitions.Any(p => p.Index < count && !p.Replicas.SequenceEqual(all[p.Index])))
+            Screen.Warn($"--replica-assignment has no effect on the existing partitions of {topic.Name}");
+        growth.Assignments =
+            [.. all.Skip(topic.Partitions.Length).Select(ids => new NewPartitionAssignment { BrokerIds = ids })];
+        return growth;
+    }
+
+    private ChangedConfig[] Changes(ParseResult parsed)
+    {
+        Dictionary<string, ChangedConfig> changes = [];
+        foreach (var pair in parsed.GetValue(_config) ?? [])
+        {
+            var (name, value) = ClientProperties.Split(_config.Name, GivenOptions.Name(_config.Name, pair));
+            changes[name] = new() { Name = name, Operation = Set, Value = value.Trim() };
+        }
+        foreach (var name in (parsed.GetValue(_deleteConfig) ?? []).Select(name => name.Trim()).Distinct())
+            if (!changes.TryAdd(GivenOptions.Name(_deleteConfig.Name, name), new() { Name = name, Operation = Remove }))
+                throw new UserError($"--config and --delete-config both name {name}: leave out one of them");
+        return [.. changes.Values];
+    }
+
+    private int[][]? Assignment(ParseResult parsed)
+    {
+        if (parsed.GetValue(_assignment) is not { } text) return null;
+        return [.. text.Split(',').Select(partition => partition.Split(':').Select(IdOf).ToArray())];
+
+        int IdOf(string id) => int.TryParse(id.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw new UserError($"--replica-assignment {text}: must be broker ids, with colons between the replicas "
+                + "of a partition and commas between partitions, such as 1:2,2:3");
+    }
+
+    private static int Report(ErrorCode error, string? message, string success)
+    {
+        if (error == ErrorCode.None) Screen.Line(Printable.Of(success));
+        else Screen.Error(Printable.Of($"{error}{(string.IsNullOrEmpty(message) ? "" : $": {message}")}"));
+        return error == ErrorCode.None ? 0 : 1;
+    }
+}
