@@ -24,9 +24,10 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     /// <summary>Handles an AlterConfigs request, which replaces all settings of a topic or a broker.</summary>
     public async Task<AlterConfigsResponse> ReplaceAsync(AlterConfigsRequest request)
     {
-        var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((_, kind) => ConfigChanges.Replace(
+        var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((_, kind) => Apply(
+            TopicOverrides.None,
             [.. r.Configs.Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value))],
-            ValidatorOf(kind)))));
+            kind))));
         return new() { Results = await AnswerAsync([.. asked], request.ValidateOnly).ConfigureAwait(false) };
     }
 
@@ -34,16 +35,27 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     /// broker.</summary>
     public async Task<IncrementalAlterConfigsResponse> ApplyAsync(IncrementalAlterConfigsRequest request)
     {
-        var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((current, kind) => ConfigChanges.Apply(
+        var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((current, kind) => Apply(
             current,
             [.. r.Configs.Select(c => new ConfigChange(c.Name, (ConfigOperation)c.Operation, c.Value))],
-            DefaultOf,
-            ValidatorOf(kind)))));
+            kind))));
         return new() { Results = await AnswerAsync([.. asked], request.ValidateOnly).ConfigureAwait(false) };
     }
 
-    private static Func<string, string?, string?>? ValidatorOf(ConfigKind kind) =>
-        kind == ConfigKind.Broker ? DynamicSettings.Refuse : null;
+    /// <summary>Applies changes, and checks the result together with the defaults, which only a broker knows.</summary>
+    private ConfigOutcome Apply(TopicOverrides current, ConfigChange[] changes, ConfigKind kind)
+    {
+        var isBroker = kind == ConfigKind.Broker;
+        var outcome = ConfigChanges.Apply(current, changes, DefaultOf, isBroker ? DynamicSettings.Refuse : null);
+        if (outcome.Error != Replication.Controllers.ErrorCode.None) return outcome;
+        var values = isBroker ? DynamicSettings.Plain(outcome.Settings.Values) : outcome.Settings.Values;
+        var topic = isBroker
+            ? TopicSettings.Of(DynamicSettings.Merge(settings, values))
+            : TopicSettings.Of(cluster.Configs.Broker.Settings, values);
+        return topic.Conflict is { } conflict
+            ? new(Replication.Controllers.ErrorCode.InvalidConfig, conflict, TopicOverrides.None)
+            : outcome with { Settings = new(values) };
+    }
 
     private string DefaultOf(string name)
     {

@@ -38,6 +38,14 @@ public static class DynamicSettings
     internal static string? Read(string name, string value) =>
         BrokerKeys.Obeyed(name) is { IsDynamic: true, Row.Form: { } form } ? form.Read(value) : null;
 
+    /// <summary>Returns the settings in the spelling that brokers of older releases read too.</summary>
+    internal static ImmutableSortedDictionary<string, string> Plain(ImmutableSortedDictionary<string, string> layer) =>
+        layer.SetItems(layer.Select(s => KeyValuePair.Create(s.Key, (s.Key, Read(s.Key, s.Value)) switch
+        {
+            ("log.retention.ms" or "log.retention.bytes", ['-', ..]) => "-1",
+            (_, var plain) => plain ?? s.Value,
+        })));
+
     private static string WhyNot(string name) => BrokerKeys.Table.Find(name) switch
     {
         null => $"No setting has this name. The nearest is {BrokerKeys.Table.Nearest(name)?.Name}.",

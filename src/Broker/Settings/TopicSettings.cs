@@ -1,4 +1,5 @@
 using System.Globalization;
+using Reference.Hosting;
 using Reference.Replication.Controllers;
 
 namespace Reference.Broker.Settings;
@@ -104,6 +105,24 @@ public sealed record TopicSettings
     /// <summary>The settings that were configured for this topic itself, by name. All other settings come from the
     /// broker.</summary>
     public required ImmutableSortedDictionary<string, string> Overrides { get; init; }
+
+    /// <summary>How the settings contradict each other, or null if they don't.</summary>
+    internal string? Conflict =>
+        TopicConfigs.RefuseTogether(name => KnownTopicSetting.All.First(s => s.Name == name).Of(this));
+
+    /// <summary>Returns a warning for each of the topic's own settings that has no effect.</summary>
+    internal IEnumerable<string> Warnings()
+    {
+        foreach (var (name, value) in Overrides)
+        {
+            var row = KnownTopicSetting.All.FirstOrDefault(s => s.Name == name)?.Row;
+            var why = row is null ? "no topic setting has this name"
+                : row.Form!.Read(value) is null ? $"its value must be {row.Form.Allowed}"
+                : row.Treatment == Treatment.Meaningless ? row.Note
+                : null;
+            if (why is not null) yield return $"the setting {Properties.Shown(name)} has no effect, because {why}";
+        }
+    }
 
     /// <summary>Returns the settings of a topic for which nothing was configured. All values come from the
     /// broker.</summary>

@@ -54,21 +54,21 @@ public static class ConfigChanges
         Func<string, string>? defaultOf = null, Func<string, string?, string?>? validate = null)
     {
         if (changes.GroupBy(change => change.Name).FirstOrDefault(same => same.Count() > 1) is { } twice)
-            return Refused($"Error due to duplicate config keys: {twice.Key}.");
+            return Refused($"Error due to duplicate config keys: {TopicConfigs.Cut(twice.Key)}.");
         var values = current.Values;
         foreach (var (name, operation, value) in changes)
         {
             if (validate is null && !TopicConfigs.Names.Contains(name))
-                return new(ErrorCode.InvalidConfig, $"Unknown topic config name: {name}.", TopicOverrides.None);
+                return Invalid($"Unknown topic config name: {TopicConfigs.Cut(name)}.");
             if (operation == ConfigOperation.Delete)
             {
                 values = values.Remove(name);
                 continue;
             }
-            if (value is null) return Refused($"Null value not supported for : {name}.");
+            if (value is null) return Refused($"Null value not supported for : {TopicConfigs.Cut(name)}.");
             if (operation is ConfigOperation.Append or ConfigOperation.Subtract && !ListSettings.Contains(name))
-                return Refused($"Config value {(operation == ConfigOperation.Append ? "append" : "subtract")} "
-                    + $"is not allowed for config key: {name}.");
+                return Invalid($"Config value {(operation == ConfigOperation.Append ? "append" : "subtract")} "
+                    + $"is not allowed for config key: {TopicConfigs.Cut(name)}.");
             var next = operation switch
             {
                 ConfigOperation.Set => value,
@@ -76,10 +76,13 @@ public static class ConfigChanges
                 ConfigOperation.Subtract => string.Join(',', Parts(Before(name)).Except(Parts(value))),
                 _ => null,
             };
-            if (next is null) return Refused($"Unknown operation {(sbyte)operation} for config key: {name}.");
-            if ((validate ?? TopicConfigs.Refuse)(name, next) is { } wrong) return Refused(wrong);
-            values = values.SetItem(name, next);
+            if (next is null) return Refused($"Unknown operation {(sbyte)operation} for {TopicConfigs.Cut(name)}.");
+            if ((validate ?? TopicConfigs.Refuse)(name, next) is { } wrong)
+                return validate is null ? Invalid(wrong) : Refused(wrong);      // as in Kafka
+            values = values.SetItem(name, validate is null ? TopicConfigs.Plain(name, next) : next);
         }
+        if (validate is null && TopicConfigs.RefuseTogether(values.GetValueOrDefault) is { } conflict)
+            return Invalid(conflict);
         return new(ErrorCode.None, null, new(values));
 
         string Before(string name) => values.GetValueOrDefault(name) ?? defaultOf?.Invoke(name) ?? "";
@@ -87,6 +90,8 @@ public static class ConfigChanges
 
     private static IEnumerable<string> Parts(string list) =>
         list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static ConfigOutcome Invalid(string why) => new(ErrorCode.InvalidConfig, why, TopicOverrides.None);
 
     private static ConfigOutcome Refused(string why) => new(ErrorCode.InvalidRequest, why, TopicOverrides.None);
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using static Reference.Kernel.SettingForm;
 
@@ -70,6 +71,28 @@ public static class TopicConfigs
         if (value is null) return $"Null value not supported for topic configs: {name}.";
         return Refuse(name, value, form);
     }
+
+    /// <summary>Returns how the settings of a topic contradict each other, or null if they don't.</summary>
+    [Rule("CTRL-TOPIC-6")]
+    internal static string? RefuseTogether(Func<string, string?> valueOf)
+    {
+        const string Min = "min.compaction.lag.ms", Max = "max.compaction.lag.ms";
+        return NumberOf(Min) is { } min && NumberOf(Max) is { } max && min > max
+            ? $"{Min} ({min}) must not be larger than {Max} ({max})."
+            : null;
+
+        long? NumberOf(string name) =>
+            Known[name].Read(valueOf(name) ?? "") is { } plain ? long.Parse(plain, CultureInfo.InvariantCulture) : null;
+    }
+
+    /// <summary>Returns the spelling in which an allowed value is stored. Brokers of older releases ignore other
+    /// spellings, such as <c>True</c>.</summary>
+    [Rule("CTRL-TOPIC-6")]
+    internal static string Plain(string name, string value) => Known[name].Read(value) switch
+    {
+        ['-', ..] when name == "retention.bytes" => "-1",
+        var plain => plain ?? value,
+    };
 
     internal static string? Refuse(string name, string value, SettingForm form) => form.Read(value) is null
         ? $"Invalid value {Cut(value)} for configuration {name}: must be {form.Allowed}."

@@ -178,7 +178,9 @@ public static class TopicRules
         {
             if (TopicConfigs.Refuse(key, value) is { } wrong) return new(topic.Name, ErrorCode.InvalidConfig, wrong);
         }
-        return null;
+        return TopicConfigs.RefuseTogether(topic.Settings.GetValueOrDefault) is { } conflict
+            ? new(topic.Name, ErrorCode.InvalidConfig, conflict)
+            : null;
     }
 
     /// <summary>Returns the reason why a topic can't get more partitions, or null if the partitions can be

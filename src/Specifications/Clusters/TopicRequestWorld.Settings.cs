@@ -46,7 +46,7 @@ public sealed partial class TopicRequestWorld
             Report(Values.Check(isAccepted == TopicSettingRules.Allows(name, value),
                 () => $"{name}={value} is {(isAccepted ? "accepted" : "refused")}"));
             if (!isAccepted && value is not null && TopicSettingRules.Choices.TryGetValue(name, out var choices))
-                CheckMentions(refusal, string.Join(", ", choices));
+                foreach (var choice in choices) CheckMentions(refusal, choice);
         }
     }
 
@@ -88,9 +88,12 @@ public sealed partial class TopicRequestWorld
     private static string?[] ValuesFor(string name)
     {
         if (TopicSettingRules.Numbers.TryGetValue(name, out var range))
-            return [null, "", "1.5", $"{range.Min - 1}", $"{range.Min}", $"{range.Max}", $"{(Int128)range.Max + 1}"];
+            return [null, "", "1.5", $"{range.Min}", $"{range.Max}",
+                $"{(Int128)range.Min - 1}", $"{(Int128)range.Max + 1}"];
         if (TopicSettingRules.Choices.TryGetValue(name, out var choices)) return [null, "", "other", .. choices];
         if (name == TopicSettingRules.DirtyRatio) return [null, "other", "-0.1", "0", "0.5", "1", "1.01"];
-        return [null, "", "delete", "compact", "compact, delete", "delete,", "delete,other"];
+        if (name == TopicSettingRules.GzipLevel) return [null, "-2", "-1", "0", "1", "9", "10"];
+        if (name == TopicSettingRules.FormatVersion) return [null, "", "other", "3.9", "0.10.2"];
+        return [null, "", "delete", "compact", "compact, delete", "delete,", "delete,other", "*", "0:1, 1:2"];
     }
 }

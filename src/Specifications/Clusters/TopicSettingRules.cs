@@ -9,14 +9,20 @@ internal static class TopicSettingRules
     public const string Unclean = "unclean.leader.election.enable";
     public const string CleanupPolicy = "cleanup.policy";
     public const string DirtyRatio = "min.cleanable.dirty.ratio";
-
-    private const string FormatVersion = "message.format.version";
+    public const string FormatVersion = "message.format.version";
+    public const string GzipLevel = "compression.gzip.level";
 
     /// <summary>The settings whose values are whole numbers, with the smallest and largest allowed value.</summary>
     public static readonly IReadOnlyDictionary<string, (long Min, long Max)> Numbers =
         new Dictionary<string, (long, long)>
         {
-            ["retention.bytes"] = (-1, long.MaxValue),
+            ["retention.bytes"] = (long.MinValue, long.MaxValue),
+            ["local.retention.bytes"] = (-2, long.MaxValue),
+            ["local.retention.ms"] = (-2, long.MaxValue),
+            ["message.timestamp.after.max.ms"] = (0, long.MaxValue),
+            ["message.timestamp.before.max.ms"] = (0, long.MaxValue),
+            ["compression.lz4.level"] = (1, 17),
+            ["compression.zstd.level"] = (-131_072, 22),
             ["retention.ms"] = (-1, long.MaxValue),
             ["delete.retention.ms"] = (0, long.MaxValue),
             ["file.delete.delay.ms"] = (0, long.MaxValue),
@@ -29,13 +35,13 @@ internal static class TopicSettingRules
             ["segment.ms"] = (1, long.MaxValue),
             ["index.interval.bytes"] = (0, int.MaxValue),
             ["max.message.bytes"] = (0, int.MaxValue),
-            ["segment.index.bytes"] = (0, int.MaxValue),
+            ["segment.index.bytes"] = (4, int.MaxValue),
             [MinInSync] = (1, int.MaxValue),
             ["segment.bytes"] = (14, int.MaxValue),
         };
 
-    /// <summary>For each topic setting with a fixed set of choices, the allowed values. Error messages must list the
-    /// values in the order given here.</summary>
+    /// <summary>For each topic setting with a fixed set of choices, the allowed values. Error messages must list these
+    /// values.</summary>
     public static readonly IReadOnlyDictionary<string, string[]> Choices = new Dictionary<string, string[]>
     {
         ["compression.type"] = ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"],
@@ -43,6 +49,9 @@ internal static class TopicSettingRules
         ["message.downconversion.enable"] = ["true", "false"],
         ["preallocate"] = ["true", "false"],
         [Unclean] = ["true", "false"],
+        ["remote.log.copy.disable"] = ["false"],
+        ["remote.log.delete.on.disable"] = ["false"],
+        ["remote.storage.enable"] = ["false"],
     };
 
     /// <summary>The settings whose values are lists with commas between the items.</summary>
@@ -50,7 +59,7 @@ internal static class TopicSettingRules
         [CleanupPolicy, "follower.replication.throttled.replicas", "leader.replication.throttled.replicas"];
 
     public static readonly ImmutableArray<string> Names =
-        [.. Numbers.Keys, .. Choices.Keys, .. Lists, DirtyRatio, FormatVersion];
+        [.. Numbers.Keys, .. Choices.Keys, .. Lists, DirtyRatio, FormatVersion, GzipLevel];
 
     public static bool Allows(string name, string? value)
     {
@@ -59,8 +68,10 @@ internal static class TopicSettingRules
         if (Numbers.TryGetValue(name, out var range))
             return Int128.TryParse(value, out var number) && range.Min <= number && number <= range.Max;
         if (name == DirtyRatio) return decimal.TryParse(value, out var ratio) && ratio is >= 0 and <= 1;
-        if (name == CleanupPolicy) return !Items(value).Except(["compact", "delete"]).Any();
-        return Names.Contains(name);
+        if (name == GzipLevel) return int.TryParse(value, out var level) && level is -1 or (>= 1 and <= 9);
+        if (name == FormatVersion) return Version.TryParse(value, out _);
+        if (name == CleanupPolicy) return value == "" || !Items(value).Except(["compact", "delete"]).Any();
+        return Lists.Contains(name) && (value == "*" || Items(value).All(item => item == "" || item.Contains(':')));
     }
 
     /// <summary>Applies changes to a dictionary of settings. Stops at the first invalid change, and returns an error
@@ -76,10 +87,17 @@ internal static class TopicSettingRules
             if (allows is null && !Names.Contains(name)) return ErrorCode.InvalidConfig;
             var value = ValueAfter(change, values.Remove(name, out var old) ? old : defaultList);
             if (change.Operation == ConfigOperation.Delete) continue;
-            if (value is null || !(allows ?? Allows)(name, value)) return ErrorCode.InvalidRequest;
-            values[name] = value;
+            if (change.Value is null || !Enum.IsDefined(change.Operation)) return ErrorCode.InvalidRequest;
+            if (value is null || (allows is null && !Allows(name, value))) return ErrorCode.InvalidConfig;
+            if (allows?.Invoke(name, value) == false) return ErrorCode.InvalidRequest;
+            values[name] = allows is null ? string.Join(',', Items(value)) : value;
+            if (allows is null && name == "retention.bytes" && value[0] == '-') values[name] = "-1";
         }
-        return ErrorCode.None;
+        var isConflict = allows is null && Number("min.compaction.lag.ms") > Number("max.compaction.lag.ms");
+        return isConflict ? ErrorCode.InvalidConfig : ErrorCode.None;
+
+        long? Number(string name) =>
+            values.TryGetValue(name, out var text) && long.TryParse(text, out var n) ? n : null;
     }
 
     private static string? ValueAfter(ConfigChange change, string old)

@@ -43,7 +43,7 @@ public sealed class Settings(LocalClusterFixture fixture)
         Assert.NotEqual("77777777", await ValueOf("retention.ms"));
 
         Assert.Equal(ErrorCode.InvalidConfig, await ErrorOfSetting(topic, "no.such.setting", "1"));
-        Assert.Equal(ErrorCode.InvalidRequest, await ErrorOfSetting(topic, "retention.ms", "soon"));
+        Assert.Equal(ErrorCode.InvalidConfig, await ErrorOfSetting(topic, "retention.ms", "soon"));
         Assert.Equal(ErrorCode.UnknownTopicOrPart, await ErrorOfSetting(topic + "-not", "retention.ms", "1"));
         Assert.Equal("1000000", await ValueOf("segment.bytes"));
 

@@ -32,21 +32,42 @@ public class ConfigChangesTests
     }
 
     [Fact, Trait("Rule", "CTRL-CONFIG-2")]
-    public void Append_extends_only_list_settings_and_subtract_cannot_empty_the_cleanup_policy()
+    public void Append_extends_only_list_settings_and_subtract_can_empty_them()
     {
         var extended = Apply(Change("cleanup.policy", ConfigOperation.Append, "delete,compact"));
         Assert.Equal("compact,delete", extended.Settings.Values["cleanup.policy"]);
         var appended = ConfigChanges.Apply(
             TopicOverrides.None, [Change("cleanup.policy", ConfigOperation.Append, "compact")], _ => "delete");
         Assert.Equal("delete,compact", appended.Settings.Values["cleanup.policy"]);
-        Assert.Equal(ErrorCode.InvalidRequest,
-            Apply(Change("cleanup.policy", ConfigOperation.Subtract, "compact")).Error);
-        Assert.Equal(ErrorCode.InvalidRequest, Apply(Change("retention.ms", ConfigOperation.Append, "7")).Error);
+        Assert.Equal("",
+            Apply(Change("cleanup.policy", ConfigOperation.Subtract, "compact")).Settings.Values["cleanup.policy"]);
+        Assert.Equal(ErrorCode.InvalidConfig, Apply(Change("retention.ms", ConfigOperation.Append, "7")).Error);
     }
+
+    [Theory, Trait("Rule", "CTRL-TOPIC-6")]
+    [InlineData("unclean.leader.election.enable", " True", "true")]
+    [InlineData("retention.ms", "+060000\t", "60000")]
+    [InlineData("retention.bytes", "-2", "-1")]
+    [InlineData("min.cleanable.dirty.ratio", "1e-5", "0.00001")]
+    [InlineData("min.cleanable.dirty.ratio", "0.25d", "0.25")]
+    [InlineData("cleanup.policy", " compact , delete", "compact,delete")]
+    [InlineData("leader.replication.throttled.replicas", "0:1, 1:2", "0:1,1:2")]
+    public void A_value_is_read_as_in_Kafka_and_stored_in_its_plain_spelling(string name, string value, string plain) =>
+        Assert.Equal(plain, Apply(Change(name, ConfigOperation.Set, value)).Settings.Values[name]);
+
+    [Fact, Trait("Rule", "CTRL-TOPIC-6")]
+    public void The_shortest_compaction_lag_cannot_exceed_the_longest() =>
+        Assert.Equal(ErrorCode.InvalidConfig, Apply(
+            Change("min.compaction.lag.ms", ConfigOperation.Set, "2"),
+            Change("max.compaction.lag.ms", ConfigOperation.Set, "1")).Error);
 
     [Theory, Trait("Rule", "CTRL-CONFIG-2")]
     [InlineData("retention.m", (sbyte)0, "5", ErrorCode.InvalidConfig)]
-    [InlineData("retention.ms", (sbyte)0, "soon", ErrorCode.InvalidRequest)]
+    [InlineData("retention.ms", (sbyte)0, "soon", ErrorCode.InvalidConfig)]
+    [InlineData("min.cleanable.dirty.ratio", (sbyte)0, "NaN", ErrorCode.InvalidConfig)]
+    [InlineData("message.format.version", (sbyte)0, "latest", ErrorCode.InvalidConfig)]
+    [InlineData("leader.replication.throttled.replicas", (sbyte)0, "all", ErrorCode.InvalidConfig)]
+    [InlineData("remote.storage.enable", (sbyte)0, "true", ErrorCode.InvalidConfig)]
     [InlineData("retention.ms", (sbyte)0, null, ErrorCode.InvalidRequest)]
     [InlineData("retention.ms", (sbyte)4, "5", ErrorCode.InvalidRequest)]
     public void If_one_change_is_not_allowed_nothing_changes(
