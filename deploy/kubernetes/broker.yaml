@@ -5,7 +5,7 @@ metadata:
   name: broker
 data:
   server.properties: |
-    listeners=PLAINTEXT://0.0.0.0:9092
+    listeners=PLAINTEXT://:9092
     log.dirs=/data/broker
     zookeeper.connect=ensemble-1.ensemble:2181,ensemble-2.ensemble:2181,ensemble-3.ensemble:2181
     zookeeper.connection.timeout.ms=120000

@@ -12,6 +12,7 @@ data:
     dataDir=/data/ensemble
     clientPort=2181
     clientPortAddress=0.0.0.0
+    quorumListenOnAllIPs=true
     server.1=ensemble-1.ensemble:2888
     server.2=ensemble-2.ensemble:2888
     server.3=ensemble-3.ensemble:2888

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 
 namespace Reference.Hosting;
 
@@ -23,13 +22,12 @@ public static class AdminSettings
 
     private static IPAddress? AddressOf(string host)
     {
-        if (IPAddress.TryParse(host, out var literal))
-            return host.Contains("]:", StringComparison.Ordinal) ? null : literal;
+        if (host is ['[', .. var inner, ']']) host = inner;
         try
         {
-            return Dns.GetHostAddresses(host).MinBy(address => address.AddressFamily != AddressFamily.InterNetwork);
+            return Addresses.IsHost(host) ? Addresses.Resolve(host) : null;
         }
-        catch (Exception e) when (e is SocketException or ArgumentException)
+        catch (UserError)
         {
             return null;
         }

@@ -77,12 +77,13 @@ public sealed partial class Properties
         var unknown = 0;
         foreach (var (key, entry) in _entries.OrderBy(e => e.Value.Line))
         {
-            switch (table.Find(key))
+            var row = table.Find(key);
+            switch (row is { IsPattern: true } && entry.MayBeSecret ? null : row)
             {
                 case null when ++unknown <= MaxUnknownKeys:
                     Warn(key, DescribeUnknown(key, table.Nearest(key), "it has no effect, and "));
                     break;
-                case { Treatment: Treatment.Obeyed } when entry.Value.Length == 0 && !table.Find(key)!.MayBeEmpty:
+                case { Treatment: Treatment.Obeyed, MayBeEmpty: false } when entry.Value.Length == 0:
                     Warn(key, $"{Shown(key)} has no value, so its default applies");
                     break;
                 case { Treatment: not Treatment.Obeyed } setting when IsHarmless(key, setting):

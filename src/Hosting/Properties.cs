@@ -18,11 +18,13 @@ public sealed partial class Properties
 
     private Properties(string source) => _source = source;
 
-    /// <param name="Value">The trimmed value.</param>
+    /// <param name="Untrimmed">The value as Java's <c>Properties</c> gives it.</param>
     /// <param name="Source">The file.</param>
     /// <param name="Line">The line, or 0 for an override.</param>
-    private sealed record Entry(string Value, string Source, int Line)
+    private sealed record Entry(string Untrimmed, string Source, int Line)
     {
+        public string Value { get; } = SettingForm.Trim(Untrimmed);
+
         /// <summary>What other programs take the same bytes for. See <see cref="Folders"/>.</summary>
         public ImmutableArray<string> OtherReadings { get; init; } = [];
 
@@ -62,7 +64,7 @@ public sealed partial class Properties
     {
         var at = assignment.IndexOf('=');
         if (at <= 0) Report(new UserError("--override must be followed by one argument of the form key=value"));
-        else _entries[assignment[..at].Trim()] = new(SettingForm.Trim(assignment[(at + 1)..]), _source, 0);
+        else _entries[assignment[..at].Trim()] = new(assignment[(at + 1)..], _source, 0);
     }
 
     /// <summary>Adds the keys of a second file, and its faults. Messages about these keys name that file.</summary>
@@ -74,6 +76,9 @@ public sealed partial class Properties
 
     /// <summary>Returns the value of a key, or null if the key is missing.</summary>
     internal string? Find(string key) => FindEvenEmpty(key) is { Length: > 0 } value ? value : null;
+
+    /// <summary>Returns a value with the blanks at its ends, for settings such as separators.</summary>
+    internal string? Untrimmed(string key) => FindEvenEmpty(key) is null ? null : _entries[key].Untrimmed;
 
     internal string? FindEvenEmpty(string key)
     {
@@ -182,7 +187,7 @@ public sealed partial class Properties
             }
             var mayBeSecret = value is null || (followsSecret && !key.Contains('.'));
             followsSecret = Secrets.IsSecret(key) || (followsSecret && mayBeSecret);
-            _entries[key] = new(SettingForm.Trim(value ?? ""), _source, line)
+            _entries[key] = new(value ?? "", _source, line)
             {
                 OtherReadings = [written.Trim()],
                 MayBeSecret = mayBeSecret,

@@ -71,9 +71,8 @@ internal static class BrokerFile
     {
         try
         {
-            var (servers, chroot) = ConnectionString.Parse(text);
-            return servers.All(server => ListenerReader.IsHost(server.Host))
-                && !chroot.Path.Any(char.IsControl) && !chroot.Path.Split('/').Any(name => name is "." or "..");
+            ConnectionString.Parse(text);
+            return true;
         }
         catch (UserError)
         {
@@ -89,7 +88,7 @@ internal static class BrokerFile
         {
             var colon = pair.LastIndexOf(':');
             var host = pair[..Math.Max(colon, 0)].Trim().Trim('[', ']');
-            if (ListenerReader.IsHost(host) && SettingForm.Int(0).Read(pair[(colon + 1)..]) is { } number)
+            if (Addresses.IsHost(host) && SettingForm.Int(0).Read(pair[(colon + 1)..]) is { } number)
                 limits = limits.SetItem(host, int.Parse(number, CultureInfo.InvariantCulture));
             else p.Report(p.Invalid(Key, p.Text(Key, ""), "a list of pairs host:number"));
         }

@@ -1,3 +1,5 @@
+using Reference.Hosting;
+
 namespace Reference.Broker.Settings;
 
 /// <summary>A named port of a broker. A client learns the addresses of the listeners that have the same name as the
@@ -11,5 +13,5 @@ public sealed record BrokerListener(string Name, string Host, int Port, (string 
 {
     /// <summary>Spells an address as the key <c>listeners</c> does.</summary>
     internal static string Spell(string name, string host, int port) =>
-        host is not ['[', ..] && host.Contains(':') ? $"{name}://[{host}]:{port}" : $"{name}://{host}:{port}";
+        $"{name}://{Addresses.Join(host.Trim('[', ']'), port)}";
 }

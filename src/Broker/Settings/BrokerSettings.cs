@@ -219,6 +219,8 @@ public sealed record BrokerSettings
     /// (<c>group.initial.rebalance.delay.ms</c>).</summary>
     public int GroupInitialRebalanceDelayMs { get; init; } = 3000;
 
+    public int GroupMaxSize { get; init; } = int.MaxValue;
+
     public int OffsetsTopicNumPartitions { get; init; } = 50;
 
     public int OffsetsTopicReplicationFactor { get; init; } = 3;

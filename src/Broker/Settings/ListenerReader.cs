@@ -14,7 +14,7 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
     private const string Bound = "listeners", Told = "advertised.listeners", Map = "listener.security.protocol.map";
     private const string InterBroker = "inter.broker.listener.name", ControlPlane = "control.plane.listener.name";
     private const string Plain = "PLAINTEXT";
-    private const int MaxHostLength = 255;
+    private const int MaxNameLength = 255;
 
     private sealed record Address(string Name, string Host, int Port);
 
@@ -49,11 +49,6 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
             ControlPlaneListenerName = controlPlane,
         };
     }
-
-    /// <summary>Returns whether a text can be a host name, or is an IP address without brackets.</summary>
-    public static bool IsHost(string host) => host.Contains(':')
-        ? IPAddress.TryParse(host, out _) && !host.Contains('[')
-        : host.Length is > 0 and <= MaxHostLength && host.All(c => char.IsLetterOrDigit(c) || c is '-' or '.' or '_');
 
     /// <summary>Returns the protocol of each listener name, or null if the map is malformed.</summary>
     private Dictionary<string, string>? ReadProtocols()
@@ -90,12 +85,12 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
 
     private static Address? Parse(string text)
     {
-        if (text.Split("://") is not [{ Length: > 0 and <= MaxHostLength } name, var rest]) return null;
+        if (text.Split("://") is not [{ Length: > 0 and <= MaxNameLength } name, var rest]) return null;
         if (!name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')) return null;
         var colon = rest.LastIndexOf(':');
         if (colon < 0) return null;
         var host = rest[..colon] is ['[', .. var inner, ']'] ? inner : rest[..colon];
-        return (host.Length == 0 || IsHost(host))
+        return (host.Length == 0 || Addresses.IsHost(host))
             && ushort.TryParse(rest[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
                 ? new(name.ToUpperInvariant(), host, port)
                 : null;

@@ -201,8 +201,6 @@ internal static class MeaninglessKeys
             ("offsets.topic.compression.codec", Whole, "0")),
         .. Because("replicas never move between folders",
             ("replica.alter.log.dirs.io.max.bytes.per.second", Whole, "9223372036854775807")),
-        .. Because("groups have no limit of size",
-            ("group.max.size", Whole, "2147483647")),
         .. Because("producers are forgotten by other rules",
             ("producer.id.expiration.check.interval.ms", Whole, "600000"),
             ("producer.id.expiration.ms", Whole, "86400000")),

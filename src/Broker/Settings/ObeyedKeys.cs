@@ -200,6 +200,8 @@ internal static class ObeyedKeys
             (s, n) => s with { GroupMaxSessionTimeoutMs = (int)n }, "The longest session that a member may ask for."),
         Number("group.initial.rebalance.delay.ms", Int(0), s => s.GroupInitialRebalanceDelayMs,
             (s, n) => s with { GroupInitialRebalanceDelayMs = (int)n }, "How long a new group waits for more members."),
+        Number("group.max.size", Int(1), s => s.GroupMaxSize, (s, n) => s with { GroupMaxSize = (int)n },
+            "The most members of a group."),
         Number("offsets.topic.num.partitions", Int(1), s => s.OffsetsTopicNumPartitions,
             (s, n) => s with { OffsetsTopicNumPartitions = (int)n }, "The partitions of `__consumer_offsets`."),
         Number("offsets.topic.replication.factor", Int(1, short.MaxValue), s => s.OffsetsTopicReplicationFactor,

@@ -24,6 +24,7 @@ public sealed class UnreadResponses
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Theory, Trait("Rule", "LIMIT-RESPONSE-1"), Trait("Rule", "LIMIT-RESPONSE-2")]
+    [Trait("Setting", "queued.max.bytes")]
     [InlineData(1, 100)]        // 6 KB of requests for 720 MB of records
     [InlineData(60, 5)]         // few requests from each client, but 432 MB in all
     public async Task A_broker_stays_within_its_memory_limit_while_clients_do_not_read(int clients, int fetchesEach)

@@ -12,11 +12,9 @@ namespace Reference.Integration.Faults;
 public sealed class WrongStarts
 {
     [Theory]
-    [InlineData("ensemble", "tickTme=200", "tickTime")]
     [InlineData("ensemble", "syncLimit=many", "whole number")]
-    [InlineData("broker", "broker.idd=7", "broker.id")]
     [InlineData("broker", "min.insync.replicas=-1", "whole number")]
-    [InlineData("broker", "log.flush.order", "key=value")]
+    [InlineData("broker", "listeners=PLAINTEXT://a b:1", "host:9092")]
     public async Task A_server_rejects_a_wrong_configuration_and_gives_advice(
         string command, string line, string advice)
     {

@@ -42,13 +42,14 @@ public static class ServerCommands
     {
         var id = new Option<int?>("--id")
         {
-            Description = "The id of this server. Without this option, the id comes from the file myid in the data "
-                + "folder.",
+            Description = "The id of this server, 0 or more. Without this option, the id comes from the file myid in "
+                + "the data folder.",
         };
         var command = new Command("ensemble", "Run one server of the ensemble. Example: ensemble --config zoo.cfg")
         {
             Config, id, Override, Trace, CheckInvariants, UntilStdinEnds,
         };
+        command.TreatUnmatchedTokensAsErrors = false;
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
             var settings = Read(parsed, loggers, file => EnsembleSettings.From(file, parsed.GetValue(id))) with
@@ -82,6 +83,7 @@ public static class ServerCommands
         {
             Config, Override, Trace, CheckInvariants, UntilStdinEnds,
         };
+        command.TreatUnmatchedTokensAsErrors = false;
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
             var settings = Read(parsed, loggers, BrokerSettings.From) with
@@ -107,6 +109,7 @@ public static class ServerCommands
     /// why another is missing.</summary>
     private static T Read<T>(ParseResult parsed, ILoggerFactory loggers, Func<Properties, T> read)
     {
+        RefuseWrongArguments(parsed);
         var file = Properties.ReadFile(parsed.GetValue(Config)!);
         try
         {
@@ -121,6 +124,17 @@ public static class ServerCommands
             var log = loggers.CreateLogger("config");
             foreach (var warning in file.Warnings) log.LogWarning("{Warning}", warning);
         }
+    }
+
+    /// <summary>The parser would quote a stray argument, which may be the secret half of an override.</summary>
+    private static void RefuseWrongArguments(ParseResult parsed)
+    {
+        var help = $"See Reference {parsed.CommandResult.Command.Name} --help.";
+        if (parsed.GetValue(Trace) is "") throw new UserError($"--trace needs the name of a file. {help}");
+        if (parsed.UnmatchedTokens is not [var first, ..]) return;
+        throw new UserError(first.StartsWith("--", StringComparison.Ordinal) || parsed.GetValue(Override) is null or []
+            ? $"Unrecognized command or argument '{Properties.Shown(first.Split('=')[0])}'. {help}"
+            : $"An argument belongs to no option. Write --override key=value for each setting, without blanks. {help}");
     }
 
     /// <summary>Runs a server until it is asked to stop, and returns the exit code.</summary>
