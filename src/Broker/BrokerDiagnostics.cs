@@ -22,6 +22,7 @@ public sealed class BrokerDiagnostics : IDisposable
         var identity = new ReplicaIdentity(new(settings.BrokerId), settings.ReplicaLagTimeMaxMs);
         Observers = new()
         {
+            Identified = id => identity = new(id, settings.ReplicaLagTimeMaxMs),
             Replicas = (id, initial) =>
                 ObserversOf(TracedCores.PartitionReplica, id.ToString(), flushEach: false, identity, initial),
             Controller = (config, _) =>

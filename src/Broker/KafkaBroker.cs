@@ -33,6 +33,9 @@ public sealed record BrokerObservers
     /// <summary>Runs after each batch of work on the event loop of the broker's partitions, for example to flush the
     /// trace file.</summary>
     public Action? AfterBatch { get; init; }
+
+    /// <summary>Receives the broker's id before any observer is created. The settings may have none.</summary>
+    public Action<BrokerId>? Identified { get; init; }
 }
 
 /// <summary>Creates objects that observe each step of a state machine, for example to check invariants. The broker uses
@@ -44,16 +47,13 @@ public delegate IReadOnlyList<IStepObserver<TState, Input, Effect>> ObserversOf<
 /// controller.</summary>
 /// <param name="settings">The settings from the broker's file.</param>
 /// <param name="network">The network that the broker uses.</param>
-/// <param name="disk">The log directory.</param>
+/// <param name="disk">The first log directory.</param>
 /// <param name="clock">The clock that the broker uses.</param>
 /// <param name="logs">Creates the loggers of the broker's parts.</param>
 /// <param name="observers">Observers for the broker's protocol steps.</param>
 public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk disk, IClock clock,
     ILoggerFactory logs, BrokerObservers observers) : IAsyncDisposable
 {
-    private const string Lock = ".lock";
-    private const int ShutdownAttempts = 3;
-    private const int ShutdownRetryMs = 200;
     private const int ShutdownAnswerMs = 5000;
     private const int FilesPerReplica = 3;       // the last segment and its two indexes
 
@@ -61,10 +61,9 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private readonly CancellationTokenSource _closing = new();
     private readonly List<Task> _running = [];
     private readonly ElectionCounter _elections = new();
-    private IDisposable? _lock;
     private EnsembleSession? _session;
     private BrokerCluster? _cluster;
-    private LogFolder? _folder;
+    private LogFolders? _folders;
     private HostedPartitions? _partitions;
     private GroupHost? _groups;
     private ControllerHost? _controller;
@@ -74,13 +73,26 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private Task? _failed;
     private bool _registered;
 
-    /// <summary>The address on which the broker listens, or null if the broker hasn't started yet.</summary>
-    public IPEndPoint? Endpoint { get; private set; }
+    /// <summary>The disks of <see cref="BrokerSettings.OtherLogDirs"/>. By default, the broker opens those folders in
+    /// the file system.</summary>
+    public IReadOnlyList<IDisk>? OtherDisks { get; init; }
+
+    /// <summary>The broker's id. If the settings have none, it is −1 until the broker has started.</summary>
+    public int Id => settings.BrokerId;
+
+    /// <summary>The address on which the broker listens for other brokers, or null if the broker hasn't started
+    /// yet.</summary>
+    public IPEndPoint? Endpoint => Endpoints.GetValueOrDefault(settings.InterBrokerListenerName);
+
+    /// <summary>The address on which each listener listens, by name. Empty until the broker has started.</summary>
+    public ImmutableDictionary<string, IPEndPoint> Endpoints { get; private set; } = [];
 
     /// <summary>The object that provides the broker's status to the admin port. While the broker is starting, the
     /// object reports only how far the startup has come.</summary>
     public IMonitored Monitored { get; private set; } =
         new StartingBroker(settings.BrokerId, "connecting to the ensemble");
+
+    private LogDirs Dirs => field ??= new(disk, settings, OtherDisks);
 
     /// <summary>Starts the broker and registers it in ZooKeeper. The task completes when the broker can serve
     /// clients.</summary>
@@ -102,47 +114,14 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private async Task StartPartsAsync()
     {
         LockLogDir();
-        var meta = MetaProperties.Read(disk);
-        if (meta is not null) (meta with { BrokerId = settings.BrokerId }).CheckAndWrite(disk);
-        var directory = meta?.Directory ?? NewId();
-
-        string[] topics = [.. disk.List("").Select(name => LogFolder.TryParse(name)?.Topic).OfType<string>()
-            .Where(MetadataAnswer.IsTopicName).Distinct()];
-        var check = new ClusterCheck(disk.Root, settings.ZooKeeperConnect, meta?.ClusterId, topics);
-        var ensemble = new EnsembleStart(settings, network, clock, logs.CreateLogger("ensemble"));
-        _session = ensemble.NewSession();
-        await ensemble.OpenAsync(_session, check, _closing.Token).ConfigureAwait(false);
-        _cluster = new(settings, _session, network, clock, logs.CreateLogger("cluster"), _closing.Token)
-        {
-            ClusterId = meta?.ClusterId ?? "",
-        };
+        var check = await JoinEnsemble().ConfigureAwait(false);
         Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
-        await OpenLogs(topics).ConfigureAwait(false);
-        Listen();
-
-        var port = settings.Advertised.Port == 0 ? Endpoint!.Port : settings.Advertised.Port;
-        var endpoint = new Endpoint("PLAINTEXT", "PLAINTEXT", settings.Advertised.Host, port);
-        var registration = new RegistrarSettings(new(settings.BrokerId), [endpoint], directory, NewId(),
-            IdWaitMs: 2 * settings.ZooKeeperSessionTimeoutMs);
-        var unregistered = RegistrarState.Start(meta?.ClusterId, _folder!.TailKept, _folder.Lost);
-        RegistrationEvents events =
-            new(Join: id => Join(id, directory), OnRegistered, OnUnregistered, _folder.MarkTailKept);
-        _registrar = new(registration, unregistered, events, clock, logs.CreateLogger("registration"),
-            observers.Registrar(registration, unregistered));
-        _running.AddRange(
-        [
-            _groups!.RunAsync(), _controller!.RunAsync(), _registrar.RunAsync(),
-            _partitions!.Completion, _session.Faulted, _cluster.Background.Failed, _server!.RunAsync(),
-        ]);
-        Monitored =
-            new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server);
-        _session.Add(_registrar.Listener);
-        _cluster.Configs.Changed += _partitions.OnClusterChanged;
-        _session.Add(new ConfigWatch(_cluster, _partitions.OnClusterChanged));
-        await await Task.WhenAny([_registrar.FirstRegistration, Failed]).ConfigureAwait(false);
-        _session.CheckLaterSessions((check with { Cluster = _cluster.ClusterId }).BeforeSessionAsync);
-        _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoint}",
-            settings.BrokerId, _cluster.ClusterId, endpoint);
+        await OpenLogs(check.Topics).ConfigureAwait(false);
+        var endpoints = Listen();
+        await Register(check.Cluster, endpoints).ConfigureAwait(false);
+        _session!.CheckLaterSessions((check with { Cluster = _cluster!.ClusterId }).BeforeSessionAsync);
+        _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoints}",
+            settings.BrokerId, _cluster.ClusterId, string.Join(", ", endpoints));
     }
 
     /// <summary>This task fails if an error stops the broker. After a regular shutdown, the task completes
@@ -171,39 +150,60 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         _groups?.Close();
         if (_session is not null) await _session.DisposeAsync().ConfigureAwait(false);
         _producerIds?.Dispose();
-        _lock?.Dispose();
+        Dirs.Dispose();
     }
 
-    /// <summary>Locks the log directory, unless this broker has already locked it.</summary>
-    /// <exception cref="UserError">Another process uses the log directory.</exception>
-    public void LockLogDir()
+    /// <summary>Locks the log directories, unless this broker has already locked them.</summary>
+    /// <exception cref="UserError">Another process uses a log directory.</exception>
+    public void LockLogDir() => Dirs.Lock();
+
+    /// <summary>Settles the broker's id, and connects to the ensemble. Returns the check that the ensemble has
+    /// passed.</summary>
+    private async Task<ClusterCheck> JoinEnsemble()
     {
-        disk.CreateFolder("");
-        _lock ??= disk.TryLock(Lock) ?? throw new UserError($"{disk.Root} is in use by "
-            + $"{(disk.LockedBy(Lock) is { } process ? $"process {process}" : "another process")}. "
-            + $"Stop that process, or choose another log.dirs");
+        var meta = Dirs.ReadMeta();
+        if (settings.BrokerId >= 0) Dirs.CheckOwner(settings.BrokerId);
+        else if (meta is not null) settings = settings with { BrokerId = meta.BrokerId };
+        else if (!settings.BrokerIdGenerationEnable)
+            throw new UserError("the broker has no id. Set broker.id, or broker.id.generation.enable=true");
+        string[] topics = [.. Dirs.Partitions.Select(p => p.Topic).Distinct()];
+        var check = new ClusterCheck(Dirs.Roots, settings.ZooKeeperConnect, meta?.ClusterId, topics);
+        var ensemble = new EnsembleStart(settings, network, clock, logs.CreateLogger("ensemble"));
+        _session = ensemble.NewSession();
+        var id = await ensemble.OpenAsync(_session, check, _closing.Token).ConfigureAwait(false);
+        settings = settings with { BrokerId = id };
+        observers.Identified?.Invoke(new(id));
+        _cluster = new(settings, _session, network, clock, logs.CreateLogger("cluster"), _closing.Token)
+        {
+            ClusterId = meta?.ClusterId ?? "",
+        };
+        return check;
     }
 
-    private async Task OpenLogs(string[] topics)
+    private async Task OpenLogs(IEnumerable<string> topics)
     {
         await _cluster!.Configs.ReadBroker().ConfigureAwait(false);
         await _cluster.Configs.ReadUncached(topics).ConfigureAwait(false);
         var log = logs.CreateLogger("log");
-        var assigned = LogFolder.HasLedger(disk) ? [] : await _cluster.ReadAssigned().ConfigureAwait(false);
-        _folder = LogFolder.Open(
-            disk, clock, topic => LogSettings.Of(_cluster.ConfigOf(topic)), BootId.Read(), log, assigned);
-        _partitions = new(settings, _folder, _cluster, clock, logs.CreateLogger("partitions"), observers.Replicas,
+        var assigned = Dirs.NeedsAssignment ? await _cluster.ReadAssigned().ConfigureAwait(false) : [];
+        _folders = LogFolders.Open(
+            Dirs, clock, topic => LogSettings.Of(_cluster.ConfigOf(topic)), BootId.Read(), log, assigned);
+        _partitions = new(settings, _folders, _cluster, clock, logs.CreateLogger("partitions"), observers.Replicas,
             observers.AfterBatch);
         _groups = new(settings, _partitions, clock, logs.CreateLogger("groups"), observers.Groups);
-        var controller = ControllerSettingsOf(settings);
+        var controller = ControllerSettingsOf(settings) with { FoldersIgnoreCase = Dirs.IgnoresCase };
         _controller = new(
             controller,
             () => new(Random.Shared.Next(), Random.Shared.Next()),
             _cluster.Connect, network, clock, logs.CreateLogger("controller"),
-            [_elections, .. observers.Controller(controller, ControllerState.Initial)]);
+            [_elections, .. observers.Controller(controller, ControllerState.Initial)])
+        {
+            ControlPlane = settings.ControlPlaneListenerName,
+        };
     }
 
-    private void Listen()
+    /// <summary>Opens the broker's ports, and returns the addresses to advertise.</summary>
+    private ImmutableArray<Endpoint> Listen()
     {
         var topics = new TopicCreation(settings, _cluster!, _controller!, clock, _log);
         var dispatch = new RequestDispatch(_cluster!, _partitions!, _controller!, topics, new(settings, _cluster!),
@@ -212,22 +212,45 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         var log = logs.CreateLogger("port");
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
         _server =
-            new(network, dispatch, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log);
-        try
-        {
-            Endpoint = _server.Listen(new(AddressOf(settings.Listener.Host), settings.Listener.Port));
-        }
-        catch (AddressInUseException)
-        {
-            throw new UserError($"port {settings.Listener.Port} of "
-                + $"listeners={settings.Listener.Host}:{settings.Listener.Port} is in use by another process. Stop "
-                + $"it, or choose another port");
-        }
+            new(network, dispatch, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
+            {
+                Limits = new(settings, clock, log),
+            };
+        (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
+        return advertised;
     }
 
-    private void Join(string cluster, string directory)
+    /// <summary>Starts all parts of the broker, and waits for its first registration.</summary>
+    private async Task Register(string? cluster, ImmutableArray<Endpoint> endpoints)
     {
-        new MetaProperties(settings.BrokerId, cluster, directory).CheckAndWrite(disk);
+        var waitMs = 2 * settings.ZooKeeperSessionTimeoutMs;
+        await BrokerIdentity.AwaitFreeAddressesAsync(_cluster!, endpoints, waitMs, clock, _closing.Token)
+            .ConfigureAwait(false);
+        var registration =
+            new RegistrarSettings(_cluster!.Self, endpoints, Dirs.RegistrationName, LogDirs.NewId(), waitMs)
+            {
+                Rack = settings.Rack,
+            };
+        var unregistered = RegistrarState.Start(cluster, _folders!.TailKept, _folders.Lost);
+        RegistrationEvents events = new(Join, OnRegistered, OnUnregistered, _folders.MarkTailKept);
+        _registrar = new(registration, unregistered, events, clock, logs.CreateLogger("registration"),
+            observers.Registrar(registration, unregistered));
+        _running.AddRange(
+        [
+            _groups!.RunAsync(), _controller!.RunAsync(), _registrar.RunAsync(),
+            _partitions!.Completion, _session!.Faulted, _cluster.Background.Failed, _server!.RunAsync(),
+        ]);
+        Monitored =
+            new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server);
+        _session.Add(_registrar.Listener);
+        _cluster.Configs.Changed += _partitions.OnClusterChanged;
+        _session.Add(new ConfigWatch(_cluster, _partitions.OnClusterChanged));
+        await await Task.WhenAny([_registrar.FirstRegistration, Failed]).ConfigureAwait(false);
+    }
+
+    private void Join(string cluster)
+    {
+        Dirs.Join(settings.BrokerId, cluster);
         _cluster!.ClusterId = cluster;
     }
 
@@ -259,7 +282,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     /// fail, the broker stops anyway.</summary>
     private async Task HandOverLeadership()
     {
-        for (var attempt = 1; attempt <= ShutdownAttempts; attempt++)
+        for (var attempt = 1; attempt <= settings.ControlledShutdownMaxRetries; attempt++)
         {
             try
             {
@@ -272,7 +295,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
             {
                 _log.LogInformation("controlled shutdown: the request to the controller failed: {Reason}", e.Message);
             }
-            await clock.Delay(ShutdownRetryMs, default).ConfigureAwait(false);
+            await clock.Delay(settings.ControlledShutdownRetryBackoffMs, default).ConfigureAwait(false);
         }
     }
 
@@ -304,19 +327,4 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
             LeaderImbalanceCheckMs = settings.LeaderImbalanceCheckIntervalSeconds * 1000,
             LeaderImbalancePercent = settings.LeaderImbalancePerBrokerPercentage,
         };
-
-    private static IPAddress AddressOf(string host) => host switch
-    {
-        "" or "0.0.0.0" => IPAddress.Any,
-        "localhost" => IPAddress.Loopback,
-        _ when IPAddress.TryParse(host.Trim('[', ']'), out var address) => address,
-        _ => Dns.GetHostAddresses(host) is [var first, ..]
-            ? first
-            : throw new UserError($"the host name {host} in listeners has no address. Correct the name"),
-    };
-
-    /// <summary>Returns a random id in Kafka's format: 16 random bytes, written as 22 characters of URL-safe
-    /// base64.</summary>
-    private static string NewId() =>
-        Convert.ToBase64String(SecureRandom.Bytes(16)).TrimEnd('=').Replace('+', '-').Replace('/', '_');
 }

@@ -15,6 +15,8 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
     TopicCreation creation, ConfigDescription configs, ConfigAlteration alteration, ProducerIds producers,
     GroupApis groups, ConsumerZnodes znodes, ILogger log) : IRequestHandler
 {
+    private const short FirstMetadataWithBrokerEpochs = 6;
+
     private readonly object _gate = new();
     private readonly ControllerFence _fence = new();
     private readonly ControllerEpochCache _epochs = new(cluster.ReadControllerEpoch);
@@ -29,7 +31,7 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         ListOffsetsRequest r => await partitions.ListOffsets(r, caller).ConfigureAwait(false),
         OffsetForLeaderEpochRequest r => await partitions.OffsetForLeaderEpoch(r, caller).ConfigureAwait(false),
         DeleteRecordsRequest r => await partitions.DeleteRecords(r).ConfigureAwait(false),
-        MetadataRequest r => await creation.MetadataAsync(r, caller.Version).ConfigureAwait(false),
+        MetadataRequest r => await creation.MetadataAsync(r, caller.Version, caller.Listener).ConfigureAwait(false),
         ApiVersionsRequest => ApiVersionsAnswer.All(),
         CreateTopicsRequest r => await controller.CreateTopicsAsync(r).ConfigureAwait(false),
         DeleteTopicsRequest r => await controller.DeleteTopicsAsync(r).ConfigureAwait(false),
@@ -39,7 +41,7 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         DescribeConfigsRequest r => await configs.DescribeAsync(r).ConfigureAwait(false),
         AlterConfigsRequest r => await alteration.ReplaceAsync(r).ConfigureAwait(false),
         IncrementalAlterConfigsRequest r => await alteration.ApplyAsync(r).ConfigureAwait(false),
-        FindCoordinatorRequest r => await groups.FindAsync(r).ConfigureAwait(false),
+        FindCoordinatorRequest r => OnListener(await groups.FindAsync(r).ConfigureAwait(false), caller.Listener),
         JoinGroupRequest r => await groups.JoinAsync(r, caller).ConfigureAwait(false),
         SyncGroupRequest r => await groups.SyncAsync(r).ConfigureAwait(false),
         HeartbeatRequest r => await groups.HeartbeatAsync(r).ConfigureAwait(false),
@@ -71,6 +73,20 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
                     throw new MalformedRequestException($"{topic.Name}-{partition.Index}: {partition.Error}. "
                         + $"With acks=0, no response can say this. {partition.ErrorMessage}");
         return null;
+    }
+
+    /// <summary>Gives a group's coordinator the address of the listener that the client came by.</summary>
+    [Rule("CTRL-META-4")]
+    private FindCoordinatorResponse OnListener(FindCoordinatorResponse found, string? listener)
+    {
+        if (found.Error != ErrorCode.None || listener is null) return found;
+        return cluster.View.On(listener).Brokers.TryGetValue(found.NodeId, out var broker)
+            ? new() { NodeId = found.NodeId, Host = broker.Host, Port = broker.Port }
+            : new()
+            {
+                Error = ErrorCode.CoordinatorNotAvailable,
+                ErrorMessage = $"The coordinator, broker {found.NodeId}, doesn't advertise the listener {listener}.",
+            };
     }
 
     /// <summary>Carries out a controller's command after all earlier commands have finished. If the command's
@@ -144,7 +160,12 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         var error = CheckEpochs(header, caller);
         if (error == ErrorCode.None)
         {
-            cluster.UpdateView(request, _fence.ReplacesAll(before, header));
+            var replacesAll = _fence.ReplacesAll(before, header);
+            if (replacesAll && caller.Version < FirstMetadataWithBrokerEpochs)
+                log.LogError("controller {Controller} is of a release that can't run beside this one: it sends "
+                    + "UpdateMetadata {Version}, which lacks the broker epochs, so followers can't stay in sync. Stop "
+                    + "all brokers, upgrade them, and start them again", header.Controller, caller.Version);
+            cluster.UpdateView(request, replacesAll);
             controller.ProbeController(cluster.View.Controller);
             partitions.OnClusterChanged();
         }

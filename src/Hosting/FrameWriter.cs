@@ -95,10 +95,10 @@ public sealed class FrameWriter(IConnection connection, Action<IOException> brok
         {
             while (TakeFlushed()) await connection.WriteAsync(_writing.Written, default).ConfigureAwait(false);
         }
-        catch (IOException e)
+        catch (Exception e)
         {
             Break();
-            broken(e);
+            broken(e as IOException ?? new IOException($"a frame can't be sent: {e.Message}", e));
         }
     }
 

@@ -24,8 +24,9 @@ public sealed class SystemClock : IClock
     public long WallMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     /// <inheritdoc/>
-    public Task Delay(long ms, CancellationToken cancellation) =>
-        Task.Delay(TimeSpan.FromMilliseconds(Math.Max(ms, 0)), cancellation);
+    /// <remarks>.NET limits a delay to 49 days. A longer one never ends.</remarks>
+    public Task Delay(long ms, CancellationToken cancellation) => Task.Delay(
+        ms >= uint.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(Math.Max(ms, 0)), cancellation);
 
     /// <inheritdoc/>
     public Task DelayPunctually(long ms, CancellationToken cancellation) => _punctual.Delay(ms, cancellation);

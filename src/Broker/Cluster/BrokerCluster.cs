@@ -33,7 +33,11 @@ public sealed partial class BrokerCluster : ICluster
         CancellationToken closing)
     {
         (_settings, _session, _network, _clock, _log, _closing) = (settings, session, network, clock, log, closing);
-        (Configs, Troubles) = (new(settings, ReadConfig), new(clock, log));
+        Troubles = new(clock, log);
+        Configs = new(settings, ReadConfig)
+        {
+            Warn = (topic, warning) => log.LogWarning("topic {Topic}: {Warning}", topic, warning),
+        };
     }
 
     /// <summary>Raised with the metadata before and after each UpdateMetadata request, and with whether the request

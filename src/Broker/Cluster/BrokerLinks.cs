@@ -23,26 +23,30 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
 {
     private const int ConnectMs = 2000;
     private const int ResponseTimeoutMs = 30_000;
+    private const int AdviceAfterMs = 10_000;
 
     private readonly Dictionary<BrokerId, Link> _links = [];
     private int _correlation;
 
     internal BackgroundTasks Background { get; } = new();
 
+    /// <summary>The listener by which the controller reaches the brokers that have it, or null for the one that brokers
+    /// use among themselves.</summary>
+    internal string? ControlPlane { get; set; }
+
     /// <summary>Lets the controller send requests to a newly registered broker. If the broker was registered before,
     /// its old connection is closed.</summary>
     public void Add(RegisteredBroker broker)
     {
         Remove(broker.Id);
+        var endpoints = broker.Registration.Endpoints;
+        var endpoint = endpoints.FirstOrDefault(e => e.Listener == ControlPlane) ?? endpoints[0];
         var probe = new BrokerProbe(Connect, () => answer(new ConnectionRefused(broker.Id, broker.Epoch)), clock);
-        _links[broker.Id] = new(broker, probe);
+        _links[broker.Id] = new(broker, endpoint, probe);
         Background.Run(probe.Completion);
 
-        Task<KafkaConnection> Connect(CancellationToken cancellation)
-        {
-            var endpoint = broker.Registration.Endpoints[0];
-            return KafkaConnection.ConnectAsync(network, endpoint.Host, endpoint.Port, clientId, cancellation);
-        }
+        Task<KafkaConnection> Connect(CancellationToken cancellation) =>
+            KafkaConnection.ConnectAsync(network, endpoint.Host, endpoint.Port, clientId, cancellation);
     }
 
     /// <summary>Closes the controller's connection to a broker. Unanswered requests are dropped without notifying the
@@ -76,15 +80,35 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         try
         {
             result = await WithTimeout(SendOver(link, request), link, ResponseTimeoutMs).ConfigureAwait(false);
+            link.FailsSinceMs = null;
+        }
+        catch (NoCommonVersionException e)
+        {
+            if (link.Reported.Add(e.Message))
+                log.LogError("controller: broker {Broker} can't be sent {Request}: {Reason}. The two releases are too "
+                    + "far apart. Upgrade the older broker", link.Broker.Id, request.GetType().Name, e.Message);
+            result = new Unanswered(link.Broker.Id, request.BrokerEpoch);
         }
         catch (IOException e)
         {
-            log.LogInformation("controller: broker {Broker} doesn't respond to {Request}: {Reason}",
-                link.Broker.Id, request.GetType().Name, e.Message);
+            ReportSilence(link, request, e);
             link.Disconnect();
             result = new Unanswered(link.Broker.Id, request.BrokerEpoch);
         }
         if (!link.IsClosed) answer(result);
+    }
+
+    /// <summary>The controller repeats a request many times a second, so only the first failure in a row is logged, and
+    /// one more with advice if the broker stays registered.</summary>
+    private void ReportSilence(Link link, ControllerRequest request, IOException e)
+    {
+        if (link.FailsSinceMs is null)
+            log.LogInformation("controller: broker {Broker} doesn't respond to {Request}: {Reason}",
+                link.Broker.Id, request.GetType().Name, e.Message);
+        link.FailsSinceMs ??= clock.NowMs;
+        if (clock.NowMs - link.FailsSinceMs > AdviceAfterMs && link.Reported.Add(nameof(ReportSilence)))
+            log.LogWarning("controller: broker {Broker} is registered, but can't be reached at {Endpoint}: {Reason}. "
+                + "If it runs, correct its advertised.listeners", link.Broker.Id, link.Endpoint, e.Message);
     }
 
     private async Task<Input> SendOver(Link link, ControllerRequest request)
@@ -114,7 +138,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     {
         if (link.Connection is { IsBroken: false } connection) return connection;
         using var giveUp = new CancellationTokenSource();
-        var endpoint = link.Broker.Registration.Endpoints[0];
+        var endpoint = link.Endpoint;
         var connecting = KafkaConnection.ConnectAsync(network, endpoint.Host, endpoint.Port, clientId, giveUp.Token,
             () => Interlocked.Increment(ref _correlation));
         try
@@ -147,12 +171,18 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         return await task.ConfigureAwait(false);
     }
 
-    private sealed class Link(RegisteredBroker broker, BrokerProbe probe)
+    private sealed class Link(RegisteredBroker broker, Endpoint endpoint, BrokerProbe probe)
     {
         private readonly object _gate = new();
         private readonly CancellationTokenSource _closed = new();
 
         public RegisteredBroker Broker => broker;
+        public Endpoint Endpoint => endpoint;
+
+        // Only the one request in flight uses these two.
+        public long? FailsSinceMs { get; set; }
+        public HashSet<string> Reported { get; } = [];
+
         public KafkaConnection? Connection { get; private set; }
         public CancellationToken Closed => _closed.Token;
         public bool IsClosed => _closed.IsCancellationRequested;

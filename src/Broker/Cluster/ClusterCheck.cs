@@ -26,9 +26,10 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
         if (served is null) throw Empty();
         var known = await Task.WhenAll([.. Topics.Select(topic => client.ExistsAsync(MetadataKey.Topic(topic).Path))])
             .ConfigureAwait(false);
+        var listed = string.Join(", ", Topics.Take(MaxListed)) + (Topics.Count > MaxListed ? ", …" : "");
         if (known.All(stat => stat is null))
             throw Refusal($"{Folders} holds partitions, but the ensemble at zookeeper.connect={Connect} knows none of "
-                + $"their topics ({string.Join(", ", Topics.Take(MaxListed))}{(Topics.Count > MaxListed ? ", …" : "")})");
+                + $"their topics ({listed})");
     }
 
     /// <summary>Checks the ensemble before a running broker uses a new session.</summary>

@@ -12,8 +12,15 @@ namespace Reference.Broker.Cluster;
 /// <param name="Offline">The replicas on brokers that aren't registered.</param>
 public sealed record PartitionView(int Index, int Leader, int LeaderEpoch, int[] Replicas, int[] Isr, int[] Offline);
 
-/// <summary>The address and the broker epoch of a live broker.</summary>
-public readonly record struct BrokerView(string Host, int Port, BrokerEpoch Epoch);
+/// <summary>The address and the broker epoch of a live broker. The address is the one for other brokers.</summary>
+public readonly record struct BrokerView(string Host, int Port, BrokerEpoch Epoch)
+{
+    /// <summary>The advertised address of each listener, or null until the controller has sent them.</summary>
+    public ImmutableSortedDictionary<string, (string Host, int Port)>? Listeners { get; init; }
+
+    /// <summary>The broker's rack, or null if it has none.</summary>
+    public string? Rack { get; init; }
+}
 
 /// <summary>The cluster metadata that the controller last sent to this broker. It contains the controller's id, the
 /// live brokers and all partitions.</summary>
@@ -53,8 +60,7 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
             else topics[topic.Name] = partitions.ToImmutable();
         }
         var brokers = request.LiveBrokers.Where(b => b.Endpoints.Length > 0)
-            .ToImmutableSortedDictionary(b => b.Id,
-                b => new BrokerView(b.Endpoints[0].Host, b.Endpoints[0].Port, new(b.BrokerEpoch)));
+            .ToImmutableSortedDictionary(b => b.Id, ViewOf);
         return new(request.ControllerId, brokers, topics.ToImmutable());
     }
 
@@ -62,7 +68,37 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
     /// request.</summary>
     public ClusterView After(LeaderAndIsrRequest request) => this with
     {
-        Brokers = Brokers.SetItems(request.LiveLeaders.Select(l =>
-            KeyValuePair.Create(l.BrokerId, new BrokerView(l.Host, l.Port, new(l.BrokerEpoch))))),
+        Brokers = Brokers.SetItems(request.LiveLeaders.Select(l => KeyValuePair.Create(l.BrokerId, ViewOf(l)))),
     };
+
+    /// <summary>Returns the cluster as the clients of one listener see it. Each broker has its address for that
+    /// listener, and a broker without such an address is missing.</summary>
+    [Rule("CTRL-META-4")]
+    public ClusterView On(string listener)
+    {
+        var reachable = Brokers.Clear().ToBuilder();
+        foreach (var (id, broker) in Brokers)
+            if (broker.Listeners is { } all && all.TryGetValue(listener, out var address))
+                reachable[id] = broker with { Host = address.Host, Port = address.Port };
+        return this with { Brokers = reachable.ToImmutable() };
+    }
+
+    private static BrokerView ViewOf(UpdateMetadataBroker broker) =>
+        new(Bare(broker.Endpoints[0].Host), broker.Endpoints[0].Port, new(broker.BrokerEpoch))
+        {
+            Listeners = broker.Endpoints.DistinctBy(e => e.Listener)
+                .ToImmutableSortedDictionary(e => e.Listener, e => (Bare(e.Host), e.Port), StringComparer.Ordinal),
+            Rack = broker.Rack,
+        };
+
+    /// <summary>LeaderAndIsr names only one address of a broker. While that stays, so do the others.</summary>
+    private BrokerView ViewOf(LiveLeader broker)
+    {
+        var named = new BrokerView(Bare(broker.Host), broker.Port, new(broker.BrokerEpoch));
+        var known = Brokers.GetValueOrDefault(broker.BrokerId);
+        return (known.Host, known.Port) == (named.Host, named.Port) ? known with { Epoch = named.Epoch } : named;
+    }
+
+    /// <summary>Removes the brackets that an older controller leaves around an IPv6 address.</summary>
+    private static string Bare(string host) => host.Trim('[', ']');
 }

@@ -43,6 +43,13 @@ public sealed class ControllerHost
     /// <summary>Receives the events of the broker's ZooKeeper session.</summary>
     public ISessionListener Listener => _core;
 
+    /// <inheritdoc cref="BrokerLinks.ControlPlane"/>
+    internal string? ControlPlane
+    {
+        get => _links.ControlPlane;
+        init => _links.ControlPlane = value;
+    }
+
     /// <summary>Why this broker can't work as the controller, or null if it can.</summary>
     internal string? Trouble => _deadlock ?? _core.Store.Troubles.Current;
 

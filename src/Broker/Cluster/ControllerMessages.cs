@@ -64,6 +64,7 @@ public static class ControllerMessages
         LiveBrokers = [.. update.Brokers.Select(b => new UpdateMetadataBroker
         {
             Id = b.Id.Value,
+            Rack = b.Registration.Rack,
             BrokerEpoch = b.Epoch.Value,
             Endpoints = [.. b.Registration.Endpoints.Select(e => new UpdateMetadataEndpoint
             {

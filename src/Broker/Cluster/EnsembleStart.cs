@@ -23,9 +23,10 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
     /// <summary>Returns a session that hasn't been opened yet.</summary>
     public EnsembleSession NewSession() => new(_client, network, clock, log);
 
-    /// <summary>Opens the session, checks the ensemble, and then creates the znodes that every broker needs.</summary>
+    /// <summary>Opens the session, checks the ensemble, and then creates the znodes that every broker needs. Returns
+    /// the broker's id, which is a new one if the settings have none.</summary>
     /// <exception cref="UserError">The ensemble doesn't respond, or is the wrong one.</exception>
-    public async Task OpenAsync(EnsembleSession session, ClusterCheck check, CancellationToken closing)
+    public async Task<int> OpenAsync(EnsembleSession session, ClusterCheck check, CancellationToken closing)
     {
         var deadline = clock.NowMs + settings.ZooKeeperConnectionTimeoutMs;
         session.Start();
@@ -39,13 +40,16 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
                 await EnsembleFolders.CreateChrootAsync(settings.ZooKeeperConnect, _client, network, clock, log, leftMs)
                     .ConfigureAwait(false);
                 await EnsembleFolders.CreateAsync(client).ConfigureAwait(false);
-                return;
+                return settings.BrokerId >= 0
+                    ? settings.BrokerId
+                    : await BrokerIdentity.GenerateIdAsync(client, settings).ConfigureAwait(false);
             }
             catch (ZooKeeperException e) when (EnsembleTroubles.IsConnectionLost(e))
             {
                 if (clock.NowMs >= deadline)
-                    throw new UserError($"the ensemble at zookeeper.connect={settings.ZooKeeperConnect} doesn't respond "
-                        + $"within {settings.ZooKeeperConnectionTimeoutMs} ms. Start the ensemble, or correct the address");
+                    throw new UserError($"the ensemble at zookeeper.connect={settings.ZooKeeperConnect} doesn't "
+                        + $"respond within {settings.ZooKeeperConnectionTimeoutMs} ms. Start the ensemble, or correct "
+                        + "the address");
                 // ZooKeeper may still be starting, or the first session may have expired on a busy machine. The session
                 // object then opens a new session itself.
                 await clock.Delay(RetryMs, closing).ConfigureAwait(false);

@@ -13,7 +13,7 @@ public static class MetadataAnswer
     public static MetadataResponse Of(ClusterView view, string clusterId) => new()
     {
         Brokers = [.. view.Brokers.Select(b =>
-            new MetadataBroker { NodeId = b.Key, Host = b.Value.Host, Port = b.Value.Port })],
+            new MetadataBroker { NodeId = b.Key, Host = b.Value.Host, Port = b.Value.Port, Rack = b.Value.Rack })],
         ClusterId = clusterId,
         ControllerId = view.Brokers.ContainsKey(view.Controller) ? view.Controller : -1,
     };

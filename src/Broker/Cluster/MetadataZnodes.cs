@@ -165,9 +165,9 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
 
     /// <summary>Parses the data of a znode. Returns null for invalid data, so that the znode counts as
     /// missing.</summary>
-    /// <remarks>If the znodes of the election or the cluster id counted as missing, each broker would try again and again
-    /// to create them. So an invalid controller epoch counts as the highest possible one, and the read of the others
-    /// fails. An invalid notification counts as empty, so that the controller deletes it.</remarks>
+    /// <remarks>If the znodes of the election or the cluster id counted as missing, each broker would try again and
+    /// again to create them. So an invalid controller epoch counts as the highest possible one, and the read of the
+    /// others fails. An invalid notification counts as empty, so that the controller deletes it.</remarks>
     private MetadataValue? Parse(MetadataKey key, Blob data, int version)
     {
         try

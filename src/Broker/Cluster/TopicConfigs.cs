@@ -34,6 +34,9 @@ public sealed class TopicConfigs(BrokerSettings settings,
     /// <summary>Raised after a read has changed settings that may be in use.</summary>
     internal event Action? Changed;
 
+    /// <summary>Receives a topic's name and each warning about its settings, once for each change of them.</summary>
+    internal Action<string, string>? Warn { get; init; }
+
     /// <summary>Returns the current settings of a topic. While the broker doesn't know them, the result has the default
     /// settings, except that it keeps all records.</summary>
     [Rule("CTRL-CONFIG-4")]
@@ -136,13 +139,16 @@ public sealed class TopicConfigs(BrokerSettings settings,
             number = ++reads.Begun;
         }
         if (await read(ConfigKind.Topic, topic).ConfigureAwait(false) is not { } overrides) return false;
+        TopicSettings taken;
         lock (_gate)
         {
             if (_reads.GetValueOrDefault(topic) != reads || !reads.TryApply(number)) return false;
             if (_cached.TryGetValue(topic, out var before) && before.Overrides.SequenceEqual(overrides)) return false;
-            Volatile.Write(ref _cached, _cached.SetItem(topic, TopicSettings.Of(_layers.Settings, overrides)));
-            return true;
+            taken = TopicSettings.Of(_layers.Settings, overrides);
+            Volatile.Write(ref _cached, _cached.SetItem(topic, taken));
         }
+        foreach (var warning in taken.Warnings()) Warn?.Invoke(topic, warning);
+        return true;
     }
 
     /// <summary>Numbers the reads of one znode, because their results can arrive in any order.</summary>

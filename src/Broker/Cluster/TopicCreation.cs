@@ -15,16 +15,34 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
     IClock clock, ILogger log)
 {
     private const int ResponseWaitMs = 500;
-    private const short FirstVersionWithAutoCreateFlag = 4;
+    private const short FirstVersionWithAutoCreateFlag = 4, FirstVersionWithListenerError = 6;
     private const int CreationTimeoutMs = 5000;
 
     private readonly ConcurrentDictionary<string, Task<ErrorCode>> _inFlight = [];
 
-    /// <summary>Handles a Metadata request, which asks for the cluster's brokers, topics and partitions.</summary>
-    public async Task<MetadataResponse> MetadataAsync(MetadataRequest request, short version)
+    /// <summary>Handles a Metadata request, which asks for the cluster's brokers, topics and partitions. The response
+    /// has the addresses that brokers use among themselves.</summary>
+    public Task<MetadataResponse> MetadataAsync(MetadataRequest request, short version) =>
+        MetadataAsync(request, version, listener: null);
+
+    /// <summary>Handles a Metadata request that came by the given listener.</summary>
+    [Rule("CTRL-META-4")]
+    internal async Task<MetadataResponse> MetadataAsync(MetadataRequest request, short version, string? listener)
     {
         await cluster.WaitForMetadataAsync().ConfigureAwait(false);
-        var view = cluster.View;
+        var all = cluster.View;
+        var seen = listener is null ? all : all.On(listener);
+        var response = await Answer(seen, request, version).ConfigureAwait(false);
+        if (seen.Brokers.Count == all.Brokers.Count || version < FirstVersionWithListenerError) return response;
+        foreach (var topic in response.Topics)
+            foreach (var partition in topic.Partitions)
+                if (partition.LeaderId < 0 && all.Brokers.ContainsKey(all.Topics[topic.Name][partition.Index].Leader))
+                    partition.Error = ErrorCode.ListenerNotFound;
+        return response;
+    }
+
+    private async Task<MetadataResponse> Answer(ClusterView view, MetadataRequest request, short version)
+    {
         var response = MetadataAnswer.Of(view, cluster.ClusterId);
         if (request.Topics is null || (version == 0 && request.Topics.Length == 0))
         {

@@ -88,7 +88,7 @@ public static class ZnodeJson
         }
         catch (Exception e) when (
             e is JsonException or FormatException or OverflowException or KeyNotFoundException
-                or InvalidOperationException)
+                or InvalidOperationException or ArgumentException)
         {
             throw new InvalidDataException(
                 $"{key.Path} of the ensemble contains data that no broker writes: {e.Message}", e);
@@ -98,7 +98,8 @@ public static class ZnodeJson
     private static MetadataValue Read(MetadataKey key, JsonElement json, int version) => key.Kind switch
     {
         MetadataKind.Controller => new ControllerZnode(new(json.GetProperty("brokerid").GetInt32())),
-        MetadataKind.Cluster => new ClusterIdZnode(json.GetProperty("id").GetString()!),
+        MetadataKind.Cluster =>
+            new ClusterIdZnode(json.GetProperty("id").GetString() ?? throw new FormatException("the id is null")),
         MetadataKind.Broker => ReadRegistration(json),
         MetadataKind.Topic => ReadAssignment(json.GetProperty("partitions")),
         MetadataKind.TopicSettings => new TopicOverrides(
@@ -118,7 +119,7 @@ public static class ZnodeJson
         }),
         MetadataKind.IsrChange or MetadataKind.PreferredElection => new PartitionList(
             [.. json.GetProperty("partitions").EnumerateArray().Select(p =>
-                new PartitionId(p.GetProperty("topic").GetString()!, p.GetProperty("partition").GetInt32()))]),
+                new PartitionId(p.GetProperty("topic").GetString() ?? "", p.GetProperty("partition").GetInt32()))]),
         _ => throw new ArgumentOutOfRangeException(nameof(key), key, "this znode has no data"),
     };
 
@@ -130,6 +131,7 @@ public static class ZnodeJson
         w.WriteStartArray("endpoints");
         foreach (var endpoint in registration.Endpoints) w.WriteStringValue(endpoint.ToString());
         w.WriteEndArray();
+        if (registration.Rack is not null) w.WriteString("rack", registration.Rack);
         w.WriteNumber("jmx_port", registration.JmxPort);
         w.WriteString("host", registration.Endpoints[0].Host);
         w.WriteString("timestamp", Text(registration.TimestampMs));
@@ -166,7 +168,7 @@ public static class ZnodeJson
     {
         var protocols = json.TryGetProperty("listener_security_protocol_map", out var map) ? map : default;
         var endpoints = json.GetProperty("endpoints").EnumerateArray()
-            .Select(e => ReadEndpoint(e.GetString()!, protocols)).ToImmutableArray();
+            .Select(e => ReadEndpoint(e.GetString() ?? "", protocols)).ToImmutableArray();
         if (endpoints.IsEmpty) throw new FormatException("the broker has no endpoints");
         return new(
             endpoints,
@@ -182,6 +184,7 @@ public static class ZnodeJson
             ClearedFor = json.TryGetProperty("cleared_for", out var epoch)
                 ? new(epoch.GetInt64())
                 : BrokerEpoch.Unknown,
+            Rack = json.TryGetProperty("rack", out var rack) ? rack.GetString() : null,
         };
     }
 
@@ -194,8 +197,8 @@ public static class ZnodeJson
         var protocol = protocols.ValueKind == JsonValueKind.Object && protocols.TryGetProperty(listener, out var p)
             ? p.GetString()!
             : listener;
-        return new(listener, protocol, text[(scheme + 3)..colon],
-            int.Parse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture));
+        return new(listener, protocol, text[(scheme + 3)..colon].Trim('[', ']'),
+            ushort.Parse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture));
     }
 
     private static TopicAssignment ReadAssignment(JsonElement partitions)

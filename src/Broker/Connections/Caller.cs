@@ -18,4 +18,8 @@ public readonly record struct Caller(
     string? ClientId,
     string Host,
     ClientMemory.Client Memory,
-    CancellationToken Closed);
+    CancellationToken Closed)
+{
+    /// <summary>The name of the listener that the client came by, or null if it has no name.</summary>
+    public string? Listener { get; init; }
+}

@@ -32,11 +32,14 @@ public sealed class KafkaServer(
     private readonly CancellationTokenSource _disposed = new();
     private readonly HashSet<ServerConnection> _connections = [];
     private readonly BackgroundTasks _background = new();
-    private IListener? _listener;
+    private readonly List<(IListener Port, string? Name)> _listeners = [];
     private long _next;
     private bool _ended;
 
     public RequestTimes Times { get; } = new(clock);
+
+    /// <summary>The limits on the number of connections, or null if there are none.</summary>
+    internal ConnectionLimits? Limits { get; init; }
 
     public int ConnectionCount
     {
@@ -48,30 +51,30 @@ public sealed class KafkaServer(
 
     /// <summary>Starts to listen for connections, and returns the actual address and port.</summary>
     /// <exception cref="AddressInUseException">Another process listens on this address.</exception>
-    public IPEndPoint Listen(IPEndPoint endpoint)
+    public IPEndPoint Listen(IPEndPoint endpoint) => Listen(endpoint, name: null);
+
+    /// <summary>Like <see cref="Listen(IPEndPoint)"/>, for a listener with a name. A server can have several.</summary>
+    internal IPEndPoint Listen(IPEndPoint endpoint, string? name)
     {
-        _listener = network.ListenForClients(endpoint);
-        return _listener.Local;
+        _listeners.Add((network.ListenForClients(endpoint), name));
+        return _listeners[^1].Port.Local;
     }
 
     /// <summary>Accepts and serves connections until the server is disposed.</summary>
     public async Task RunAsync()
     {
         if (maxIdleMs >= 0) _background.Run(CloseIdleAsync());
-        await await Task.WhenAny([AcceptAllAsync(), _background.Failed]).ConfigureAwait(false);
+        Task[] parts = [.. _listeners.Select(l => AcceptAllAsync(l.Port, l.Name)), _background.Failed];
+        await await Task.WhenAny(parts).ConfigureAwait(false);
     }
 
-    private async Task AcceptAllAsync()
+    private async Task AcceptAllAsync(IListener port, string? name)
     {
-        var acceptor = new Acceptor(_listener!, clock, log);
+        var acceptor = new Acceptor(port, clock, log);
         while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
-            var connection = new ServerConnection(memory.Add(accepted), handler, _next++, requestMaxBytes, Times, log);
-            lock (_gate)
-            {
-                if (!_ended) _connections.Add(connection);
-            }
-            _background.Run(ServeAsync(connection));
+            if (Limits?.TryAdd(accepted.Remote.Address, name) == false) accepted.Dispose();
+            else _background.Run(ServeAsync(accepted, name));
         }
     }
 
@@ -84,7 +87,7 @@ public sealed class KafkaServer(
             _ended = true;
             open = [.. _connections];
         }
-        _listener?.Dispose();
+        foreach (var (port, _) in _listeners) port.Dispose();
         _disposed.Cancel();
         foreach (var connection in open) connection.Abort();
     }
@@ -107,12 +110,18 @@ public sealed class KafkaServer(
         }
     }
 
-    private async Task ServeAsync(ServerConnection connection)
+    private async Task ServeAsync(IConnection accepted, string? listener)
     {
-        bool ended;
-        lock (_gate) ended = _ended;
-        if (ended) connection.Abort();
+        var (client, number) = (accepted.Remote.Address, Interlocked.Increment(ref _next) - 1);
+        var connection = new ServerConnection(memory.Add(accepted), handler, number, requestMaxBytes, Times, log)
+        {
+            Listener = listener,
+        };
+        bool isOpen;
+        lock (_gate) isOpen = !_ended && _connections.Add(connection);
+        if (!isOpen) connection.Abort();
         await connection.RunAsync().ConfigureAwait(false);
+        Limits?.Remove(client);
         lock (_gate) _connections.Remove(connection);
     }
 }

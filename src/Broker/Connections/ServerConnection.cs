@@ -32,6 +32,9 @@ public sealed class ServerConnection(
     private readonly List<Reply> _sending = [];
     private readonly string _host = $"/{connection.Remote.Address}";
 
+    /// <inheritdoc cref="Caller.Listener"/>
+    internal string? Listener { get; init; }
+
     /// <summary>Processes the client's requests until the connection ends. An invalid request closes the connection,
     /// but this method throws no exception.</summary>
     public async Task RunAsync()
@@ -128,7 +131,8 @@ public sealed class ServerConnection(
     private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request)
     {
         var (version, correlation, client) = (header.Version, header.CorrelationId, header.ClientId);
-        var caller = new Caller(number, version, correlation, client, _host, connection, _closed.Token);
+        var caller =
+            new Caller(number, version, correlation, client, _host, connection, _closed.Token) { Listener = Listener };
         return handler.Handle(api, request, caller);
     }
 

@@ -53,7 +53,8 @@ public sealed class KafkaConnection : IDisposable
         {
             using var response = await connection.Send(Apis.ApiVersions, new ApiVersionsRequest(), 0)
                 .WaitAsync(cancellation).ConfigureAwait(false);
-            if (response.Error != ErrorCode.None)
+            // A broker that no longer supports version 0 still lists its versions.
+            if (response.Error != ErrorCode.None && response.Apis.Length == 0)
                 throw new IOException($"{host}:{port} responds to ApiVersions with {response.Error}");
             foreach (var api in response.Apis) connection._brokerVersions[(ApiKey)api.Key] = new(api.First, api.Last);
             return connection;
@@ -80,14 +81,16 @@ public sealed class KafkaConnection : IDisposable
     }
 
     /// <summary>Returns the newest version of a request that the client and the broker both support.</summary>
-    /// <exception cref="IOException">The client and the broker support no common version.</exception>
+    /// <exception cref="NoCommonVersionException">The client and the broker support no common version.</exception>
+    [Rule("CTRL-SEND-4")]
     public short VersionOf(Api api)
     {
         if (!_brokerVersions.TryGetValue(api.Key, out var served))
-            throw new IOException($"{Remote} doesn't serve {api.Key}");
+            throw new NoCommonVersionException($"{Remote} doesn't serve {api.Key}");
         var version = Math.Min(api.Last, served.Last);
         if (version >= api.First && version >= served.First) return version;
-        throw new IOException($"{Remote} supports {api.Key} {served}, but this client only {api.First}-{api.Last}");
+        throw new NoCommonVersionException(
+            $"{Remote} supports {api.Key} {served}, but this client only {api.First}-{api.Last}");
     }
 
     /// <summary>Sends a request in the newest version that the client and the broker both support. Returns the

@@ -85,8 +85,9 @@ public partial class Controller
         {
             var refused = asked.Length > 1
                 ? DuplicateError(name)
-                : TopicRules.Refuse(asked[0], TopicNames(step.State), s.Brokers.Keys, settings, created);
-            var assignment = refused is null ? TopicRules.AssignmentOf(asked[0], s.Brokers.Keys, settings) : new([]);
+                : TopicRules.Refuse(asked[0], TopicNames(step.State), s.Brokers.Keys, settings, created)
+                    ?? RefuseOtherCase(step.State, name);
+            var assignment = refused is null ? Place(s, asked[0]) : new([]);
             var next = TopicRules.LoadAfter(load, assignment.Partitions);
             refused ??= TopicRules.RefuseSize(name, assignment) ?? TopicRules.RefuseLoad(name, load, next, settings);
             if (refused is null) (created, load) = (created + assignment.Partitions.Length, next);
@@ -96,12 +97,37 @@ public partial class Controller
                 continue;
             }
             var values = TopicOverrides.None.Values
-                .AddRange(asked[0].Settings.Select(v => KeyValuePair.Create(v.Key, v.Value!)));
+                .AddRange(asked[0].Settings.Select(v => KeyValuePair.Create(v.Key, TopicConfigs.Plain(v.Key, v.Value!))));
             call = call.Await(name, assignment.Partitions.Length);
             step = step.Then(s => Create(s, new(m.Call, name, assignment, new(values)), settingsExist: false));
         }
         return step.Then(s => Await(s, m.Call, call, m.TimeoutMs));
     }
+
+    /// <summary>Refuses a topic whose folders the file system couldn't tell from those of another topic.</summary>
+    [Rule("CTRL-TOPIC-9")]
+    private TopicResult? RefuseOtherCase(ControllerState s, string name) =>
+        settings.FoldersIgnoreCase
+        && TopicNames(s).FirstOrDefault(t => t.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } other
+            ? new(name, ErrorCode.InvalidTopic, $"Topic '{name}' would share its folders with '{other}', because the "
+                + $"file system of broker {settings.Me} ignores case. Choose another name.")
+            : null;
+
+    private TopicAssignment Place(ControllerState s, NewTopic topic)
+    {
+        var plain = TopicRules.AssignmentOf(topic, s.Brokers.Keys, settings);
+        return topic.Assignment.IsEmpty && RacksOf(s) is { HasSeveralRacks: true } racks
+            ? new(racks.Of(plain.Partitions.Length, plain.Partitions[0].Length, topic.Spread))
+            : plain;
+    }
+
+    private static TopicAssignment Place(ControllerState s, NewPartitions asked, TopicAssignment current) =>
+        asked.Assignment.IsEmpty && RacksOf(s) is { HasSeveralRacks: true } racks
+            ? new([.. current.Partitions, .. racks.OfAdded(current.Partitions, asked.Count)])
+            : TopicRules.AssignmentOf(asked, current, s.Brokers.Keys);
+
+    private static RackPlacement RacksOf(ControllerState s) =>
+        new(s.Brokers.Values.Select(b => (b.Id, b.Registration.Rack)));
 
     /// <summary>Returns the number of replicas on each broker, including the replicas of topics whose creation is in
     /// progress.</summary>
@@ -155,9 +181,7 @@ public partial class Controller
             var refused = asked.Length > 1
                 ? DuplicateError(name)
                 : TopicRules.Refuse(asked[0], topic, s.Brokers.Keys, settings, created);
-            var grown = refused is null
-                ? TopicRules.AssignmentOf(asked[0], topic!.Assignment!, s.Brokers.Keys)
-                : new([]);
+            var grown = refused is null ? Place(s, asked[0], topic!.Assignment!) : new([]);
             var added = grown.Partitions.Skip(topic?.Assignment?.Partitions.Length ?? 0).ToImmutableArray();
             var next = TopicRules.LoadAfter(load, added);
             refused ??= TopicRules.RefuseSize(name, grown) ?? TopicRules.RefuseLoad(name, load, next, settings);

@@ -53,4 +53,7 @@ public sealed record ControllerSettings(BrokerId Me)
     /// <summary>The largest number of partitions in one command to a broker. With more partitions, the broker might not
     /// respond in time.</summary>
     public int PartitionsPerRequest { get; init; } = 1000;
+
+    /// <summary>Whether this broker's file system ignores the case of folder names.</summary>
+    public bool FoldersIgnoreCase { get; init; }
 }

@@ -36,11 +36,13 @@ public sealed partial record ClusterIdZnode(string Id) : MetadataValue
 public sealed partial record Endpoint(string Listener, string Protocol, string Host, int Port) : IFingerprinted
 {
     /// <inheritdoc/>
-    public override string ToString() => $"{Listener}://{Host}:{Port}";
+    public override string ToString() =>
+        Host is not ['[', ..] && Host.Contains(':') ? $"{Listener}://[{Host}]:{Port}" : $"{Listener}://{Host}:{Port}";
 }
 
 /// <summary>The content of the znode <c>/brokers/ids/N</c>, which is the registration of broker N.</summary>
-/// <param name="Endpoints">The broker's addresses. The keys <c>host</c> and <c>port</c> repeat the first one.</param>
+/// <param name="Endpoints">The broker's addresses. The first one is for other brokers, and the keys <c>host</c> and
+/// <c>port</c> repeat it.</param>
 /// <param name="TailKept">Whether the broker's unflushed records are certain to have survived its last restart (the
 /// JSON key <c>tail_kept</c>). The controller changes false to true once it has corrected the broker's ISRs
 /// (CTRL-REBOOT-2).</param>
@@ -64,13 +66,17 @@ public sealed partial record BrokerRegistration(
     /// <remarks>The znode stores this epoch in the extra key <c>cleared_for</c>.</remarks>
     public BrokerEpoch ClearedFor { get; init; } = BrokerEpoch.Unknown;
 
+    /// <summary>The broker's rack (<c>broker.rack</c>), or null if it has none.</summary>
+    public string? Rack { get; init; }
+
     /// <summary>True if this registration contains no report of possible data loss. While this is false, the controller
     /// doesn't let the broker lead or follow any partition.</summary>
     public bool ReportsNoLoss => TailKept && Lost.IsNone;
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"broker at {string.Join(',', Endpoints)}{(TailKept ? "" : ", tail lost")}"
+        $"broker at {string.Join(',', Endpoints)}{(Rack is null ? "" : $" in rack {Rack}")}"
+            + (TailKept ? "" : ", tail lost")
             + $"{(Lost.IsNone ? "" : $", lost {Lost}")}"
             + (ClearedFor == BrokerEpoch.Unknown ? "" : $", report cleared for broker epoch {ClearedFor}");
 }

@@ -151,6 +151,7 @@ public class Registrar(RegistrarSettings settings)
         var registration = new BrokerRegistration(settings.Endpoints, s.TailKept, settings.Directory, settings.JmxPort)
         {
             Lost = LostOf(s),
+            Rack = settings.Rack,
         };
         var phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.NothingFound);
         return MarkTailOnce(s with { Phase = phase, IsIdTaken = false })

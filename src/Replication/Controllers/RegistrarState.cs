@@ -9,7 +9,11 @@ namespace Reference.Replication.Controllers;
 /// milliseconds.</param>
 /// <param name="JmxPort">The port for JMX, or −1.</param>
 public sealed record RegistrarSettings(BrokerId Me, ImmutableArray<Endpoint> Endpoints, string Directory,
-    string NewCluster, int IdWaitMs, int JmxPort = -1);
+    string NewCluster, int IdWaitMs, int JmxPort = -1)
+{
+    /// <summary>The broker's rack (<c>broker.rack</c>), or null if it has none.</summary>
+    public string? Rack { get; init; }
+}
 
 /// <summary>The state of a broker's registration with the ensemble.</summary>
 /// <param name="Phase">The phase of the registration.</param>

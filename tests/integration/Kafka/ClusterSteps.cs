@@ -17,6 +17,18 @@ internal static class ClusterSteps
     public static BrokerSettings Patient(BrokerSettings settings) =>
         settings with { ZooKeeperSessionTimeoutMs = 20_000 };
 
+    /// <summary>Gives a test's broker the settings of a file with these lines.</summary>
+    public static Func<BrokerSettings, BrokerSettings> FromFile(params string[] lines) => usual =>
+    {
+        string[] file =
+        [
+            $"broker.id={usual.BrokerId}", $"log.dirs={usual.LogDir}", $"zookeeper.connect={usual.ZooKeeperConnect}",
+            "listeners=PLAINTEXT://127.0.0.1:0", "zookeeper.session.timeout.ms=20000",
+            "offsets.topic.num.partitions=4", "offsets.topic.replication.factor=1", .. lines,
+        ];
+        return BrokerSettings.From(Properties.Parse("server.properties", file));
+    };
+
     public static Task<ClientSession> OperatorOf(TestEnsemble ensemble) =>
         ClientSession.ConnectAsync(ensemble.Connect, s => s with { SessionTimeoutMs = 20_000 });
 
@@ -59,9 +71,10 @@ internal static class ClusterSteps
         string value)
     {
         using var connection = await ConnectAsync(broker.Port);
+        var change = new ChangedConfig { Name = name, Value = value };
         var request = new IncrementalAlterConfigsRequest
         {
-            Resources = [new() { Type = TopicResource, Name = topic, Configs = [new() { Name = name, Value = value }] }],
+            Resources = [new() { Type = TopicResource, Name = topic, Configs = [change] }],
         };
         return (await connection.Send(Apis.IncrementalAlterConfigs, request).WaitAsync(TimeSpan.FromSeconds(30)))
             .Results[0];

@@ -54,13 +54,13 @@ public sealed class DeniedRequests : IAsyncLifetime, IDisposable
     [Fact, Trait("Rule", "CTRL-STORE-2")]
     public async Task A_controller_that_may_not_read_says_so_and_works_again_once_it_may()
     {
-        await Deny(Permissions.Read, "/brokers/ids");
-        await using var second = await TestBroker.StartAsync(2, _ensemble.Connect, Patient);
-        await ExpectReport("/brokers/ids");
+        await Deny(Permissions.Read, "/admin/delete_topics");
+        await ZooKeeper.CreateAsync("/admin/delete_topics/t", Blob.None);
+        await ExpectReport("/admin/delete_topics");
 
-        await Allow("/brokers/ids");
-        await _broker.UntilKnowsBrokers(2);
-        Assert.Equal(ErrorCode.None, (await second.CreateAsync("u", [1, 2])).Error);
+        await Allow("/admin/delete_topics");
+        await Operator.Until(async () => await ZooKeeper.ExistsAsync("/brokers/topics/t") is null);
+        Assert.Equal(ErrorCode.None, (await _broker.CreateAsync("u", [1])).Error);
         await Operator.Until(() => Task.FromResult(_broker.Broker.Monitored.WhyNotHealthy is null));
     }
 

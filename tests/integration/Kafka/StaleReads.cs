@@ -143,7 +143,8 @@ public sealed class StaleReads
         });
     }
 
-    private void Answer(int read, string retention) => _reads[read].SetResult(Overrides.Empty.Add(Retention, retention));
+    private void Answer(int read, string retention) =>
+        _reads[read].SetResult(Overrides.Empty.Add(Retention, retention));
 
     /// <summary>The network of an ensemble server. It can hold back what the other servers send, while clients are
     /// still served.</summary>

@@ -22,7 +22,7 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public static async Task<TestBroker> StartAsync(int id, string zooKeeper,
         Func<BrokerSettings, BrokerSettings>? change = null, string? folder = null, ILoggerFactory? log = null,
-        INetwork? network = null)
+        INetwork? network = null, IClock? clock = null)
     {
         var data = folder ?? Directory.CreateTempSubdirectory($"broker-{id}-").FullName;
         var settings = new BrokerSettings
@@ -44,7 +44,7 @@ internal sealed class TestBroker : IAsyncDisposable
                 ? Enum.Parse<LogLevel>(level)
                 : LogLevel.Warning));
         var kafkaBroker = new KafkaBroker(change?.Invoke(settings) ?? settings, network ?? TcpNetwork.Instance,
-            disk, SystemClock.Instance, logs, BrokerObservers.None);
+            disk, clock ?? SystemClock.Instance, logs, BrokerObservers.None);
         var broker = new TestBroker(kafkaBroker, disk, data, folder is null);
         try
         {

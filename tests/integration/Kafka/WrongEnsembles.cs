@@ -60,7 +60,8 @@ public sealed class WrongEnsembles
         await zooKeeper.Client.DeleteAsync("/cluster/id");
         network.Heal();
 
-        var refusal = await Assert.ThrowsAsync<UserError>(() => broker.Broker.Failed.WaitAsync(TimeSpan.FromSeconds(30)));
+        var refusal =
+            await Assert.ThrowsAsync<UserError>(() => broker.Broker.Failed.WaitAsync(TimeSpan.FromSeconds(30)));
         Assert.Contains("is empty", refusal.Message);
         Assert.Null(await zooKeeper.Client.ExistsAsync("/cluster/id"));
     }

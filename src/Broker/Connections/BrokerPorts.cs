@@ -1,0 +1,58 @@
+using System.Net;
+using Reference.Broker.Settings;
+using Reference.Hosting;
+using Endpoint = Reference.Replication.Controllers.Endpoint;
+
+namespace Reference.Broker.Connections;
+
+/// <summary>The open ports of a broker's listeners.</summary>
+/// <param name="Bound">The address on which each listener listens, by name.</param>
+/// <param name="Advertised">The addresses for the registration. The one for other brokers comes first.</param>
+internal sealed record BrokerPorts(ImmutableDictionary<string, IPEndPoint> Bound, ImmutableArray<Endpoint> Advertised)
+{
+    /// <summary>Makes the server listen on the address of each listener.</summary>
+    /// <exception cref="UserError">An address can't be used.</exception>
+    public static BrokerPorts Open(KafkaServer server, ImmutableArray<BrokerListener> listeners)
+    {
+        var bound = listeners.ToImmutableDictionary(listener => listener.Name, listener => Open(server, listener));
+        var advertised = ImmutableArray.CreateBuilder<Endpoint>();
+        foreach (var listener in listeners)
+            if (listener.Advertised is var (host, port))
+                advertised.Add(new(
+                    listener.Name, "PLAINTEXT", host.Trim('[', ']'), port == 0 ? bound[listener.Name].Port : port));
+        return new(bound, advertised.ToImmutable());
+    }
+
+    /// <summary>Returns the address of a host that the given setting names.</summary>
+    /// <exception cref="UserError">The host has no address.</exception>
+    public static IPAddress AddressOf(string host, string setting)
+    {
+        try
+        {
+            return Addresses.Resolve(host.Trim('[', ']'));
+        }
+        catch (UserError e)
+        {
+            throw new UserError($"{setting}: {e.Message}");
+        }
+    }
+
+    private static IPEndPoint Open(KafkaServer server, BrokerListener listener)
+    {
+        var setting = $"listeners={BrokerListener.Spell(listener.Name, listener.Host, listener.Port)}";
+        var address = new IPEndPoint(AddressOf(listener.Host, setting), listener.Port);
+        try
+        {
+            return server.Listen(address, listener.Name);
+        }
+        catch (AddressInUseException)
+        {
+            throw new UserError(
+                $"port {listener.Port} of {setting} is in use by another process. Stop it, or choose another port");
+        }
+        catch (UserError e)
+        {
+            throw new UserError($"{setting}: {e.Message}");
+        }
+    }
+}
