@@ -48,7 +48,7 @@ public static class BatchCheck
         var greatest = -1L;
         try
         {
-            using var record = new RecordScanner(batch, DecompressionLimit(topic));
+            using var record = new RecordScanner(batch, DecompressionLimit(topic), isStrict: true);
             while (record.MoveNext())
             {
                 if (topic.Compacts && !record.HasKey)

@@ -27,6 +27,19 @@ public abstract class Decompression(long maxBytes) : IDisposable
             $"compression codec {(short)codec} is unknown"),
     };
 
+    /// <summary>Starts to decompress a producer's records. Unlike <see cref="Of"/>, which reads whatever a log may
+    /// hold, this refuses each frame that the consumers of Java or librdkafka can't read.</summary>
+    /// <inheritdoc cref="Of"/>
+    [Rule("LOG-BATCH-6")]
+    internal static Decompression Strict(Compression codec, ReadOnlyMemory<byte> records, long maxBytes) => codec switch
+    {
+        Compression.Gzip => new GzipMember(records, maxBytes),
+        Compression.Snappy => new SnappyDecompression(records, maxBytes) { IsStrict = true },
+        Compression.Lz4 => new Lz4Decompression(records, maxBytes, isStrict: true),
+        Compression.Zstd => ZstdDecompression.WithSmallWindows(records, maxBytes),
+        _ => Of(codec, records, maxBytes),
+    };
+
     /// <summary>Decompresses all records of a batch at once.</summary>
     /// <exception cref="UnreadableRecordsException">The records can't be decompressed, or have more than
     /// <paramref name="maxBytes"/> bytes after decompression.</exception>

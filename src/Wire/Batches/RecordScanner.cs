@@ -8,11 +8,12 @@ namespace Reference.Wire.Batches;
 /// describes the bytes.</remarks>
 public ref struct RecordScanner : IDisposable
 {
-    private const int MaxVarintBytes = 10, MinRecordBytes = 6;
+    private const int MaxVarintBytes = 10, MaxIntBytes = 5, MinRecordBytes = 6;
 
     private readonly Decompression? _pieces;
     private readonly int _count, _lastOffsetDelta;
     private readonly long _baseTimestamp, _appendTimeMs;
+    private readonly bool _isStrict;
     private ReadOnlySpan<byte> _piece;
     private int _at;
     private long _pieceStart;       // bytes that were read from earlier pieces
@@ -21,12 +22,21 @@ public ref struct RecordScanner : IDisposable
     /// <param name="batch">One whole batch with a correct checksum.</param>
     /// <param name="maxBytes">The largest size that the records may have after decompression.</param>
     /// <exception cref="UnreadableRecordsException">The codec can't read the records.</exception>
-    public RecordScanner(ReadOnlyMemory<byte> batch, long maxBytes)
+    public RecordScanner(ReadOnlyMemory<byte> batch, long maxBytes) : this(batch, maxBytes, isStrict: false)
     {
+    }
+
+    /// <inheritdoc cref="RecordScanner(ReadOnlyMemory{byte}, long)"/>
+    /// <param name="isStrict">Whether to refuse all that the consumers of Java or librdkafka can't read, even if this
+    /// scanner can.</param>
+    public RecordScanner(ReadOnlyMemory<byte> batch, long maxBytes, bool isStrict)
+    {
+        _isStrict = isStrict;
         var header = new RecordBatch(batch.Span);
         (_count, _lastOffsetDelta, _baseTimestamp) = (header.Count, header.LastOffsetDelta, header.BaseTimestamp);
         _appendTimeMs = header.IsLogAppendTime ? header.MaxTimestamp : -1;
         if (header.Compression == Compression.None) _piece = header.Records;
+        else if (isStrict) _pieces = Decompression.Strict(header.Compression, RecordBatch.RecordsOf(batch), maxBytes);
         else if (_count > 0) _pieces = Decompression.Of(header.Compression, RecordBatch.RecordsOf(batch), maxBytes);
     }
 
@@ -57,7 +67,7 @@ public ref struct RecordScanner : IDisposable
         if (length < MinRecordBytes) throw Invalid("has the invalid length {0}", length);
         var start = _pieceStart + _at;
         Skip(1);
-        var timestamp = _baseTimestamp + ReadVarint();
+        var timestamp = _baseTimestamp + ReadVarint(MaxVarintBytes);
         Timestamp = _appendTimeMs >= 0 ? _appendTimeMs : timestamp;
         var delta = ReadVarint();
         if (delta <= OffsetDelta || delta > _lastOffsetDelta) throw Invalid("has the invalid offset delta {0}", delta);
@@ -89,7 +99,7 @@ public ref struct RecordScanner : IDisposable
     private bool SkipField()
     {
         var length = ReadVarint();
-        if (length < 0) return false;
+        if (length < 0) return length < -1 && _isStrict ? throw Invalid("has a field of length {0}", length) : false;
         Skip(length);
         return true;
     }
@@ -97,18 +107,20 @@ public ref struct RecordScanner : IDisposable
     /// <summary>Reads the next varint. Varints of one or two bytes take a fast path, because nearly all varints in a
     /// record are that short.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private long ReadVarint()
+    private long ReadVarint(int maxBytes = MaxIntBytes)
     {
-        if (_piece[_at..] is not [var low, var high, ..] || (low & high) >= 0x80) return ReadVarintSlow();
+        if (_piece[_at..] is not [var low, var high, ..] || (low & high) >= 0x80) return ReadVarintSlow(maxBytes);
         var raw = low < 0x80 ? low : low & 0x7F | high << 7;
         _at += low < 0x80 ? 1 : 2;
         return (raw >> 1) ^ -(raw & 1);
     }
 
-    private long ReadVarintSlow()
+    private long ReadVarintSlow(int maxBytes)
     {
         while (_piece.Length - _at < MaxVarintBytes && TakePiece()) { }
-        return Varint.TryRead(_piece, ref _at, out var value) ? value : throw Invalid("ends too early");
+        var start = _at;
+        if (!Varint.TryRead(_piece, ref _at, out var value)) throw Invalid("ends too early");
+        return _at - start > maxBytes && _isStrict ? throw Invalid("has a number of {0} bytes", _at - start) : value;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -17,6 +17,7 @@ public sealed class SnappyDecompression : Decompression
 
     private readonly long _maxBytes;
     private readonly bool _isFramed;
+    private readonly bool _hasInvalidVersion;
     private ReadOnlyMemory<byte> _rest;
 
     public SnappyDecompression(ReadOnlyMemory<byte> records, long maxBytes) : base(maxBytes)
@@ -24,7 +25,11 @@ public sealed class SnappyDecompression : Decompression
         (_maxBytes, _isFramed) = (maxBytes, records.Span.StartsWith(Magic));
         if (_isFramed && records.Length < HeaderBytes) throw Malformed("the Snappy frame ends too early");
         _rest = _isFramed ? records[HeaderBytes..] : records;
+        _hasInvalidVersion = _isFramed && BinaryPrimitives.ReadInt32BigEndian(records.Span[Magic.Length..]) < 1;
     }
+
+    /// <summary>Whether to refuse what Google's Snappy library or its Java frames refuse.</summary>
+    internal bool IsStrict { get; init; }
 
     private static ReadOnlySpan<byte> Magic => [0x82, 0x53, 0x4E, 0x41, 0x50, 0x50, 0x59, 0x00];
 
@@ -44,8 +49,33 @@ public sealed class SnappyDecompression : Decompression
         if (_rest.IsEmpty) return 0;
         var block = Block();
         var bytes = Snappy.Decompress(block, to);
+        if (IsStrict && _hasInvalidVersion) throw Malformed("the Snappy frame has a version below 1");
+        if (IsStrict && !EndsWithElement(block)) throw Malformed("other bytes follow a Snappy block");
         _rest = _rest[((_isFramed ? sizeof(int) : 0) + block.Length)..];
         return bytes > 0 || _rest.IsEmpty ? bytes : throw Malformed("a Snappy block is empty");
+    }
+
+    /// <summary>Returns whether a block ends with a whole element, because Snappier ignores a last one that is cut
+    /// short. The two low bits of an element's tag say whether it is a literal, or a copy with 1, 2 or 4 more bytes.
+    /// </summary>
+    private static bool EndsWithElement(ReadOnlySpan<byte> block)
+    {
+        const int longestInTag = 60;
+        long at = block.IndexOfAnyInRange((byte)0, (byte)0x7F) + 1;      // after the varint with the block's length
+        while (at < block.Length)
+        {
+            int tag = block[(int)at++], kind = tag & 3, length = (tag >> 2) + 1;
+            if (kind != 0 || length <= longestInTag)
+            {
+                at += kind == 0 ? length : 1 << kind >> 1;
+                continue;
+            }
+            long literal = 1;
+            for (var i = 0; i < length - longestInTag && at < block.Length; i++)
+                literal += (long)block[(int)at++] << 8 * i;
+            at += literal;
+        }
+        return at == block.Length;
     }
 
     private ReadOnlySpan<byte> Block()

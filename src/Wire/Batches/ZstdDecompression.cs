@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using ZstdSharp;
+using ZstdSharp.Unsafe;
 
 namespace Reference.Wire.Batches;
 
@@ -29,6 +30,23 @@ public sealed class ZstdDecompression : Decompression
     }
 
     private bool IsOnePass { get; }
+
+    /// <summary>Refuses a frame that asks for a window above 128 MiB. A single pass needs no window, but Java's
+    /// consumers read piece by piece, and have this limit.</summary>
+    internal static unsafe ZstdDecompression WithSmallWindows(ReadOnlyMemory<byte> records, long maxBytes)
+    {
+        const int singleSegmentBit = 0x20, largestWindow = (27 - 10) << 3;
+        for (var rest = records.Span; !rest.IsEmpty;)
+        {
+            if (rest is [0x28, 0xB5, 0x2F, 0xFD, var flags, > largestWindow, ..] && (flags & singleSegmentBit) == 0)
+                throw Malformed("a zstd frame asks for a window above 128 MiB");
+            nuint length;
+            fixed (byte* frame = rest) length = Methods.ZSTD_findFrameCompressedSize(frame, (nuint)rest.Length);
+            if (length > (nuint)rest.Length) throw Malformed("they aren't whole zstd frames");
+            rest = rest[(int)length..];
+        }
+        return new(records, maxBytes);
+    }
 
     protected override int MaxPieceBytes() => _maxPieceBytes;
 
@@ -63,8 +81,9 @@ public sealed class ZstdDecompression : Decompression
             if (consumed == 0) throw Malformed("the zstd frame ends too early");
         }
         // bytes that the codec held back because `to` was full
-        _codec.UnwrapStream(default, to, out _, out var last);
-        return last;
+        return _codec.UnwrapStream(default, to, out _, out var last) == OperationStatus.InvalidData
+            ? throw Malformed("they aren't in zstd's format")
+            : last;
     }
 
     /// <summary>Returns the largest size that the records can have after decompression. The codec calculates this size

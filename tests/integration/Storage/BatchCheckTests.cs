@@ -142,9 +142,9 @@ public class BatchCheckTests
     public void Written_LZ4_blocks_are_independent() =>
         Assert.Equal(0x20, Batches.Compress(Compression.Lz4, new byte[200_000])[4] & 0x20);
 
-    /// <summary>Some clients, such as librdkafka, write LZ4 blocks that refer to earlier blocks.</summary>
+    /// <summary>A log can hold such blocks, and compaction must read them.</summary>
     [Fact, Trait("Rule", "LOG-BATCH-2")]
-    public void LZ4_blocks_that_depend_on_earlier_blocks_can_be_read()
+    public void LZ4_blocks_that_depend_on_earlier_blocks_are_refused_but_can_be_read()
     {
         var value = new byte[300_000];
         new Random(1).NextBytes(value.AsSpan(0, 50_000));
@@ -155,7 +155,7 @@ public class BatchCheckTests
             encoder.Write(Batches.Record(0, 0, null, value));
         Assert.InRange(frame.Length, 1, 150_000);       // independent blocks would take 250,000 bytes
         var batch = Batches.Of(0, -1, 5, 5, 1, Compression.Lz4, frame.ToArray());
-        Assert.Equal(BatchFault.None, Check(batch, Topic with { MaxMessageBytes = 1_000_000 }));
+        Assert.Equal(BatchFault.InvalidRecord, Check(batch, Topic with { MaxMessageBytes = 1_000_000 }));
         Assert.Equal(Batches.Record(0, 0, null, value), Decompression.All(new(batch), 1_000_000));
     }
 
