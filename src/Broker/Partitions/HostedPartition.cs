@@ -9,7 +9,7 @@ namespace Reference.Broker.Partitions;
 
 /// <summary>Holds the log and the replica state machine of one partition on this broker. Use this class only on the
 /// event loop that manages the broker's partitions.</summary>
-public sealed class HostedPartition(HostedPartitions host, PartitionId id, PartitionLog log,
+public sealed partial class HostedPartition(HostedPartitions host, PartitionId id, PartitionLog log,
     Core<ReplicaState, ReplicaInput, ReplicaEffect> core)
 {
     private ReadOnlyMemory<byte> _bytes;        // the batches that belong to the current input
@@ -76,13 +76,20 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
 
     /// <summary>Passes a producer's batch to the replica. The caller must have checked the batch. Returns the reason if
     /// the replica refuses the batch.</summary>
-    public string? Produce(long token, ReadOnlyMemory<byte> batch, Acks acks)
+    public string? Produce(long token, ReadOnlyMemory<byte> batch, Acks acks) => Produce(token, batch, acks, null);
+
+    /// <inheritdoc cref="Produce(long, ReadOnlyMemory{byte}, Acks)"/>
+    /// <param name="justRefused">The connection's previous batch for this partition, if it was refused.</param>
+    internal string? Produce(long token, ReadOnlyMemory<byte> batch, Acks acks, ProducerBatch? justRefused)
     {
         var header = new RecordBatch(batch.Span);
         ProducerBatch? producer = header.ProducerId >= 0 ? header.Producer : null;
         LastAppendTimeMs = -1;
         _bytes = batch;
-        var refused = Take(new ProduceReceived(token, header.Count, acks, producer));
+        var refused = Take(new ProduceReceived(token, header.Count, acks, producer)
+        {
+            FollowsRefusal = producer?.Follows(justRefused),
+        });
         _bytes = default;
         if (refused is not null && producer is not null && State.Lead is not null)
             host.LogInfo($"{id}: a batch of {producer} was {refused}");
@@ -185,61 +192,6 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         foreach (var waiting in WaitingDeletes.ToArray()) waiting.TryComplete();
     }
 
-    /// <summary>Deletes the log's oldest segments when they are too old or the log is too large. Does nothing unless
-    /// this broker leads the partition and <c>cleanup.policy</c> contains "delete".</summary>
-    [Rule("LOG-RETAIN-1")]
-    public void ApplyRetention()
-    {
-        if (State.Lead is null || !log.Settings.Deletes) return;
-        var (before, settings) = (State.Log.Start, log.Settings);
-        var start = Retention.StartAfter(log.Shapes, before, new(settings.RetentionMs, settings.RetentionBytes),
-            host.Clock.WallMs, host.Replica.DeletableUpTo(State));
-        if (start == before) return;
-        MoveStart(start);
-        host.LogInfo($"{id}: retention deleted the records with offsets {before} to {start - 1}");
-    }
-
-    /// <summary>Starts a compaction of the log. Returns null if the log needs no compaction now.</summary>
-    [Rule("LOG-COMPACT-1")]
-    public Task<CompactionResult?>? BeginCompaction() =>
-        log.Settings.Compacts && State.Phase is ReplicaPhase.Leading or ReplicaPhase.Fetching
-            ? log.BeginCompaction(State.HighWatermark, host.Clock.WallMs)
-            : null;
-
-    /// <summary>Finishes a compaction by replacing old segments of the log with their compacted copies. If the
-    /// compaction has failed because the disk is full, the log stays unchanged, and the broker tries again
-    /// later.</summary>
-    [Rule("LIMIT-DISK-2")]
-    public void EndCompaction(CompactionResult? result)
-    {
-        if (IsDeleted || result is null) return;
-        if (result.IsDiskFull)
-        {
-            host.LogWarning($"{id}: the log can't be compacted, because the disk has no room for the compacted copy. "
-                + $"The log stays as it was, and the broker tries again in {host.Settings.LogCleanerBackoffMs} ms. "
-                + "Free some space, because the broker ends when it can't append records");
-            return;
-        }
-        var saved = log.Replace(result, host.Clock.WallMs);
-        host.MarkChanged(this);
-        _segments = log.SegmentCount;
-        host.LogInfo($"{id}: compacted up to offset {result.UpTo}, which saved {saved} bytes");
-    }
-
-    /// <summary>Deletes all records before the given offset from this leader's log.</summary>
-    public void MoveStart(long offset)
-    {
-        if (Take(new LogStartMoved(offset)) is null) RaiseStart(State.Log.Start);
-    }
-
-    private void RaiseStart(long start)
-    {
-        log.RaiseStart(start);
-        _segments = log.SegmentCount;
-        host.RequestLogCheckpoint();
-        host.MarkChanged(this);
-    }
-
     private void ChangeTerm()
     {
         _followerStarts.Clear();
@@ -247,29 +199,6 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         Term = leads ? State.Partition!.LeaderEpoch : LeaderEpoch.None;
         host.MarkChanged(this);
         host.NotifyLeadershipChanged(id, leads ? Term : before, leads);
-    }
-
-    /// <summary>Starts to flush the log to disk if a flush is due and no other flush is running.</summary>
-    public void FlushIfRequested()
-    {
-        if (!_flushRequested || _flushing || IsDeleted) return;
-        (_flushRequested, _flushing, _unflushed) = (false, true, 0);
-        var startUs = host.Clock.NowUs;
-        var (done, point) = log.BeginFlush();
-        host.WhenDone(done, () => OnFlushed(point, startUs));
-    }
-
-    private void OnFlushed(FlushPoint point, long startUs)
-    {
-        host.Flushes.Record(startUs, host.Clock.NowUs);
-        _flushing = false;
-        if (IsDeleted) return;
-        if (log.MarkFlushed(point))
-        {
-            Take(new Flushed(point.Offset));
-            host.RequestLogCheckpoint();
-        }
-        host.MarkChanged(this);
     }
 
     private void Run(ReplicaEffect effect)
@@ -337,6 +266,7 @@ public sealed class HostedPartition(HostedPartitions host, PartitionId id, Parti
         _unflushed += records;
         if (_unflushed >= log.Settings.FlushMessages || log.SegmentCount > _segments) RequestFlush();
         _segments = log.SegmentCount;
+        SetFlushDeadline();
     }
 
     private void RunTruncate(Truncate e)

@@ -109,7 +109,11 @@ public sealed partial class HostedPartitions
         foreach (var (id, partition) in _partitions)
         {
             var topic = _cluster.ConfigOf(id.Topic);
-            if (partition.Log.Settings != LogSettings.Of(topic)) ChangeSettings(id, partition.Log, topic);
+            if (partition.Log.Settings != LogSettings.Of(topic))
+            {
+                ChangeSettings(id, partition.Log, topic);
+                partition.SetFlushDeadline(anew: true);
+            }
             var settings = SettingsOf(topic);
             if (settings != partition.State.Settings) partition.Take(new SettingsChanged(settings));
         }

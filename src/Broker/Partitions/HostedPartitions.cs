@@ -84,6 +84,8 @@ public sealed partial class HostedPartitions : IPartitions
 
     internal Replica Replica { get; }
 
+    internal LastRefusals Refusals { get; } = new();
+
     internal FetchSessions Sessions
     {
         get
@@ -257,7 +259,9 @@ public sealed partial class HostedPartitions : IPartitions
         var found = new ReplicaLog(LeaderEpochs.Of(epochs), log.StartOffset, log.EndOffset, log.RecoveryPoint,
             _folders.HighWatermarkOf(id));
         var state = Replica.Recover(found, SettingsOf(topic), tailKept, log.IsIncomplete);
-        return _partitions[id] = new(this, id, log, new(state, Replica.Take, _observers(id, state)));
+        var partition = _partitions[id] = new(this, id, log, new(state, Replica.Take, _observers(id, state)));
+        partition.SetFlushDeadline();       // A killed process may have left unflushed records.
+        return partition;
     }
 
     /// <summary>Changes the settings of a log. Also makes the new settings visible to the threads that validate record
@@ -270,7 +274,7 @@ public sealed partial class HostedPartitions : IPartitions
 
     private static ReplicaSettings SettingsOf(TopicSettings topic) => new(
         topic.MinInsyncReplicas,
-        topic.FlushMessages == 1 ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
+        topic.FlushMessages <= 1 ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
 
     private void OnAlarm(HostAlarm alarm)
     {

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Reference.Broker.Connections;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
+using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
@@ -18,7 +19,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
 
     private readonly TaskCompletionSource<ProduceResponse> _done =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly List<(HostedPartition Partition, long Token, ProducePartitionResult Result)> _waiting = [];
+    private readonly List<(HostedPartition Partition, long Token, ProducePartitionResult Result, Records Batch)>
+        _waiting = [];
 
     /// <summary>The response to this produce request. The broker's event loop can still change the response until the
     /// task <see cref="Done"/> completes.</summary>
@@ -43,7 +45,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             for (var p = 0; p < results.Length; p++)
             {
                 results[p] = Check(topic.Name, topic.Partitions[p]);
-                any |= results[p].Error == ErrorCode.None;
+                if (results[p].Error == ErrorCode.None) any = true;
+                else NoteRefusal(new(topic.Name, results[p].Index), topic.Partitions[p].Records);
             }
             Response.Topics[t] = new() { Name = topic.Name, Partitions = results };
         }
@@ -61,9 +64,13 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             {
                 var result = Response.Topics[t].Partitions[p];
                 if (result.Error != ErrorCode.None) continue;
-                if (host.Find(new(topic.Name, result.Index)) is not { } partition)
-                    result.Error = ErrorCode.UnknownTopicOrPartition;
-                else Append(partition, topic.Partitions[p].Records, acks, result);
+                if (host.Find(new(topic.Name, result.Index)) is { } partition)
+                {
+                    Append(partition, topic.Partitions[p].Records, acks, result);
+                    continue;
+                }
+                result.Error = ErrorCode.UnknownTopicOrPartition;
+                NoteRefusal(new(topic.Name, result.Index), topic.Partitions[p].Records);
             }
         }
         if (_waiting.Count == 0) Finish();
@@ -76,12 +83,16 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     {
         for (var at = 0; at < _waiting.Count; at++)
         {
-            var (partition, itsToken, result) = _waiting[at];
+            var (partition, itsToken, result, batch) = _waiting[at];
             if (itsToken != token) continue;
             result.Error = (ErrorCode)error;
             if (error == ReplicaError.None)
                 (result.BaseOffset, result.LogStartOffset) = (baseOffset, partition.Log.StartOffset);
-            else result.LogAppendTimeMs = -1;
+            else
+            {
+                result.LogAppendTimeMs = -1;
+                NoteRefusal(partition.Id, batch);
+            }
             _waiting.RemoveAt(at);
             break;
         }
@@ -91,7 +102,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     /// <inheritdoc/>
     public void Expire()
     {
-        foreach (var (partition, token, _) in _waiting.ToArray()) partition.Take(new ProduceExpired(token));
+        foreach (var (partition, token, _, _) in _waiting.ToArray()) partition.Take(new ProduceExpired(token));
     }
 
     /// <inheritdoc/>
@@ -107,15 +118,18 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         var token = host.NextToken();
         if (acks != Acks.None)
         {
-            _waiting.Add((partition, token, result));
+            _waiting.Add((partition, token, result, records));
             host.ExpectAppendResult(token, this);
         }
         _appending = true;
-        var ignored = partition.Produce(token, records.Memory, acks);
+        var ignored =
+            partition.Produce(token, records.Memory, acks, host.Refusals.Take(caller.Connection, partition.Id));
         _appending = false;
         if (ignored is null) result.LogAppendTimeMs = partition.LastAppendTimeMs;
         else if (acks == Acks.None) result.Error = ErrorCode.NotLeaderOrFollower;
     }
+
+    private void NoteRefusal(PartitionId id, Records batch) => host.Refusals.Note(caller, id, batch.Memory.Span);
 
     private ProducePartitionResult Check(string topic, ProducePartition asked)
     {
@@ -149,7 +163,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
                 $"version {caller.Version} of Produce doesn't support zstd");
         if (topic.Codec is { } codec && codec != batch.Compression)
         {
-            asked.Records = new(BatchCompression.Recompress(batch, codec, BatchCheck.DecompressionLimit(topic)));
+            var limit = BatchCheck.DecompressionLimit(topic);
+            asked.Records = new(BatchCompression.Recompress(batch, codec, limit, topic.CompressionLevel));
             if (asked.Records.Length > topic.MaxMessageBytes) return BatchCheck.TooLarge(asked.Records.Length, topic);
         }
         var bytes = MemoryMarshal.AsMemory(asked.Records.Memory).Span;

@@ -67,15 +67,18 @@ public static class BatchCheck
 
         BatchVerdict TooFar(long timestamp, int record) => BatchVerdict.Bad(BatchFault.InvalidTimestamp,
             $"the timestamp {timestamp} is {Math.Abs((decimal)timestamp - nowMs)} ms away from the leader's clock, but "
-            + $"message.timestamp.difference.max.ms is {topic.TimestampDifferenceMaxMs}",
+            + (timestamp < earliest
+                ? $"message.timestamp.before.max.ms or message.timestamp.difference.max.ms is {nowMs - earliest}"
+                : $"message.timestamp.after.max.ms or message.timestamp.difference.max.ms is {latest - nowMs}"),
             record);
     }
 
     private static (long Earliest, long Latest) TimestampsAllowed(LogSettings topic, long nowMs)
     {
-        var max = topic.TimestampDifferenceMaxMs;
         if (topic.LogAppendTime) return (long.MinValue, long.MaxValue);
-        return (nowMs - max, max > long.MaxValue - nowMs ? long.MaxValue : nowMs + max);
+        var before = topic.TimestampBeforeMaxMs ?? topic.TimestampDifferenceMaxMs;
+        var after = topic.TimestampAfterMaxMs ?? topic.TimestampDifferenceMaxMs;
+        return (nowMs - before, after > long.MaxValue - nowMs ? long.MaxValue : nowMs + after);
     }
 
     private static BatchVerdict Corrupt(string why) => BatchVerdict.Bad(BatchFault.CorruptMessage, why);

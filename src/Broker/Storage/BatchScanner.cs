@@ -14,7 +14,7 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
 {
     private const int WindowSize = 256 * 1024;
 
-    private readonly long _end = segment.Log.Length;
+    private readonly long _end = segment.Length;
     private readonly byte[] _window = ArrayPool<byte>.Shared.Rent(WindowSize);
     private int _windowStart, _windowLength;
 
@@ -35,6 +35,10 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     /// <summary>Whether the file ends in the middle of a batch.</summary>
     public bool IsCutShort { get; private set; }
 
+    /// <summary>Whether the next header would consist of zeros, as in a preallocated file.</summary>
+    internal bool IsAtZeros => !IsCutShort
+        && !BytesAt(Position, RecordBatch.HeaderSize)[..RecordBatch.HeaderSize].ContainsAnyExcept((byte)0);
+
     /// <summary>Moves to the next batch. Returns false at the end of the file or if the next batch is
     /// damaged.</summary>
     /// <param name="verify">Whether to verify the checksum of the batch.</param>
@@ -52,10 +56,15 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     /// <c>offset</c>. The search starts one byte after the current position.</summary>
     public bool HasLaterBatch(long offset)
     {
-        for (var at = Position + 1; at + RecordBatch.HeaderSize <= _end; at++)
+        for (var at = Position + 1; at <= _end - RecordBatch.HeaderSize; at++)
         {
             var header = BytesAt(at, RecordBatch.HeaderSize);
-            if (header[RecordBatch.MagicAt] != RecordBatch.CurrentMagic) continue;
+            if (header[RecordBatch.MagicAt] != RecordBatch.CurrentMagic)
+            {
+                var next = header[RecordBatch.MagicAt..].IndexOf((byte)RecordBatch.CurrentMagic);
+                at += (next < 0 ? header.Length - RecordBatch.MagicAt : next) - 1;
+                continue;
+            }
             var baseOffset = BinaryPrimitives.ReadInt64BigEndian(header);
             var isInRange = baseOffset >= offset && baseOffset - segment.BaseOffset <= int.MaxValue;
             if (isInRange && ReadAt(at, verify: true) is null) return true;

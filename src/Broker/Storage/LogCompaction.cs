@@ -35,6 +35,9 @@ public sealed class LogCompaction(
     private readonly Dictionary<UInt128, long> _latest = [];
     private readonly Dictionary<long, Queue<long>> _lastOfProducers = [];
 
+    /// <summary>The offset of the first tombstone that <see cref="Run"/> has kept, or the largest number.</summary>
+    internal long FirstTombstone { get; private set; } = long.MaxValue;
+
     /// <summary>Compacts segments and writes the remaining records to new files.</summary>
     /// <param name="segments">The segments to compact, starting with the first segment of the log.</param>
     /// <param name="dirtyFrom">The first offset that hasn't been compacted yet.</param>
@@ -138,7 +141,9 @@ public sealed class LogCompaction(
         while (record.MoveNext())
         {
             var latest = record.HasKey ? _latest.GetValueOrDefault(HashOf(record.Key), -1) : -1;
-            if (!Compaction.Keeps(record.Offset, latest, record.HasKey && !record.HasValue, tombstonesBelow)) continue;
+            var isTombstone = record.HasKey && !record.HasValue;
+            if (!Compaction.Keeps(record.Offset, latest, isTombstone, tombstonesBelow)) continue;
+            if (isTombstone) FirstTombstone = Math.Min(FirstTombstone, record.Offset);
             kept.Write(record.Bytes);
             count++;
         }

@@ -57,6 +57,7 @@ public sealed partial class LogFolder
         LowerCheckpoints(partition, end: 0);
         var log = PartitionLog.Open(_disk, _clock, partition.ToString(), settings, stoppedCleanly: true,
             recoveryPoint: 0, startOffset: 0, _log);
+        log.PreallocateIfAsked();
         _disk.FlushFolder("");
         log.Entry = _ledger.Entries.GetValueOrDefault(partition) ?? _ledger.Add(partition);
         log.IsIncomplete = !isNew && _lost.Contains(partition);

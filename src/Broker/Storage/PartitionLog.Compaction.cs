@@ -6,9 +6,13 @@ namespace Reference.Broker.Storage;
 public sealed partial class PartitionLog
 {
     private ImmutableArray<Compacted> _passes = [];
+    private long _firstTombstone = long.MaxValue;       // among the records that the last compaction has kept
 
     /// <summary>The first offset that hasn't been compacted yet.</summary>
     public long DirtyFrom => _passes.IsEmpty ? 0 : _passes[^1].UpTo;
+
+    /// <summary>Whether a segment before the last one may not be on disk yet.</summary>
+    internal bool HasUnflushedSegments => _segments is [.., var closed, _] && RecoveryPoint < closed.NextOffset;
 
     /// <summary>Starts to compact the log on another thread. Returns null instead of a task if no compaction is needed.
     /// When the task has finished, the caller must install the compacted segments by calling
@@ -17,12 +21,11 @@ public sealed partial class PartitionLog
     /// <param name="nowMs">The current time.</param>
     internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs)
     {
-        var settings = Settings.Compaction;
-        var count = Compaction.Cleanable(Shapes, DirtyFrom, settings, nowMs, Math.Min(upTo, RecoveryPoint));
+        var below = Compaction.TombstonesBelow(_passes, Settings.Compaction.TombstonesKeptMs, nowMs);
+        var count = CountCleanable(Math.Min(upTo, RecoveryPoint), below, nowMs);
         if (count == 0) return null;
         var segments = _segments[..count].ToImmutableArray();
         var dirtyFrom = DirtyFrom;
-        var below = Compaction.TombstonesBelow(_passes, settings.TombstonesKeptMs, nowMs);
         var truncations = _truncations;
         var compaction = new LogCompaction(_disk, Folder, Settings, ReportUnreadable);
         return Task.Run(() =>
@@ -30,7 +33,10 @@ public sealed partial class PartitionLog
             try
             {
                 var compacted = compaction.Run(segments, dirtyFrom, below);
-                return (CompactionResult?)new CompactionResult(compacted, segments[^1].NextOffset, truncations);
+                return (CompactionResult?)new CompactionResult(compacted, segments[^1].NextOffset, truncations)
+                {
+                    FirstTombstone = compaction.FirstTombstone,
+                };
             }
             catch (Exception e) when (
                 e is ObjectDisposedException or DirectoryNotFoundException or FileNotFoundException)
@@ -43,6 +49,24 @@ public sealed partial class PartitionLog
             }
         });
     }
+
+    /// <summary>Returns how many segments to compact. The dirty ratio doesn't count if a record is overdue, or if a
+    /// tombstone has expired.</summary>
+    [Rule("LOG-COMPACT-7")]
+    private int CountCleanable(long upTo, long tombstonesBelow, long nowMs)
+    {
+        var hasExpired = _firstTombstone < tombstonesBelow;
+        var isDue = hasExpired || _segments.Any(segment => segment.NextOffset > DirtyFrom && IsOverdue(segment, nowMs));
+        var settings = isDue ? Settings.Compaction with { MinDirtyRatio = 0 } : Settings.Compaction;
+        var count = Compaction.Cleanable(Shapes, DirtyFrom, settings, nowMs, upTo);
+        return count == 0 && hasExpired ? _segments.SkipLast(1).Count(one => one.NextOffset <= DirtyFrom) : count;
+    }
+
+    /// <summary>Returns whether a segment's first record is older than <c>max.compaction.lag.ms</c>. A record is at
+    /// least as old as the last write to its file, whatever its timestamp says.</summary>
+    private bool IsOverdue(Segment segment, long nowMs) => Settings.MaxCompactionLagMs < nowMs && segment.Size > 0
+        && (nowMs - segment.Log.ModifiedMs > Settings.MaxCompactionLagMs
+            || (segment.FirstTimestamp >= 0 && nowMs - segment.FirstTimestamp > Settings.MaxCompactionLagMs));
 
     /// <summary>Finishes a compaction by installing the compacted segment files and flushing the change to disk.
     /// Segments that were deleted during the compaction stay deleted. If the log was truncated during the compaction,
@@ -63,6 +87,7 @@ public sealed partial class PartitionLog
         if (result.Truncations != _truncations) return 0;
         var below = Compaction.TombstonesBelow(_passes, Settings.Compaction.TombstonesKeptMs, nowMs);
         _passes = [.. _passes.Where(pass => pass.UpTo >= below), new(result.UpTo, nowMs)];
+        _firstTombstone = result.FirstTombstone;
         return before - Size;
     }
 
@@ -107,4 +132,7 @@ public sealed record CompactionResult(ImmutableArray<CompactedSegment> Segments,
 {
     /// <summary>Whether the compaction failed only because the disk had no room for the new files.</summary>
     public bool IsDiskFull => Fault is DiskException { IsFull: true };
+
+    /// <inheritdoc cref="LogCompaction.FirstTombstone"/>
+    internal long FirstTombstone { get; init; } = long.MaxValue;
 }

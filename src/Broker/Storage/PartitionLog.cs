@@ -18,7 +18,6 @@ public sealed partial class PartitionLog : IDisposable
     private readonly ILogger _log;
     private readonly List<Segment> _segments;
     private readonly ReadCursors _cursors = new();
-    private long _activeSinceMs;        // when the last segment was created
     private int _truncations;
 
     private PartitionLog(IDisk disk, IClock clock, string folder, LogSettings settings, List<Segment> segments,
@@ -72,7 +71,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <remarks>Until this method is called, each start of the broker finds the same damage.</remarks>
     public void CutTails()
     {
-        foreach (var segment in _segments) if (segment.Log.Length > segment.Size) segment.CutTail();
+        foreach (var segment in _segments) if (segment.Length > segment.Size) segment.CutTail();
     }
 
     /// <summary>Whether the log has lost records and hasn't recovered from this loss yet.</summary>
@@ -112,6 +111,8 @@ public sealed partial class PartitionLog : IDisposable
             throw new ArgumentException(
                 $"{Folder}: {first.ToString()} overlaps the log, which ends at offset {EndOffset}", nameof(batches));
         if (MustRoll(first, batches.Length) && !MustDeferRoll(first, batches.Length)) Roll(first.BaseOffset);
+        if (Active.Size == 0) _activeSinceMs = _clock.WallMs;
+        PreallocateIfAsked();
         Active.Append(batches, Settings.IndexIntervalBytes);
     }
 
@@ -184,20 +185,31 @@ public sealed partial class PartitionLog : IDisposable
 
     /// <summary>Deletes all records before the given offset. The files of a segment are deleted when the segment has no
     /// records left.</summary>
-    public void RaiseStart(long offset)
+    public void RaiseStart(long offset) => RaiseStart(offset, keepsFiles: false);
+
+    /// <inheritdoc cref="RaiseStart(long)"/>
+    /// <param name="keepsFiles">Whether to rename the segments' log files instead of deleting them.</param>
+    /// <returns>The paths of the renamed files, for <see cref="DeleteFiles"/>.</returns>
+    [Rule("LOG-RETAIN-2")]
+    internal List<string> RaiseStart(long offset, bool keepsFiles)
     {
-        if (offset <= StartOffset) return;
+        List<string> kept = [];
+        if (offset <= StartOffset) return kept;
         StartOffset = Math.Min(offset, EndOffset);
         LowerLedger(EndOffset);
         if (StartOffset == EndOffset && Active.Size > 0) Roll(EndOffset);
         while (_segments.Count > 1 && _segments[1].BaseOffset <= StartOffset)
         {
             _cursors.Clear();
+            if (keepsFiles) kept.Add(_segments[0].SetAside());
             _segments[0].Delete();
             _segments.RemoveAt(0);
         }
         Epochs.TruncateFromStart(StartOffset);
+        return kept;
     }
+
+    internal void DeleteFiles(List<string> paths) => paths.ForEach(_disk.Delete);
 
     /// <summary>Starts to flush the log to disk. When the returned task has completed, the caller must call
     /// <see cref="MarkFlushed"/>.</summary>
@@ -319,37 +331,6 @@ public sealed partial class PartitionLog : IDisposable
         var at = _segments.Count - 1;
         while (at > 0 && _segments[at].BaseOffset > offset) at--;
         return at;
-    }
-
-    [Rule("LOG-ROLL-1")]
-    private bool MustRoll(RecordBatch first, int bytes)
-    {
-        if (Active.Size == 0) return false;
-        if (bytes > Settings.SegmentBytes - Active.Size) return true;
-        if (first.LastOffset + int.MaxValue / 2 - Active.BaseOffset > int.MaxValue) return true;
-        var waited = Active.FirstTimestamp >= 0 && first.MaxTimestamp >= 0
-            ? first.MaxTimestamp - Active.FirstTimestamp
-            : _clock.WallMs - _activeSinceMs;
-        return waited > Settings.SegmentMs;
-    }
-
-    /// <summary>Returns whether the log must keep writing to its current segment because the broker is short of file
-    /// descriptors. Always returns false if the segment would exceed its hard limit of 2 GB or 2^30 offsets.</summary>
-    [Rule("LIMIT-ACCEPT-3")]
-    private bool MustDeferRoll(RecordBatch first, int bytes)
-    {
-        var fits = Active.Size <= int.MaxValue - bytes && first.LastOffset - Active.BaseOffset <= int.MaxValue / 2;
-        return fits && !_disk.HasRoomForFiles;
-    }
-
-    private void Roll(long baseOffset)
-    {
-        Active.Seal();
-        Active.OffsetIndex.Flush();
-        Active.TimeIndex.Flush();
-        _segments.Add(Segment.Create(_disk, Folder, baseOffset));
-        _activeSinceMs = _clock.WallMs;
-        _disk.FlushFolder(Folder);
     }
 
     private void DeleteLast()

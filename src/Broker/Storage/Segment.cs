@@ -11,6 +11,7 @@ public sealed class Segment : IDisposable
     private readonly IDisk _disk;
     private int _sinceIndexed;          // bytes in the log file since the last index entry
     private long _maxTimestampOffset;   // last offset of the batch with the timestamp MaxTimestamp
+    private bool _isPreallocated;
 
     private Segment(IDisk disk, string folder, long baseOffset, bool create)
     {
@@ -50,6 +51,9 @@ public sealed class Segment : IDisposable
     public long FirstTimestamp { get; private set; } = -1;
 
     public IFile Log { get; }
+
+    /// <summary>The length of the log file without preallocated space.</summary>
+    internal long Length => _isPreallocated ? Size : Log.Length;
 
     public OffsetIndex OffsetIndex { get; }
 
@@ -141,6 +145,15 @@ public sealed class Segment : IDisposable
     {
         Log.SetLength(Size);
         SizeAtOpen = Math.Min(SizeAtOpen, Size);
+        _isPreallocated = false;
+    }
+
+    /// <summary>Extends the log file with zeros, which <see cref="Seal"/> cuts off again.</summary>
+    internal void Preallocate(int length)
+    {
+        if (_isPreallocated || length <= Size) return;
+        Log.SetLength(length);
+        _isPreallocated = true;
     }
 
     /// <summary>Removes all batches that contain the given offset or later offsets.</summary>
@@ -170,7 +183,13 @@ public sealed class Segment : IDisposable
 
     /// <summary>Adds the segment's largest timestamp to the time index. This method is called when the segment gets no
     /// more records.</summary>
-    public void Seal() => TimeIndex.Add(MaxTimestamp, _maxTimestampOffset);
+    public void Seal()
+    {
+        TimeIndex.Add(MaxTimestamp, _maxTimestampOffset);
+        if (!_isPreallocated) return;
+        CutTail();
+        Log.Flush();        // Recovery takes zeros at the end of a sealed segment for damage.
+    }
 
     /// <summary>Flushes all files of the segment to disk.</summary>
     public void Flush()
@@ -178,6 +197,14 @@ public sealed class Segment : IDisposable
         Log.Flush();
         OffsetIndex.Flush();
         TimeIndex.Flush();
+    }
+
+    /// <summary>Takes the log file out of the log by renaming it, and returns its new path.</summary>
+    internal string SetAside()
+    {
+        var path = PathOf(Folder, BaseOffset, LogSuffix);
+        _disk.Rename(path, path + LogFiles.DeletedSuffix);
+        return path + LogFiles.DeletedSuffix;
     }
 
     /// <summary>Closes and deletes the files of the segment.</summary>

@@ -50,11 +50,14 @@ public static class SegmentRecovery
         using var scanner = Reindex(segment, settings, onBatch);
         if (scanner.Fault is not { } fault) return false;
         if (segment.NextOffset < recoveryPoint || !isLast) return ReportMissingEnd(segment, scanner, log);
-        if (scanner.HasLaterBatch(segment.NextOffset)) throw Corrupt(segment, scanner.Position, fault);
+        // The pages of a preallocated file reach the disk in any order, so a whole batch can follow a missing one.
+        if (!settings.Preallocate && scanner.HasLaterBatch(segment.NextOffset))
+            throw Corrupt(segment, scanner.Position, fault);
 
-        log.LogWarning("{File}: torn tail at {Offset} ({Fault}). Cut off {Bytes} bytes, which an interrupted write "
-            + "had left. The log now ends at offset {EndOffset}",
-            segment.FullPath, scanner.Position, fault, segment.Log.Length - scanner.Position, segment.NextOffset);
+        if (!(settings.Preallocate && scanner.IsAtZeros))
+            log.LogWarning("{File}: torn tail at {Offset} ({Fault}). Cut off {Bytes} bytes, which an interrupted write "
+                + "had left. The log now ends at offset {EndOffset}",
+                segment.FullPath, scanner.Position, fault, segment.Log.Length - scanner.Position, segment.NextOffset);
         segment.CutTail();
         return false;
     }

@@ -41,6 +41,10 @@ public sealed partial record SettingsChanged(ReplicaSettings Settings) : Replica
 public sealed partial record ProduceReceived(long Token, int Records, Acks Acks, ProducerBatch? Idempotent = null)
     : ReplicaInput
 {
+    /// <summary>Whether the broker has refused the connection's previous batch for this partition, and this one has
+    /// later numbers. Null if batches don't come over connections, but in any order.</summary>
+    public bool? FollowsRefusal { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"PRODUCE #{Token} {Records} records acks {Acks}{(Idempotent is { } batch ? $" of {batch}" : "")}";

@@ -13,6 +13,11 @@ public readonly partial record struct ProducerBatch(long ProducerId, short Epoch
 
     public long LastOffset => BaseOffset + Records - 1;
 
+    /// <summary>Returns whether this batch has later sequence numbers than the given one of the same producer.
+    /// </summary>
+    public bool Follows(ProducerBatch? before) => before is { } b && b.ProducerId == ProducerId && b.Epoch == Epoch
+        && ((FirstSequence - b.FirstSequence) & int.MaxValue) is > 0 and < int.MaxValue / 2;
+
     /// <summary>Adds a count to a sequence number. After 2³¹−1, the sequence numbers start again at 0.</summary>
     [Rule("REPL-IDEM-5")]
     public static int After(int sequence, int count) => (int)(((long)sequence + count) & int.MaxValue);
@@ -100,6 +105,18 @@ public class ProducerRules
             ? ProducerVerdict.Append
             : ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence);
     }
+
+    /// <summary>Decides about a batch that has come over a connection, in the order of sending. An unknown producer may
+    /// then begin with any number, because its earlier batches may have gone to a deleted topic of the same name. But
+    /// it must not overtake a batch that it is going to send again.</summary>
+    /// <param name="producers">The producers that the log already contains.</param>
+    /// <param name="batch">The new batch.</param>
+    /// <param name="followsRefusal">See <see cref="ProduceReceived.FollowsRefusal"/>.</param>
+    [Rule("REPL-IDEM-8")]
+    public virtual ProducerVerdict CheckInOrder(Producers producers, ProducerBatch batch, bool followsRefusal) =>
+        followsRefusal && !producers.States.ContainsKey(batch.ProducerId)
+            ? ProducerVerdict.Refuse(ReplicaError.NotLeader)
+            : Check(producers, batch, isWholeLog: false);
 
     /// <summary>Decides whether to accept a batch from an unknown producer, which has no earlier batches in the log.
     /// Such a producer must start at sequence number 0, unless the log's oldest records have been deleted.</summary>

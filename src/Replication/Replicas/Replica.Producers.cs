@@ -24,7 +24,9 @@ public partial class Replica
     {
         if (s.Lead!.Producers is not { } known) return new(s, [new ReadProducers(i)]);
 
-        var verdict = producers.Check(known, batch, isWholeLog: s.Log.Start == 0);
+        var verdict = i.FollowsRefusal is { } followsRefusal
+            ? producers.CheckInOrder(known, batch, followsRefusal)
+            : producers.Check(known, batch, isWholeLog: s.Log.Start == 0);
         if (verdict.Error != ReplicaError.None) return RefuseProduce(s, i, verdict.Error);
         return verdict.Duplicate is { } first ? OnDuplicate(s, i, first) : AppendBatch(RememberBatch(s, batch), i);
     }

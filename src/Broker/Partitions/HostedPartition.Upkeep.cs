@@ -1,0 +1,120 @@
+using Reference.Broker.Storage;
+using Reference.Replication.Replicas;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>The work on a log that time asks for: retention, compaction and flushes.</summary>
+public sealed partial class HostedPartition
+{
+    private bool _hasFlushDeadline;
+
+    /// <summary>Deletes the log's oldest segments when they are too old or the log is too large. Does nothing unless
+    /// this broker leads the partition and <c>cleanup.policy</c> contains "delete".</summary>
+    [Rule("LOG-RETAIN-1")]
+    public void ApplyRetention()
+    {
+        if (State.Lead is null || !log.Settings.Deletes) return;
+        var (before, settings) = (State.Log.Start, log.Settings);
+        var start = Retention.StartAfter(log.Shapes, before, new(settings.RetentionMs, settings.RetentionBytes),
+            host.Clock.WallMs, host.Replica.DeletableUpTo(State));
+        if (start == before) return;
+        MoveStart(start);
+        host.LogInfo($"{id}: retention deleted the records with offsets {before} to {start - 1}");
+    }
+
+    /// <summary>Starts a compaction of the log. Returns null if the log needs no compaction now.</summary>
+    [Rule("LOG-COMPACT-1")]
+    public Task<CompactionResult?>? BeginCompaction()
+    {
+        if (!log.Settings.Compacts || State.Phase is not (ReplicaPhase.Leading or ReplicaPhase.Fetching)) return null;
+        if (log.RollIfOld(host.Clock.WallMs)) _segments = log.SegmentCount;
+        // Compaction takes only flushed segments, and in an idle log no append asks for the flush.
+        if (log.HasUnflushedSegments) RequestFlush();
+        return log.BeginCompaction(State.HighWatermark, host.Clock.WallMs);
+    }
+
+    /// <summary>Finishes a compaction by replacing old segments of the log with their compacted copies. If the
+    /// compaction has failed because the disk is full, the log stays unchanged, and the broker tries again
+    /// later.</summary>
+    [Rule("LIMIT-DISK-2")]
+    public void EndCompaction(CompactionResult? result)
+    {
+        if (IsDeleted || result is null) return;
+        if (result.IsDiskFull)
+        {
+            host.LogWarning($"{id}: the log can't be compacted, because the disk has no room for the compacted copy. "
+                + $"The log stays as it was, and the broker tries again in {host.Settings.LogCleanerBackoffMs} ms. "
+                + "Free some space, because the broker ends when it can't append records");
+            return;
+        }
+        var saved = log.Replace(result, host.Clock.WallMs);
+        host.MarkChanged(this);
+        _segments = log.SegmentCount;
+        host.LogInfo($"{id}: compacted up to offset {result.UpTo}, which saved {saved} bytes");
+    }
+
+    /// <summary>Deletes all records before the given offset from this leader's log.</summary>
+    public void MoveStart(long offset)
+    {
+        if (Take(new LogStartMoved(offset)) is null) RaiseStart(State.Log.Start);
+    }
+
+    private void RaiseStart(long start)
+    {
+        var delayMs = log.Settings.FileDeleteDelayMs;
+        if (log.RaiseStart(start, keepsFiles: delayMs > 0) is { Count: > 0 } files)
+            After(delayMs, () => log.DeleteFiles(files));
+        _segments = log.SegmentCount;
+        host.RequestLogCheckpoint();
+        host.MarkChanged(this);
+    }
+
+    /// <summary>Makes sure that a flush begins within <c>flush.ms</c> if the log has unflushed records.</summary>
+    /// <param name="anew">Whether the setting has changed, so that a running deadline may be too late.</param>
+    [Rule("LOG-FLUSH-1")]
+    internal void SetFlushDeadline(bool anew = false)
+    {
+        var ms = log.Settings.FlushMs;
+        if (ms == long.MaxValue || (_hasFlushDeadline && !anew) || log.RecoveryPoint == log.EndOffset) return;
+        _hasFlushDeadline = true;
+        After(ms, () =>
+        {
+            _hasFlushDeadline = false;
+            if (log.RecoveryPoint < log.EndOffset) RequestFlush();
+        });
+    }
+
+    /// <summary>Runs an action on the event loop after a time, unless the partition has been deleted by then.</summary>
+    private void After(long ms, Action act) =>
+        host.StartTimeout(new Deadline(this, act), (int)Math.Min(ms, int.MaxValue));
+
+    /// <summary>Starts to flush the log to disk if a flush is due and no other flush is running.</summary>
+    public void FlushIfRequested()
+    {
+        if (!_flushRequested || _flushing || IsDeleted) return;
+        (_flushRequested, _flushing, _unflushed) = (false, true, 0);
+        var startUs = host.Clock.NowUs;
+        var (done, point) = log.BeginFlush();
+        host.WhenDone(done, () => OnFlushed(point, startUs));
+    }
+
+    private void OnFlushed(FlushPoint point, long startUs)
+    {
+        host.Flushes.Record(startUs, host.Clock.NowUs);
+        _flushing = false;
+        if (IsDeleted) return;
+        if (log.MarkFlushed(point))
+        {
+            Take(new Flushed(point.Offset));
+            host.RequestLogCheckpoint();
+        }
+        host.MarkChanged(this);
+    }
+
+    private sealed class Deadline(HostedPartition partition, Action act) : IDelayedRequest
+    {
+        public bool IsCompleted => partition.IsDeleted;
+
+        public void Expire() => act();
+    }
+}

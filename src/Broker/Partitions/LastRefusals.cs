@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+using Reference.Broker.Connections;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
+using Reference.Wire.Batches;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>Remembers, for each connection and partition, an idempotent producer's batch that has just been refused.
+/// Any thread may use this class.</summary>
+/// <remarks>The replicas can't keep this themselves, because most refusals happen before a replica exists.</remarks>
+internal sealed class LastRefusals
+{
+    // Clients choose the names, so these must not fill the memory.
+    private const int MaxPerConnection = 1000;
+
+    private readonly ConcurrentDictionary<long, Dictionary<PartitionId, ProducerBatch>> _connections = new();
+
+    public void Note(Caller caller, PartitionId partition, ReadOnlySpan<byte> batch)
+    {
+        if (batch.Length < RecordBatch.HeaderSize || partition.Topic.Length > TopicRules.MaxNameLength) return;
+        var producer = new RecordBatch(batch).Producer;
+        if (producer.ProducerId < 0) return;
+        if (!_connections.TryGetValue(caller.Connection, out var refused))
+        {
+            refused = _connections.GetOrAdd(caller.Connection, []);
+            caller.Closed.Register(() => _connections.TryRemove(caller.Connection, out _));
+        }
+        lock (refused)
+        {
+            if (refused.Count == MaxPerConnection) refused.Clear();
+            refused[partition] = producer;
+        }
+    }
+
+    /// <summary>Returns the connection's previous batch for the partition if that was refused, and forgets it.
+    /// </summary>
+    public ProducerBatch? Take(long connection, PartitionId partition)
+    {
+        if (!_connections.TryGetValue(connection, out var refused)) return null;
+        lock (refused) return refused.Remove(partition, out var batch) ? batch : null;
+    }
+}
