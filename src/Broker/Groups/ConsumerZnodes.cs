@@ -61,8 +61,15 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
         var data = Blob.Wrap(Encoding.ASCII.GetBytes(offset.ToString(CultureInfo.InvariantCulture)));
         return await cluster.Retry(async client =>
         {
-            await Set(client, PathOf(group, partition), data).ConfigureAwait(false);
-            return ErrorCode.None;
+            try
+            {
+                await Set(client, PathOf(group, partition), data).ConfigureAwait(false);
+                return ErrorCode.None;
+            }
+            catch (ZooKeeperException e) when (EnsembleTroubles.IsDenial(e))
+            {
+                return Denied("store", e);
+            }
         }).ConfigureAwait(false);
     }
 
@@ -72,12 +79,10 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
             new OffsetFetchPartitionResult { Index = partition.Partition, Error = ErrorCode.UnknownTopicOrPartition };
         if (!IsZnodeName(group) || !MetadataAnswer.IsTopicName(partition.Topic) || partition.Partition < 0)
             return result;
-        return await cluster.Retry(async client =>
+        return await cluster.ReadLatest(async client =>
         {
             try
             {
-                // The offset may have been committed through another broker, and so through another ensemble server.
-                await client.SyncAsync().ConfigureAwait(false);
                 var (data, stat) = await client.GetDataAsync(PathOf(group, partition)).ConfigureAwait(false);
                 var topic = await client.ExistsAsync(MetadataKey.Topic(partition.Topic).Path).ConfigureAwait(false);
                 if (topic is null || stat.Mzxid < topic.Value.Czxid) return result;
@@ -90,8 +95,19 @@ public sealed class ConsumerZnodes(BrokerCluster cluster)
             {
                 // nothing was committed
             }
+            catch (ZooKeeperException e) when (EnsembleTroubles.IsDenial(e))
+            {
+                result.Error = Denied("read", e);
+            }
             return result;
         }).ConfigureAwait(false);
+    }
+
+    /// <summary>Logs a denial. It concerns only one group's znodes, so the broker stays healthy.</summary>
+    private ErrorCode Denied(string verb, ZooKeeperException e)
+    {
+        cluster.Troubles.Log($"this broker can't {verb} a group's offset: {EnsembleTroubles.Explain(e)}");
+        return ErrorCode.UnknownServerError;
     }
 
     private static async Task Set(ZooKeeperClient client, string path, Blob data)

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
 using Reference.Clients.ZooKeeper;
 using Reference.Replication.Controllers;
@@ -18,8 +17,9 @@ internal sealed class TopicWatch(GroupHost host, BrokerCluster cluster)
     private readonly Dictionary<string, Slot> _slots = [];
     private Task _caughtUp = Task.CompletedTask;
 
-    /// <summary>Completes when the coordinators know the deletions that this broker may have missed while it had no
-    /// controller. Any thread can read this property.</summary>
+    /// <summary>Completes when the ids of new topics are known, and so are the deletions that this broker has missed. A
+    /// consumer fetches its offsets before it commits, so its commits get ids. Any thread can read this
+    /// property.</summary>
     public Task CaughtUp => Volatile.Read(ref _caughtUp);
 
     /// <summary>Returns null if the ensemble hasn't responded yet. A commit never waits for the ensemble.</summary>
@@ -29,24 +29,28 @@ internal sealed class TopicWatch(GroupHost host, BrokerCluster cluster)
     /// a re-created topic therefore finds the deletion ahead of it in the loop's queue.</summary>
     public void OnViewChanged(ClusterView before, ClusterView after, bool replacesAll)
     {
-        if (replacesAll)
+        var known = replacesAll ? ClusterView.Unknown.Topics : before.Topics;
+        string[] deleted = [.. known.Keys.Where(topic => !after.Topics.ContainsKey(topic))];
+        string[] appeared = [.. after.Topics.Keys.Where(topic => !known.ContainsKey(topic))];
+        if (!replacesAll && deleted.Length + appeared.Length == 0) return;
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Volatile.Write(ref _caughtUp, Task.WhenAll([_caughtUp, done.Task]));
+        if (!host.Post(Apply)) done.SetResult();
+
+        void Apply()
         {
-            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            Volatile.Write(ref _caughtUp, done.Task);
-            if (!host.Post(() => CatchUp(after, done))) done.SetResult();
-            return;
-        }
-        string[] deleted = [.. before.Topics.Keys.Where(topic => !after.Topics.ContainsKey(topic))];
-        string[] created = [.. after.Topics.Keys.Where(topic => !before.Topics.ContainsKey(topic))];
-        if (deleted.Length + created.Length == 0) return;
-        host.Post(() =>
-        {
+            if (replacesAll) _slots.Clear();
             foreach (var topic in deleted) _slots.Remove(topic);
-            foreach (var topic in created) _slots[topic] = new();
+            foreach (var topic in appeared) _slots[topic] = new();
             if (deleted.Length > 0)
                 foreach (var partition in host.Coordinators) partition.Take(new TopicsDeleted(SetOf(deleted)));
-            LookUp(created, _ => { });
-        });
+            // Complete metadata doesn't say what was deleted while this broker had no controller.
+            LookUp(replacesAll ? [.. appeared, .. host.Coordinators.SelectMany(TopicsOf)] : appeared, report =>
+            {
+                if (replacesAll) Array.ForEach(host.Coordinators, report);
+                done.SetResult();
+            });
+        }
     }
 
     /// <summary>Asks the ensemble about topics. Then calls <paramref name="done"/> on the event loop, with a function
@@ -67,19 +71,6 @@ internal sealed class TopicWatch(GroupHost host, BrokerCluster cluster)
     public static IEnumerable<string> TopicsOf(GroupPartition partition) =>
         partition.State.AllOffsets().Select(o => o.Partition.Topic).Distinct();
 
-    private void CatchUp(ClusterView view, TaskCompletionSource done)
-    {
-        _slots.Clear();
-        foreach (var topic in view.Topics.Keys) _slots[topic] = new();
-        string[] committed = [.. host.Coordinators.SelectMany(TopicsOf).Distinct()];
-        LookUp(committed, report =>
-        {
-            foreach (var partition in host.Coordinators) report(partition);
-            done.SetResult();
-        });
-        LookUp(view.Topics.Keys.Except(committed), _ => { });
-    }
-
     private void Report(GroupPartition partition, Dictionary<string, Fact> found)
     {
         var held = TopicsOf(partition).Where(found.ContainsKey).ToList();
@@ -95,12 +86,12 @@ internal sealed class TopicWatch(GroupHost host, BrokerCluster cluster)
     {
         try
         {
-            return await cluster.Retry(client => ReadAsync(client, topics)).ConfigureAwait(false);
+            return await cluster.ReadLatest(client => ReadAsync(client, topics)).ConfigureAwait(false);
         }
         catch (ZooKeeperException e)
         {
-            host.Log.LogWarning("the ensemble refuses to say which topics exist ({Reason}). Groups may keep their "
-                + "offsets for topics that were deleted while they had no coordinator", e.Message);
+            // The groups matter more than this check, so they are served without it.
+            cluster.Troubles.Report("look for groups' offsets of deleted topics", e);
             return [];
         }
     }
@@ -108,7 +99,6 @@ internal sealed class TopicWatch(GroupHost host, BrokerCluster cluster)
     /// <summary>Reads the requests for deletion first, because a request disappears together with its topic.</summary>
     private async Task<Dictionary<string, Fact>> ReadAsync(ZooKeeperClient client, string[] topics)
     {
-        await client.SyncAsync().ConfigureAwait(false);
         var requested = host.Settings.DeleteTopicEnable
             ? (await client.GetChildrenAsync(MetadataKey.Deletions.Path).ConfigureAwait(false)).ToHashSet()
             : [];

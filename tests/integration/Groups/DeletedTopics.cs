@@ -29,9 +29,9 @@ public sealed class DeletedTopics : IAsyncLifetime
         await Create("__consumer_offsets", broker: 2);
         await Create(Deleted.Topic);
         await Create(Kept.Topic);
+        await Commit(Kept, 7);
         await Admin.CommittedOffsetsAsync("g");
         await Commit(Deleted, 5);
-        await Commit(Kept, 7);
     }
 
     public async Task DisposeAsync()

@@ -8,7 +8,7 @@ namespace Reference.Integration.Groups;
 [Trait("Tier", "Full")]
 public sealed class StaticMembers(OneBrokerFixture broker) : IClassFixture<OneBrokerFixture>
 {
-    private int _rebalances;
+    private readonly int[] _rebalances = new int[2];
 
     [Fact, Trait("Rule", "GROUP-STATIC-1")]
     public async Task Each_member_gets_its_partitions_back_without_a_rebalance()
@@ -23,7 +23,7 @@ public sealed class StaticMembers(OneBrokerFixture broker) : IClassFixture<OneBr
             await PollUntil(() => members.TrueForAll(member => member.Assignment.Count == 2));
             foreach (var restarted in new[] { 0, 1 })
             {
-                var (partitions, rebalances) = (members[restarted].Assignment, _rebalances);
+                var (partitions, rebalances) = (members[restarted].Assignment, _rebalances[1 - restarted]);
                 members[restarted].Close();
                 members[restarted].Dispose();
                 members[restarted] = Start(restarted);
@@ -31,7 +31,7 @@ public sealed class StaticMembers(OneBrokerFixture broker) : IClassFixture<OneBr
                 Assert.Equal(partitions.ToHashSet(), members[restarted].Assignment.ToHashSet());
                 // A rebalance ends only when the other member has joined, which calls its handler in its next poll.
                 members[1 - restarted].Consume(TimeSpan.FromMilliseconds(200));
-                Assert.Equal(rebalances + 1, _rebalances);
+                Assert.Equal(rebalances, _rebalances[1 - restarted]);
             }
         }
         finally
@@ -55,7 +55,7 @@ public sealed class StaticMembers(OneBrokerFixture broker) : IClassFixture<OneBr
             GroupInstanceId = $"instance-{instance}",
             PartitionAssignmentStrategy = PartitionAssignmentStrategy.CooperativeSticky,
             HeartbeatIntervalMs = 100,
-        }).SetPartitionsAssignedHandler((_, _) => { _rebalances++; }).Build();
+        }).SetPartitionsAssignedHandler((_, _) => { _rebalances[instance]++; }).Build();
         consumer.Subscribe("t");
         return consumer;
     }
