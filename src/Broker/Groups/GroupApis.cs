@@ -16,6 +16,7 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
     private const sbyte GroupKeyType = 0;
     private const short FirstVersionRequiringId = 4;
     private const short FirstVersionWithBatchLeave = 3;
+    private const int MaxNameInMemberId = 1000;
 
     private readonly TopicWatch _watch = groups.WatchTopics(cluster);
 
@@ -53,7 +54,9 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
     public async Task<JoinGroupResponse> JoinAsync(JoinGroupRequest r, Caller caller)
     {
         var client = caller.ClientId ?? "";
-        var id = $"{r.GroupInstanceId ?? client}-{Guid.NewGuid()}";
+        // The whole of a long name would make an id that no response and no record can hold.
+        var name = string.Concat((r.GroupInstanceId ?? client).EnumerateRunes().Take(MaxNameInMemberId));
+        var id = $"{name}-{Guid.NewGuid()}";
         var protocols = r.Protocols.Select(p => new GroupProtocol(p.Name, OffsetsRecords.Wrap(p.Metadata)))
             .ToImmutableArray();
         var rebalanceMs = r.RebalanceTimeoutMs < 0 ? r.SessionTimeoutMs : r.RebalanceTimeoutMs;

@@ -36,7 +36,10 @@ public sealed class GroupHost
         (Settings, Partitions, Log, _clock, _observers) = (settings, partitions, log, clock, observers);
         _wallOffsetMs = clock.WallMs - clock.NowMs;
         _groupSettings = new(settings.GroupMinSessionTimeoutMs, settings.GroupMaxSessionTimeoutMs,
-            settings.GroupInitialRebalanceDelayMs, settings.OffsetsRetentionMs);
+            settings.GroupInitialRebalanceDelayMs, settings.OffsetsRetentionMs)
+        {
+            MaxSize = settings.GroupMaxSize,
+        };
         _coordinator = new(_groupSettings);
         _loop = new("the group coordinators", Capacity, run => run(), () => { });
         _alarms = new(clock, alarm => Post(() => OnAlarm(alarm)));
