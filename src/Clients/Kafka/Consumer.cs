@@ -209,9 +209,9 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             _outOfRange.Add((topic, partition.Index));
             return true;
         }
-        if (partition.Error != ErrorCode.None)
-            throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index}");
         var position = _positions[(topic, partition.Index)];
+        if (partition.Error != ErrorCode.None)
+            throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index} at offset {position}");
         _highWatermarks[(topic, partition.Index)] = partition.HighWatermark;
         for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault;)
         {

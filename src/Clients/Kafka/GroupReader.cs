@@ -397,7 +397,12 @@ public sealed class GroupReader : IAsyncDisposable
             if (offset < 0 && _settings.NeedsCommittedOffsets)
                 throw new KafkaException(ErrorCode.OffsetOutOfRange,
                     $"group {_group} has no offset for {p}, and auto.offset.reset is none");
-            if (offset < 0) offset = await InitialOffsetOf(p).ConfigureAwait(false);
+            if (offset < 0)
+            {
+                offset = await InitialOffsetOf(p).ConfigureAwait(false);
+                // The end moves on. Unless it is committed, the next reader would skip what arrives in between.
+                if (!_settings.FromEarliest) _positions[p] = offset;
+            }
             _consumer.Assign(p.Topic, p.Partition, offset);
         }
     }

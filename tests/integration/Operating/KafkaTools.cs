@@ -1,8 +1,10 @@
 using System.Text;
 using CliWrap;
+using Reference.Clients.Kafka;
 using Reference.Commands;
 using Reference.Integration.Hosting;
 using Reference.Integration.Kafka;
+using Reference.Replication.Groups;
 
 namespace Reference.Integration.Operating;
 
@@ -78,6 +80,18 @@ public sealed class KafkaTools(OneBrokerFixture broker) : IClassFixture<OneBroke
     }
 
     [Fact]
+    public async Task A_group_whose_offset_is_not_in_the_log_goes_on_where_its_setting_says()
+    {
+        await Run("produce --topic short", "only\n");
+        using var client = ClusterProbe.Client(broker.Bootstrap);
+        await new AdminClient(client)
+            .CommitOffsetsAsync("ahead", new Dictionary<TopicPartition, long> { [new("short", 0)] = 9 });
+        var read = await TryRun("consume --topic short --group ahead --from-beginning --max-messages 1");
+        Assert.Equal("only\n", read.Output);
+        Assert.Contains("short-0 has no offset 9", read.Error);
+    }
+
+    [Fact]
     public async Task Each_key_of_a_file_is_obeyed_or_named_and_no_password_is_shown()
     {
         using var folder = new TemporaryFolder();
@@ -88,6 +102,10 @@ public sealed class KafkaTools(OneBrokerFixture broker) : IClassFixture<OneBroke
         Assert.All(["ssl.key.password", "linger.sm", "acks"],
             key => Assert.Contains($"{key} has no effect", sent.Error));
         Assert.DoesNotContain("hunter2", sent.Error);
+
+        File.WriteAllText(folder.At("f"), "print.key = TRUE \nline.separator=\\t\n");
+        Assert.Equal("null\tshort\t",
+            await Run($"consume --topic keys --from-beginning --exit-at-end --formatter-config {folder.At("f")}"));
     }
 
     [Theory]

@@ -19,9 +19,10 @@ internal sealed class ClientProperties
         var properties = new ClientProperties();
         if (parsed.GetValue(file) is { } path)
         {
-            if (!File.Exists(path)) throw new UserError($"{file.Name} {path}: this file doesn't exist");
-            foreach (var (key, value) in Properties.ReadFile(path).WithPrefix(""))
-                properties._entries[key] = new(value, $"{path}: {key}", Source.File);
+            if (!File.Exists(path)) throw new UserError($"{file.Name} {path}: there is no such file");
+            var stored = Properties.ReadFile(path);
+            foreach (var key in stored.Keys)
+                properties._entries[key] = new(stored.Untrimmed(key)!, $"{path}: {key}", Source.File);
         }
         if (pairs is not null) properties.Add(pairs.Name, parsed.GetValue(pairs) ?? []);
         return properties;

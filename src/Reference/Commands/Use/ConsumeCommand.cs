@@ -11,13 +11,15 @@ namespace Reference.Commands;
 public static class ConsumeCommand
 {
     private const string GroupId = "group.id", Reset = "auto.offset.reset", MaxAge = "metadata.max.age.ms";
+    private const long NoLimit = -1;
 
     private static readonly Option<string> Bootstrap = ClientCommands.BootstrapOption();
     private static readonly Option<string?> Topic = Valued<string?>("--topic", "name", "The name of the topic.");
     private static readonly Option<string?> Include =
         Valued<string?>("--include", "pattern", "Instead of --topic: read all topics that match a regular expression.");
     private static readonly Option<string?> Whitelist = new("--whitelist") { Hidden = true };
-    private static readonly Option<int?> Partition = Valued<int?>("--partition", "number", "Read only this partition.");
+    private static readonly Option<int?> Partition =
+        GivenOptions.Number("--partition", "number", 0, "Read only this partition.");
     private static readonly Option<string?> Offset =
         Valued<string?>("--offset", "offset", "With --partition: start at a number, at earliest, or at latest.");
     private static readonly Option<bool> Beginning = new("--from-beginning")
@@ -26,9 +28,9 @@ public static class ConsumeCommand
             + "A group that has committed an offset continues from this offset.",
     };
     private static readonly Option<long?> MaxMessages =
-        Valued<long?>("--max-messages", "count", "Stop after this number of records.");
+        GivenOptions.Number("--max-messages", "count", NoLimit, "Stop after this number of records.");
     private static readonly Option<long?> Timeout =
-        Valued<long?>("--timeout-ms", "ms", "Stop when no record has arrived for this long.");
+        GivenOptions.Number("--timeout-ms", "ms", NoLimit, "Stop when no record has arrived for this long.");
     private static readonly Option<bool> ToEnd =
         new("--exit-at-end") { Description = "Stop after the records that existed when the command started." };
     private static readonly Option<bool> PrintKey =
@@ -62,8 +64,8 @@ public static class ConsumeCommand
     };
     private static readonly Option<string?> ConsumerConfig =
         Valued<string?>("--consumer.config", "file", "A file with settings of Kafka's consumer.");
-    private static readonly Option<int> Processing =
-        Valued<int>("--processing-time-ms", "ms", "With a group: wait after each record, like a slow application.");
+    private static readonly Option<int?> Processing =
+        GivenOptions.Number("--processing-time-ms", "ms", 0, "With a group: wait this long after each record.");
     private static readonly Option<string?> Trace =
         Valued<string?>("--trace", "file", "With a group: record the member's steps for the command replay.");
     private static readonly Option<bool> SystestEvents = new("--enable-systest-events") { Hidden = true };
@@ -104,13 +106,8 @@ public static class ConsumeCommand
         });
     }
 
-    /// <summary>As in Kafka's tool, −1 means no limit.</summary>
-    private static long Limit(ParseResult parsed, Option<long?> option) => parsed.GetValue(option) switch
-    {
-        null or -1 => long.MaxValue,
-        >= 0 and var limit => limit,
-        var wrong => throw new UserError($"{option.Name} {wrong}: must be 0 or more, or -1 for no limit"),
-    };
+    private static long Limit(ParseResult parsed, Option<long?> option) =>
+        parsed.GetValue(option) is { } limit and not NoLimit ? limit : long.MaxValue;
 
     private static TopicChoice ReadChoice(ParseResult parsed, ClientProperties properties)
     {
@@ -120,7 +117,7 @@ public static class ConsumeCommand
         var hasName = parsed.OneOf(Topic, include) == Topic;
         parsed.OnlyWith([Topic], Partition);
         if (hasName) properties.WithoutEffect("it needs --include", ExcludeInternal);
-        if (parsed.Has(ToEnd) || parsed.Has(Partition) || (hasName && (parsed.Has(Group) || properties.Has(GroupId))))
+        if (parsed.Has(ToEnd) || parsed.Has(Partition))
             properties.WithoutEffect("these options look for no new topics or partitions", MaxAge);
         return new(hasName ? GivenOptions.Name(Topic.Name, parsed.GetValue(Topic)!) : null,
             hasName ? null : TopicPattern.Whole(include.Name, parsed.GetValue(include)!),
@@ -189,7 +186,6 @@ public static class ConsumeCommand
         if (parsed.Has(Partition) || parsed.Has(Offset) || parsed.Has(ToEnd))
             throw new UserError("--group can't be combined with --partition, --offset or --exit-at-end, because the "
                 + "group assigns the partitions");
-        if (parsed.GetValue(Processing) < 0) throw new UserError("--processing-time-ms must be 0 or more");
         if (parsed.GetValue(Trace) is "") throw new UserError("--trace: name a file");
         var (membership, settings) = GroupProperties.Read(properties, parsed.Has(Beginning));
         return async (cluster, job) =>
@@ -198,7 +194,7 @@ public static class ConsumeCommand
             await job.ReadAsync(
                 member => new(cluster, connect(), group, member, settings with { Trace = trace },
                     what => Screen.Error(Printable.Of($"group {group}: {what}"))),
-                membership, parsed.GetValue(Processing));
+                membership, parsed.GetValue(Processing) ?? 0);
         };
     }
 }

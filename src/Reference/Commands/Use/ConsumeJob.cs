@@ -19,7 +19,8 @@ internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, Topic
 {
     public const long Latest = -1, Earliest = -2;
 
-    private long _lookedMs;
+    private long _lookedMs = cluster.Clock.NowMs;
+    private Task<MetadataResponse>? _refresh;
 
     /// <summary>Reads without a group. Partitions that appear later are read from their beginning.</summary>
     /// <param name="settings">The settings of the consumer.</param>
@@ -39,7 +40,7 @@ internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, Topic
         do
         {
             if (stopsAtEnd && ends.All(e => consumer.Positions[e.Key] >= e.Value)) return;
-            if (!stopsAtEnd && await NewerTopicsAsync() is { } newer) await AssignAsync(newer, Earliest);
+            if (!stopsAtEnd && NewerTopics() is { } newer) await AssignAsync(newer, Earliest);
             foreach (var record in await output.WaitFor(consumer.PollAsync()) ?? [])
                 if (!stopsAtEnd || record.Offset < ends[(record.Topic, record.Partition)])
                     output.Write(record, flushes: false);
@@ -60,35 +61,51 @@ internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, Topic
         }
     }
 
-    /// <summary>Reads as a member of a group. The member joins anew whenever other topics match the pattern.</summary>
+    /// <summary>Reads as a member of a group. The member joins anew when topics or partitions come or go, so that the
+    /// group divides them again.</summary>
     /// <param name="join">Makes a member.</param>
     /// <param name="membership">The member's settings, without topics.</param>
     /// <param name="processingMs">How long to wait after each record.</param>
     public async Task ReadAsync(Func<ConsumerGroupSettings, GroupReader> join, ConsumerGroupSettings membership,
         int processingMs)
     {
-        var topics = NamesOf(await FirstTopicsAsync());
+        var topics = await FirstTopicsAsync();
         output.RestartTimeout();
         while (!output.IsDone)
         {
-            var subscribed = topics;
-            await using var reader = join(membership with { Topics = subscribed });
-            while (!output.IsDone && topics.SequenceEqual(subscribed))
+            var joined = topics;
+            await using var reader = join(membership with { Topics = [.. joined.Select(t => t.Name)] });
+            try
             {
-                if (await output.WaitFor(reader.PollAsync()) is not { } records) return;
-                var written = 0;
-                for (; written < records.Count && output.Write(records[written], flushes: true); written++)
+                while (!output.IsDone && (topics == joined || SizesOf(topics).SequenceEqual(SizesOf(joined))))
                 {
-                    if (processingMs > 0) await Task.Delay(processingMs);
-                    output.RestartTimeout();
+                    if (await output.WaitFor(reader.PollAsync()) is not { } records) return;
+                    reader.PutBack(records[await WriteAsync(records, processingMs)..]);
+                    topics = NewerTopics() ?? topics;
                 }
-                reader.PutBack(records[written..]);
-                if (choice.Pattern is not null && await NewerTopicsAsync() is { } newer) topics = NamesOf(newer);
+            }
+            catch (Exception e) when (e is KafkaException or InvalidDataException)
+            {
+                await reader.CloseAsync();
+                throw;
             }
             await reader.CloseAsync();
         }
 
-        static ImmutableArray<string> NamesOf(MetadataTopic[] all) => [.. all.Select(t => t.Name)];
+        static IEnumerable<(string, int)> SizesOf(MetadataTopic[] all) =>
+            all.Select(t => (t.Name, t.Partitions.Length));
+    }
+
+    /// <summary>Returns how many of the records the output has taken.</summary>
+    private async Task<int> WriteAsync(List<ConsumedRecord> records, int processingMs)
+    {
+        var written = 0;
+        for (; written < records.Count && output.Write(records[written], flushes: true); written++)
+        {
+            if (processingMs > 0) await Task.Delay(processingMs);
+            output.RestartTimeout();
+        }
+        return written;
     }
 
     private async Task<MetadataTopic[]> FirstTopicsAsync()
@@ -100,27 +117,19 @@ internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, Topic
         return topics;
     }
 
-    /// <summary>Returns null if it is too early to ask again, or if no broker responds.</summary>
-    private async Task<MetadataTopic[]?> NewerTopicsAsync()
+    /// <summary>Returns the topics if newer metadata has arrived. Reading doesn't wait for it, because the broker that
+    /// is asked may be dead.</summary>
+    private MetadataTopic[]? NewerTopics()
     {
-        if (cluster.Clock.NowMs - _lookedMs < choice.RefreshMs) return null;
-        try
-        {
-            return Chosen(await cluster.RefreshAsync(choice.Topic is { } name ? [name] : null));
-        }
-        catch (IOException)
-        {
-            _lookedMs = cluster.Clock.NowMs;
-            return null;
-        }
+        if (_refresh is null && cluster.Clock.NowMs - _lookedMs >= choice.RefreshMs)
+            _refresh = cluster.RefreshAsync(choice.Topic is { } name ? [name] : null);
+        if (_refresh is not { IsCompleted: true } done) return null;
+        (_refresh, _lookedMs) = (null, cluster.Clock.NowMs);
+        return done.Exception?.InnerException is IOException ? null : Chosen(done.GetAwaiter().GetResult());
     }
 
-    private MetadataTopic[] Chosen(MetadataResponse metadata)
-    {
-        _lookedMs = cluster.Clock.NowMs;
-        return [.. metadata.Topics
-            .Where(t => choice.Pattern is null
-                || (choice.Pattern.IsMatch(t.Name) && !(t.IsInternal && choice.ExcludesInternal)))
-            .OrderBy(t => t.Name, StringComparer.Ordinal)];
-    }
+    private MetadataTopic[] Chosen(MetadataResponse metadata) => [.. metadata.Topics
+        .Where(t => choice.Pattern?.IsMatch(t.Name) != false)
+        .Where(t => choice.Pattern is null || !(t.IsInternal && choice.ExcludesInternal))
+        .OrderBy(t => t.Name, StringComparer.Ordinal)];
 }

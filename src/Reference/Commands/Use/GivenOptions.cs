@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Numerics;
 using System.Text;
 using Reference.Hosting;
 
@@ -31,6 +32,15 @@ internal static class GivenOptions
         if (parsed.Has(option) && Array.Find(others, parsed.Has) is { } other)
             throw new UserError($"{option.Name} can't be combined with {other.Name}, because {why}");
     }
+
+    /// <summary>Makes an option for a number, whose error message gives the allowed range.</summary>
+    public static Option<T?> Number<T>(string name, string value, T min, string description)
+        where T : struct, INumber<T>, IMinMaxValue<T> => new(name)
+        {
+            HelpName = value,
+            Description = description,
+            CustomParser = argument => NumberRange.Read(argument, name, min, T.MaxValue),
+        };
 
     /// <summary>Returns a text if it fits into a string of Kafka's protocol.</summary>
     public static string Name(string option, string text) => Encoding.UTF8.GetByteCount(text) <= short.MaxValue

@@ -25,10 +25,10 @@ internal sealed class OffsetReset
     private readonly Option<bool> _earliest = new("--to-earliest") { Description = "Reset to the oldest record." };
     private readonly Option<bool> _latest = new("--to-latest") { Description = "Reset to the end of the log." };
     private readonly Option<bool> _current = new("--to-current") { Description = "Keep the committed offsets." };
-    private readonly Option<long> _offset =
-        new("--to-offset") { Description = "Reset to this offset.", HelpName = "n" };
-    private readonly Option<long> _shift =
-        new("--shift-by") { Description = "Move the offsets, forward or back (negative).", HelpName = "n" };
+    private readonly Option<long?> _offset =
+        GivenOptions.Number("--to-offset", "offset", long.MinValue, "Reset to this offset.");
+    private readonly Option<long?> _shift =
+        GivenOptions.Number("--shift-by", "n", long.MinValue, "Add this number to the offsets. It can be negative.");
     private readonly Option<string> _datetime = new("--to-datetime")
     {
         Description = "Reset to a time, such as 2026-01-31T08:00:00.000. The default zone is UTC.",
@@ -118,7 +118,7 @@ internal sealed class OffsetReset
         if (parsed.Has(_shift) && given is null)
             throw new UserError($"--shift-by needs a committed offset, but {p} has none: use --to-offset");
 
-        var wanted = parsed.Has(_offset) ? parsed.GetValue(_offset) : (decimal)(given ?? end) + parsed.GetValue(_shift);
+        var wanted = parsed.GetValue(_offset) ?? (decimal)(given ?? end) + (parsed.GetValue(_shift) ?? 0);
         var offset = (long)Math.Clamp(wanted, start, end);
         if (offset != wanted) Screen.Error($"offset {wanted} is outside the log of {p}, so {offset} is used");
         return offset;

@@ -28,16 +28,10 @@ internal sealed class TopicsCommand
         Description = "The name of a topic or, except with --create, a regular expression.",
         HelpName = "name",
     };
-    private readonly Option<int?> _partitions = new("--partitions")
-    {
-        Description = "The number of partitions. With --alter, this is the new total.",
-        HelpName = "count",
-    };
-    private readonly Option<short?> _factor = new("--replication-factor")
-    {
-        Description = "With --create: the number of replicas of each partition.",
-        HelpName = "count",
-    };
+    private readonly Option<int?> _partitions =
+        GivenOptions.Number("--partitions", "count", -1, "The number of partitions. With --alter, the new total.");
+    private readonly Option<short?> _factor = GivenOptions.Number(
+        "--replication-factor", "count", (short)-1, "With --create: the number of replicas of each partition.");
     private readonly Option<string?> _assignment = new("--replica-assignment")
     {
         Description = "The brokers of all partitions. 1:2,2:3 makes two partitions with two replicas.",
@@ -60,7 +54,7 @@ internal sealed class TopicsCommand
     private readonly Option<bool> _excludeInternal =
         new("--exclude-internal") { Description = "With --list or --describe: leave out __consumer_offsets." };
     private readonly Option<string?> _topicId = new("--topic-id") { Hidden = true };
-    private readonly Option<int?> _sizeLimit = new("--partition-size-limit-per-response") { Hidden = true };
+    private readonly Option<string?> _sizeLimit = new("--partition-size-limit-per-response") { Hidden = true };
     private readonly TopicDescription _description = new();
 
     public Command Build() => ClientCommands.Make("topics",
