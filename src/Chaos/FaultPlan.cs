@@ -10,6 +10,9 @@ public enum FaultKind
     /// <summary>The process is paused with SIGSTOP, and resumed later. It keeps its connections and its memory, but
     /// other processes can believe that it is dead.</summary>
     Pause,
+
+    /// <summary>Like <see cref="Kill"/>, but one of the broker's log folders is empty at the restart.</summary>
+    LoseFolder,
 }
 
 /// <summary>A fault that kills or pauses one process for a while.</summary>
@@ -17,7 +20,11 @@ public enum FaultKind
 /// <param name="Kind">Whether the process is killed or paused.</param>
 /// <param name="AfterMs">The time of the fault, in milliseconds from the start of the attack.</param>
 /// <param name="LastsMs">How long the process is down or paused, in milliseconds.</param>
-public sealed record Fault(int Process, FaultKind Kind, int AfterMs, int LastsMs);
+public sealed record Fault(int Process, FaultKind Kind, int AfterMs, int LastsMs)
+{
+    /// <summary>For <see cref="FaultKind.LoseFolder"/>, the index of the folder in <c>log.dirs</c>.</summary>
+    public int Folder { get; init; }
+}
 
 /// <summary>A group of faults, which can overlap in time. After the group, there is a pause without faults.</summary>
 /// <param name="Faults">The faults, with at most one for each process.</param>
@@ -49,6 +56,23 @@ public static class FaultPlan
     {
         var random = new Random(seed);
         while (true) yield return Next(random);
+    }
+
+    /// <summary>Returns the faults for brokers with a number of log folders. If they have several, one broker loses a
+    /// folder in the first attack, and in half of its later kills.</summary>
+    /// <remarks>It is always the same broker, because an acknowledged record is only sure to be on two.</remarks>
+    public static IEnumerable<Attack> Draw(int seed, int logDirs)
+    {
+        if (logDirs == 1) return Draw(seed);
+        var random = new Random(~seed);
+        var victim = PerKind + random.Next(PerKind);
+        var first = new Attack([Lose(new(victim, FaultKind.Kill, AtOnceMs, random.Next(SpreadMs)))], Rest(random));
+        return Draw(seed).Select(attack => attack with { Faults = [.. attack.Faults.Select(Worsen)] }).Prepend(first);
+
+        Fault Worsen(Fault fault) =>
+            fault.Process == victim && fault.Kind == FaultKind.Kill && random.Next(2) == 0 ? Lose(fault) : fault;
+
+        Fault Lose(Fault kill) => kill with { Kind = FaultKind.LoseFolder, Folder = random.Next(logDirs) };
     }
 
     private static Attack Next(Random random)

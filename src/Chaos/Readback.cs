@@ -69,10 +69,14 @@ public sealed class Readback(ClusterAccess access, Checker checker)
 
     /// <summary>Reads all records in the files of one broker, and checks them. The broker must not be
     /// writing.</summary>
-    public void CheckFiles(string broker, IDisk disk)
+    public void CheckFiles(string broker, IDisk disk) => CheckFiles(broker, [disk]);
+
+    /// <inheritdoc cref="CheckFiles(string, IDisk)"/>
+    public void CheckFiles(string broker, IReadOnlyList<IDisk> disks)
     {
         var reading = checker.Records.BeginReading($"in the files of {broker}");
-        foreach (var topic in checker.Records.Producers.Select(p => p.Topic).Distinct())
+        var topics = checker.Records.Producers.Select(p => p.Topic).Distinct();
+        foreach (var (disk, topic) in disks.SelectMany(_ => topics, (disk, topic) => (disk, topic)))
             foreach (var folder in disk.List("").Where(name => name.StartsWith(topic + "-", StringComparison.Ordinal)))
                 foreach (var name in disk.List(folder).Where(name => name.EndsWith(".log", StringComparison.Ordinal)))
                 {

@@ -19,7 +19,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         new("early-broker-ack", "A broker with flush.messages=1 acknowledges a record before the flush has finished.",
             "Reference.Broker.Storage.PartitionLog", nameof(Mistakes.FlushAsync)),
         new("lost-wake-up", "The end of a flush doesn't wake the event loop of a broker's partitions.",
-            "Reference.Broker.Partitions.HostedPartitions/<WhenDone>", nameof(Mistakes.Post)),
+            "Reference.Broker.Partitions.HostedPartitions/<PostAfter>", nameof(Mistakes.Post)),
     ];
 
     public static PlantedBug[] Named(params string?[] names) => [.. All.Where(bug => names.Contains(bug.Name))];

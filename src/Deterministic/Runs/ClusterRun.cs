@@ -153,7 +153,7 @@ internal sealed class ClusterRun
             Checker.NotHealed($"{client} still waits for a response, {HealTimeout.TotalSeconds} s after it stopped");
         var readback = new Readback(_access, Checker);
         await readback.CheckAllAsync(work);
-        foreach (var broker in Brokers) readback.CheckFiles(broker.Name, broker.Disk);
+        foreach (var broker in Brokers) readback.CheckFiles(broker.Name, broker.LogDirs);
     }
 
     /// <summary>Checks that an idle cluster acknowledges records quickly. A delay suggests that a server's event loop

@@ -41,7 +41,7 @@ internal sealed class Injector(ClusterRun run)
             FaultKind.Shutdown => ShutDown(server, fault),
             FaultKind.Pause => Pause(server, fault),
             FaultKind.PowerLoss => LosePower(server, fault),
-            FaultKind.EmptyDisk => Kill(server, fault, "the process is killed", server.EmptyDisk),
+            FaultKind.EmptyDisk => Kill(server, fault, "the process is killed", server.EmptyOneFolder),
             FaultKind.RottenDisk => Corrupt(server, fault),
             FaultKind.FullDisk => Hold(server, fault, "the disk is full", on => server.Disk.IsFull = on),
             FaultKind.StalledDisk => Stall(server, fault.LastsMs),

@@ -33,17 +33,25 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     /// run.</summary>
     public int DiskSlownessMs { get; init; }
 
+    /// <summary>Whether each broker has two log folders. The fault <see cref="FaultKind.EmptyDisk"/> then empties one
+    /// of them.</summary>
+    public bool HasTwoLogDirs { get; init; }
+
     /// <summary>Divides the given simulated time into runs of at most ten minutes, and chooses random faults for each
     /// run.</summary>
     public static IEnumerable<Plan> Draw(int seed, int minutes)
     {
         var random = new Random(seed);
         foreach (var run in Enumerable.Range(0, minutes).Chunk(MinutesPerRun))
-            yield return new(random.Next(1_000_000_000), run.Length, random.Next(2) == 0,
+        {
+            var runSeed = random.Next(1_000_000_000);
+            yield return new(runSeed, run.Length, random.Next(2) == 0,
                 [.. Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random))])
             {
                 DiskSlownessMs = random.Next(SlowDisksOneIn) == 0 ? random.Next(MaxSlownessMs) : 0,
+                HasTwoLogDirs = runSeed % 3 == 0,
             };
+        }
     }
 
     public static string NameOf(int machine) =>
@@ -62,6 +70,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         foreach (var minute in minutes) yield return Only([.. minutes.Except([minute]).Order()]);
         foreach (var fault in Faults) yield return this with { Faults = Faults.Remove(fault) };
         if (DiskSlownessMs > 0) yield return this with { DiskSlownessMs = 0 };
+        if (HasTwoLogDirs) yield return this with { HasTwoLogDirs = false };
     }
 
     private Plan Only(int[] minutes) => this with

@@ -27,6 +27,7 @@ internal sealed class Server
     {
         (_run, Machine, Clock) = (run, machine, new(run.Scheduler));
         Disk = new(run.Scheduler, Clock) { SlownessUs = IsBroker ? run.Plan.DiskSlownessMs * 1000L : 0 };
+        LogDirs = IsBroker && run.Plan.HasTwoLogDirs ? [new Subfolder(Disk, "a"), new Subfolder(Disk, "b")] : [Disk];
     }
 
     public int Machine { get; }
@@ -34,6 +35,9 @@ internal sealed class Server
     public Clock Clock { get; }
 
     public Disk Disk { get; }
+
+    /// <summary>The folders of <see cref="Disk"/> that the server uses.</summary>
+    public IDisk[] LogDirs { get; }
 
     /// <summary>The running process, or null while the server is down.</summary>
     public Process? Process { get; private set; }
@@ -91,6 +95,19 @@ internal sealed class Server
         IsCorrupted = false;
     }
 
+    public void EmptyOneFolder()
+    {
+        if (LogDirs.Length == 1)
+        {
+            EmptyDisk();
+            return;
+        }
+        var folder = LogDirs[_run.Scheduler.Random.Next(LogDirs.Length)];
+        Log(LogLine.OfFault, $"the disk of {folder.Root} is replaced by an empty one");
+        folder.DeleteFolder("");
+        folder.FlushFolder("");
+    }
+
     public void Log(string source, string text) => _run.Log(Machine, source, text);
 
     /// <summary>Restarts a server that has crashed because of a full or corrupted disk. A corrupted disk is emptied
@@ -131,7 +148,7 @@ internal sealed class Server
             BrokerId = Machine - Plan.PerKind,
             Listener = Endpoint,
             Advertised = Endpoint,
-            LogDir = Disk.Root,
+            LogDir = LogDirs[0].Root,
             ZooKeeperConnect = string.Join(',', _run.Servers.Where(s => !s.IsBroker).Select(s => s.Address)),
             ZooKeeperConnectionTimeoutMs = 10 * Plan.MinuteMs,
             CheckInvariants = true,
@@ -146,7 +163,10 @@ internal sealed class Server
         };
         using var watch = new BrokerDiagnostics(settings);
         await using var broker =
-            new KafkaBroker(settings, _run.Network.Of(Machine), Disk, Clock, new MachineLog(Log), watch.Observers);
+            new KafkaBroker(settings, _run.Network.Of(Machine), LogDirs[0], Clock, new MachineLog(Log), watch.Observers)
+            {
+                OtherDisks = LogDirs[1..],
+            };
         await await WhenAny(broker.StartAsync(), _stop.Task);
         _isServing = () => !_stop.Task.IsCompleted;
         if (!_stop.Task.IsCompleted) await await WhenAny(broker.Failed, _stop.Task);

@@ -25,6 +25,19 @@ public class FaultPlanTests
     }
 
     [Fact]
+    public void With_several_log_folders_one_broker_loses_each_of_them_and_the_others_none()
+    {
+        Assert.DoesNotContain(FaultsOf(logDirs: 1), fault => fault.Kind == FaultKind.LoseFolder);
+        Assert.Equal(FaultKind.LoseFolder, FaultsOf(logDirs: 2).First().Kind);
+        var losses = FaultsOf(logDirs: 2).Where(fault => fault.Kind == FaultKind.LoseFolder).ToList();
+        Assert.InRange(Assert.Single(losses.Select(fault => fault.Process).Distinct()), 3, 5);
+        Assert.Equal([0, 1], losses.Select(fault => fault.Folder).Distinct().Order());
+
+        static IEnumerable<Fault> FaultsOf(int logDirs) =>
+            FaultPlan.Draw(1, logDirs).Take(Samples).SelectMany(attack => attack.Faults);
+    }
+
+    [Fact]
     public void An_attack_hits_each_process_at_most_once()
     {
         foreach (var attack in FaultPlan.Draw(1).Take(Samples))

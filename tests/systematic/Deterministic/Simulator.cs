@@ -34,6 +34,13 @@ public class SimulatorTests
     public void A_broker_recovers_from_a_flipped_bit() =>
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.RottenDisk, 4)])).Findings);
 
+    [Fact, Trait("Rule", "LOG-DIR-2")]
+    public void A_broker_recovers_from_losing_one_of_two_log_folders()
+    {
+        Fault[] faults = [new(12_000, 100, FaultKind.EmptyDisk, 4), new(12_500, 100, FaultKind.PowerLoss, 5)];
+        Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: true, [.. faults]) { HasTwoLogDirs = true }).Findings);
+    }
+
     [Fact, Trait("Rule", "CTRL-REG-4")]
     public void A_broker_with_a_new_disk_waits_for_its_id_while_the_ensemble_has_no_leader()
     {

@@ -10,7 +10,7 @@ namespace Reference.Commands;
 public static class ChaosCommand
 {
     private const double MinMinutes = 0.1, MaxMinutes = 24 * 60;
-    private const int MaxPerSecond = 20_000;
+    private const int MaxPerSecond = 20_000, MaxLogDirs = 8;
 
     public static Command Make()
     {
@@ -45,16 +45,23 @@ public static class ChaosCommand
             Description = "The folder for data, logs and traces. Without this option, the command uses a temporary "
                 + "folder, and deletes it if nothing goes wrong.",
         };
+        var logDirs = new Option<int>("--log-dirs")
+        {
+            Description = "How many log folders each broker has. With more than one, a broker also loses a folder now "
+                + "and then.",
+            DefaultValueFactory = _ => 1,
+        };
         var command = new Command("chaos", "Run a cluster, and kill and pause its processes at random while clients "
             + "write. Then check that nothing acknowledged is lost, and replay the traces of all processes. "
             + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its promises. 1: the cluster "
             + "broke a promise, or the replay failed.")
         {
-            minutes, seed, rate, acks, lose, dir,
+            minutes, seed, rate, acks, lose, dir, logDirs,
         };
         minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, MinMinutes, MaxMinutes);
         seed.CustomParser = argument => NumberRange.Read(argument, seed.Name, 0, int.MaxValue);
         rate.CustomParser = argument => NumberRange.Read(argument, rate.Name, 100, MaxPerSecond);
+        logDirs.CustomParser = argument => NumberRange.Read(argument, logDirs.Name, 1, MaxLogDirs);
         command.SetAction((parsed, _) =>
         {
             var options = new ChaosOptions(
@@ -63,12 +70,12 @@ public static class ChaosCommand
                 parsed.GetValue(rate),
                 parsed.GetValue(acks) == "all" ? (short)-1 : (short)1,
                 parsed.GetValue(lose));
-            return RunAsync(options, parsed.GetValue(dir));
+            return RunAsync(options, parsed.GetValue(dir), parsed.GetValue(logDirs));
         });
         return command;
     }
 
-    private static async Task<int> RunAsync(ChaosOptions options, string? dir)
+    private static async Task<int> RunAsync(ChaosOptions options, string? dir, int logDirs)
     {
         if (OperatingSystem.IsWindows())
             throw new UserError(
@@ -78,6 +85,7 @@ public static class ChaosCommand
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-chaos-").FullName;
         using var stop = new StopSignal(untilStdinEnds: false);
         await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
+        cluster.SpreadLogs(logDirs);
         Screen.Line($"seed {options.Seed}: the same seed gives the same faults again", "bold");
         var run = new ChaosRun(cluster, options, stop.Token);
         try
@@ -104,7 +112,9 @@ public static class ChaosCommand
 
     private static void PrintHowToInspect(LocalCluster cluster)
     {
-        var data = Path.Combine(cluster.Brokers.First().Folder, "data", "keyed-0", "00000000000000000000.log");
+        var files = cluster.Brokers.First().DataFolders
+            .Select(folder => Path.Combine(folder, "keyed-0", "00000000000000000000.log")).ToArray();
+        var data = files.FirstOrDefault(File.Exists, files[0]);
         Screen.Line($"Everything is kept in {cluster.Folder}: the log, the data and the traces of each process. "
             + "To examine it:");
         Screen.Line($"  dump-log --print-data-log --files {data}");

@@ -52,8 +52,9 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             await cluster.StopAsync();
             foreach (var broker in cluster.Brokers)
             {
-                using var disk = new FileDisk(Path.Combine(broker.Folder, "data"));
-                new Readback(Access, _checker).CheckFiles(broker.Name, disk);
+                List<FileDisk> disks = [.. broker.DataFolders.Select(folder => new FileDisk(folder))];
+                new Readback(Access, _checker).CheckFiles(broker.Name, disks);
+                disks.ForEach(disk => disk.Dispose());
             }
         }
         finally
@@ -94,7 +95,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         var end = _clock.Elapsed + options.Duration;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var reports = Task.WhenAll(ReportProgress(stop.Token), MeasureOutages(stop.Token));
-        foreach (var attack in FaultPlan.Draw(options.Seed))
+        foreach (var attack in FaultPlan.Draw(options.Seed, cluster.Brokers.First().DataFolders.Count))
         {
             if (_clock.Elapsed >= end) break;
             _shouldServe = attack.IsSurvivable;

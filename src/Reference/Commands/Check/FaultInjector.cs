@@ -41,12 +41,18 @@ public sealed class FaultInjector(LocalCluster cluster, Checker checker, Action<
     {
         var process = cluster.Processes[fault.Process];
         await Task.Delay(fault.AfterMs, cancellation);
-        if (fault.Kind == FaultKind.Kill)
+        if (fault.Kind != FaultKind.Pause)
         {
             log($"kill -9 {process.Name}, restart after {fault.LastsMs / 1000.0:F1} s");
             _killed[process.Pid] = true;
             process.Kill();
             await process.Ended;
+            if (fault.Kind == FaultKind.LoseFolder)
+            {
+                var folder = process.DataFolders[fault.Folder];
+                log($"{process.Name} loses its log folder {Path.GetFileName(folder)}");
+                if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
+            }
             await Task.Delay(fault.LastsMs, cancellation);
             Start(process);
         }

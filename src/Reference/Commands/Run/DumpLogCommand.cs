@@ -34,7 +34,8 @@ public static class DumpLogCommand
         {
             var decodes = parsed.GetValue(offsets);
             using var output = new StreamWriter(Console.OpenStandardOutput());
-            var dump = new LogDump(output, new(parsed.GetValue(deep), parsed.GetValue(contents) || decodes, decodes));
+            var shown = Console.IsOutputRedirected ? output : Printable.Writer(output);
+            var dump = new LogDump(shown, new(parsed.GetValue(deep), parsed.GetValue(contents) || decodes, decodes));
             var paths = parsed.GetValue(files)!
                 .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             foreach (var file in paths)

@@ -126,6 +126,17 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Configures each broker with a number of log folders.</summary>
+    internal void SpreadLogs(int folders)
+    {
+        foreach (var broker in Brokers)
+        {
+            var first = broker.DataFolders[0];
+            broker.DataFolders = [first, .. Enumerable.Range(2, folders - 1).Select(number => $"{first}-{number}")];
+            WriteConfiguration(broker, Ensemble.First().Port);
+        }
+    }
+
     /// <summary>Starts the three ensemble servers and the three brokers. The brokers wait until the ensemble is
     /// ready.</summary>
     /// <exception cref="UserError">A port is in use. In this case no process was started.</exception>
@@ -171,7 +182,7 @@ public sealed class LocalCluster : IAsyncDisposable
     {
         Directory.CreateDirectory(process.Folder);
         var text = new StringBuilder();
-        var data = Path.Combine(process.Folder, "data");
+        var data = process.DataFolders[0];
         Directory.CreateDirectory(data);
         if (process.Kind == ServerKind.Ensemble)
         {
@@ -189,7 +200,7 @@ public sealed class LocalCluster : IAsyncDisposable
         {
             text.AppendLine(CultureInfo.InvariantCulture, $"broker.id={process.Id}")
                 .AppendLine(CultureInfo.InvariantCulture, $"listeners=PLAINTEXT://127.0.0.1:{process.Port}");
-            text.AppendLine(CultureInfo.InvariantCulture, $"log.dirs={data}")
+            text.AppendLine(CultureInfo.InvariantCulture, $"log.dirs={string.Join(',', process.DataFolders)}")
                 .AppendLine(CultureInfo.InvariantCulture, $"zookeeper.connect={EnsembleAddresses}");
             // The connection timeout is long, because nothing restarts a broker that gives up on the ensemble.
             text.AppendLine("zookeeper.connection.timeout.ms=600000").AppendLine("zookeeper.session.timeout.ms=1000")
@@ -233,6 +244,9 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
 
     /// <summary>The folder with the configuration, data, log and traces of this process.</summary>
     public string Folder { get; } = folder;
+
+    /// <summary>An ensemble server's <c>dataDir</c>, or a broker's <c>log.dirs</c>.</summary>
+    internal IReadOnlyList<string> DataFolders { get; set; } = [Path.Combine(folder, "data")];
 
     /// <summary>The name of the process and of its folder, such as <c>broker-1</c>.</summary>
     public string Name => $"{(Kind == ServerKind.Ensemble ? "ensemble" : "broker")}-{Id}";
