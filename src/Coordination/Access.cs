@@ -7,6 +7,10 @@ namespace Reference.Coordination;
 /// <c>world</c>, <c>auth</c>, <c>digest</c> and <c>ip</c>.</summary>
 public static class Access
 {
+    /// <summary>The identity of a client that has every permission. No ACL can name it, and no client can claim
+    /// it.</summary>
+    internal static readonly Identity Super = new("super", "");
+
     /// <summary>Returns whether the ACL gives the client at least one of the wanted permissions.</summary>
     [Rule("COORD-ACL-1")]
     public static bool Allows(AclList acl, Permissions wanted, ImmutableArray<Identity> callers)
@@ -20,7 +24,7 @@ public static class Access
                     && (entry.Scheme == "ip" ? IpPrefix.Contains(entry.Id, caller.Id) : caller.Id == entry.Id))
                     return true;
         }
-        return false;
+        return callers.Contains(Super);
     }
 
     /// <summary>Validates an ACL that a client wants to set, and returns null if it is invalid. In the returned ACL,
@@ -87,7 +91,7 @@ public static class Access
     private static bool IsValid(Acl entry) => entry.Scheme switch
     {
         "world" => entry.Id == "anyone",
-        "digest" => entry.Id.Split(':') is [_, { Length: > 0 }],
+        "digest" => entry.Id.TrimEnd(':').Split(':').Length == 2,
         "ip" => IpPrefix.IsValid(entry.Id),
         _ => false,
     };

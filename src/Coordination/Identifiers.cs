@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Reference.Coordination;
 
-/// <summary>The number of a server in the ensemble, from 1 to 255. This number is also the first byte of each session
-/// id that the server creates.</summary>
+/// <summary>The number of a server in the ensemble. Its lowest byte is also the first byte of each session id
+/// that the server creates.</summary>
 public readonly partial record struct ServerId(int Value) : IComparable<ServerId>, IFingerprinted
 {
     /// <inheritdoc/>
@@ -13,7 +13,7 @@ public readonly partial record struct ServerId(int Value) : IComparable<ServerId
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>The id of a client's session. Its first byte is the number of the server that created the
+/// <summary>The id of a client's session. Its first byte comes from the number of the server that created the
 /// session.</summary>
 public readonly partial record struct SessionId(long Value) : IComparable<SessionId>, IFingerprinted
 {

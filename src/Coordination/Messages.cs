@@ -37,8 +37,8 @@ public sealed partial record Revalidated(ConnectionId Connection, SessionId Sess
         string.Create(CultureInfo.InvariantCulture, $"REVALIDATED {Session}{Connection} {TimeoutMs} ms");
 }
 
-/// <summary>The leader tells a server that a client's session has moved to another server. The receiver must close the
-/// client's old connection.</summary>
+/// <summary>A leader of an older release tells a server that a client's session has moved to another server. The
+/// receiver ignores this message.</summary>
 public sealed partial record Moved(SessionId Session) : Message
 {
     /// <inheritdoc/>

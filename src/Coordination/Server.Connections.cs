@@ -18,7 +18,7 @@ public partial class Server
 
         var caller = new Connection(
             i.Connection, ConnectionPhase.Opening, i.Session, i.Password, 0, i.LastZxidSeen,
-            [new Identity("ip", i.Address)], Sequence<Pending>.Empty);
+            WithPrivileges(new("ip", i.Address)), Sequence<Pending>.Empty);
         if (i.Session != SessionId.None)
             return Send(With(s, caller), s.Leader, new Revalidate(i.Connection, i.Session, i.Password), i.At);
 
@@ -48,10 +48,8 @@ public partial class Server
             || !session.Password.FixedTimeEquals(m.Password))
             return Send(s, from, new Revalidated(m.Connection, m.Session, 0), at);
 
-        var moved = l.Owners.TryGetValue(m.Session, out var owner) && owner != from;
         s = s with { Leadership = Touch(l, m.Session, at) with { Owners = l.Owners.SetItem(m.Session, from) } };
-        var step = moved ? Send(s, owner, new Moved(m.Session), at) : new(s, []);
-        return step.Then(after => Send(after, from, new Revalidated(m.Connection, m.Session, session.TimeoutMs), at));
+        return Send(s, from, new Revalidated(m.Connection, m.Session, session.TimeoutMs), at);
     }
 
     /// <summary>The leader has decided whether a client is allowed to continue its session at this server. This server
@@ -69,17 +67,11 @@ public partial class Server
         return new(s, effects.DrainToImmutable());
     }
 
-    /// <summary>Closes the old connection of a client whose session has moved to another server. Otherwise, the client
-    /// could still read old data on this connection.</summary>
+    /// <summary>A leader of an older release reports that a session has moved. The old connection stays open, because
+    /// its client would otherwise reconnect at once and take the session back.</summary>
     [Rule("COORD-MOVE-3")]
-    protected virtual Step OnMoved(ServerState s, ServerId from, Moved m)
-    {
-        if (s.Role == Role.Inactive || from != s.Leader) return new(s, [], "the sender isn't this server's leader");
-
-        var effects = ImmutableArray.CreateBuilder<Effect>();
-        s = CloseConnectionOf(s, m.Session, "the session has moved to another server", effects);
-        return new(s, effects.DrainToImmutable());
-    }
+    protected virtual Step OnMoved(ServerState s, ServerId from, Moved m) =>
+        new(s, [], "the old connection of a session stays open until it writes");
 
     /// <summary>Forgets a connection that has ended. The session stays open, because the client can connect
     /// again.</summary>
@@ -132,8 +124,8 @@ public partial class Server
         Watches = s.Watches.RemoveAll(c.Id),
     };
 
-    /// <summary>Returns a new session id. The id begins with this server's number, and doesn't reveal the session's
-    /// password.</summary>
+    /// <summary>Returns a new session id. The id begins with the lowest byte of this server's number, and doesn't
+    /// reveal the session's password.</summary>
     private SessionId SessionOf(ulong randomA, ulong randomB)
     {
         var fingerprint = new Fingerprint(randomA);

@@ -23,18 +23,19 @@ public partial class Server
         if (s.Leadership is not { } l) return new(s, [], "this server doesn't lead");
 
         var header = new Header(m.Session, from, m.Connection, m.Xid, at.WallMs);
-        var error = m.Request is OpenSessionRequest ? ErrorCode.Ok : CheckSession(l, from, m.Session);
+        var error = m.Request is OpenSessionRequest ? ErrorCode.Ok : CheckSession(l, from, m);
         var prepared = error == ErrorCode.Ok
             ? PrepareWrite(s, l, header, m.Identities, m.Request)
             : new(new Fail(error, -1), l.Proposed);
         return Propose(s, l, prepared, header, at);
     }
 
-    /// <summary>Returns an error if the session has ended or has moved to another server.</summary>
-    private ErrorCode CheckSession(Leadership l, ServerId from, SessionId session)
+    /// <summary>Returns an error if the session has ended or has moved to another server. A request to end a session
+    /// counts from any server, because no later write can be out of order with it.</summary>
+    private ErrorCode CheckSession(Leadership l, ServerId from, Forward m)
     {
-        if (!IsOpen(l.Proposed, session)) return ErrorCode.SessionExpired;
-        if (HasSessionMoved(l, from, session)) return ErrorCode.SessionMoved;
+        if (!IsOpen(l.Proposed, m.Session)) return ErrorCode.SessionExpired;
+        if (m.Request is not CloseSessionRequest && HasSessionMoved(l, from, m.Session)) return ErrorCode.SessionMoved;
         return ErrorCode.Ok;
     }
 

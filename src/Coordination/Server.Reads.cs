@@ -11,7 +11,7 @@ public partial class Server
         var (result, watches) = read.Request switch
         {
             GetDataRequest r => (GetData(s, c, r), r.Watch),
-            ExistsRequest r => (Exists(s, r), r.Watch),
+            ExistsRequest r => (Exists(s, c, r), r.Watch),
             GetChildrenRequest r => (GetChildren(s, c, r), r.Watch),
             PingRequest => (DoneResult.Instance, false),
             GetAclRequest r => (GetAcl(s, c, r), false),
@@ -33,15 +33,16 @@ public partial class Server
         return s;
     }
 
-    /// <summary>Sets or removes the watches that a request asks for. If <c>getData</c> or <c>getChildren</c> fails, no
-    /// watch is set.</summary>
+    /// <summary>Sets or removes the watches that a request asks for. A read that fails sets no watch, except for
+    /// <c>exists</c> on a missing znode.</summary>
     [Rule("COORD-WATCH-2")]
     protected virtual ServerState Watch(ServerState s, Connection c, Request request, Result result,
         ImmutableArray<Effect>.Builder effects)
     {
         var watches = request switch
         {
-            ExistsRequest r => s.Watches.Add(WatchKind.Data, r.Path, c.Id),
+            ExistsRequest r when result is StatResult or ErrorResult { Error: ErrorCode.NoNode } =>
+                s.Watches.Add(WatchKind.Data, r.Path, c.Id),
             GetDataRequest r when result is DataResult => s.Watches.Add(WatchKind.Data, r.Path, c.Id),
             GetChildrenRequest r when result is ChildrenResult => s.Watches.Add(WatchKind.Child, r.Path, c.Id),
             AddWatchRequest r when result is WatchAddedResult => s.Watches.Add(
@@ -70,10 +71,13 @@ public partial class Server
 
         void Set(WatchKind kind, string path, WatchEventType? missed)
         {
-            if (missed is { } type) effects.Add(new Notify(c.Id, type, path));
+            if (missed is { } type && !IsHidden(tree.Find(path), c)) effects.Add(new Notify(c.Id, type, path));
             else watches = watches.Add(kind, path, c.Id);
         }
     }
+
+    private static bool IsHidden(Node? node, Connection c) =>
+        node is not null && !Access.Allows(node.Acl, Permissions.Read, c.Identities);
 
     /// <summary>For a watch on a znode's data, returns the event that the client has missed while it was disconnected.
     /// Returns null if the data hasn't changed.</summary>
@@ -104,8 +108,10 @@ public partial class Server
             ? new DataResult(node.Data, node.Stat)
             : error!;
 
-    private static Result Exists(ServerState s, ExistsRequest r) =>
-        s.Committed.Tree.Find(r.Path) is { } node ? new StatResult(node.Stat) : new ErrorResult(ErrorCode.NoNode);
+    private static Result Exists(ServerState s, Connection c, ExistsRequest r) =>
+        FindReadable(s, c, r.Path, Permissions.Read, out var error) is { } node ? new StatResult(node.Stat)
+        : r.Path.Contains('\0') ? new ErrorResult(ErrorCode.BadArguments)
+        : error!;
 
     private static Result GetChildren(ServerState s, Connection c, GetChildrenRequest r) =>
         FindReadable(s, c, r.Path, Permissions.Read, out var error) is { } node
@@ -128,11 +134,13 @@ public partial class Server
     private static PathsResult GetEphemerals(ServerState s, Connection c, GetEphemeralsRequest r)
     {
         var owned = s.Committed.Tree.Ephemerals.GetValueOrDefault(c.Session);
-        return new([.. owned?.Where(path => path.StartsWith(r.Prefix ?? "/", StringComparison.Ordinal)) ?? []]);
+        var prefix = r.Prefix?.Trim() is null or "" or "/" ? "/" : r.Prefix;
+        return new([.. owned?.Where(path => path.StartsWith(prefix, StringComparison.Ordinal)) ?? []]);
     }
 
     private static WhoAmIResult WhoAmI(Connection c) =>
-        new([.. c.Identities.Select(i => i.Scheme == "digest" ? i with { Id = Access.UserOf(i.Id) } : i)]);
+        new([.. c.Identities.Where(i => i != Access.Super)
+            .Select(i => i.Scheme == "digest" ? i with { Id = Access.UserOf(i.Id) } : i)]);
 
     private static Node? FindReadable(ServerState s, Connection c, string path, Permissions wanted,
         out ErrorResult? error)
@@ -153,12 +161,11 @@ public partial class Server
         : new ErrorResult(ErrorCode.NoWatcher);
 
     /// <summary>A client names a <c>WatcherType</c> when it asks to check or remove watches. This method returns the
-    /// kinds of watches that match the type. For example, the type <c>Data</c> matches one-time data watches and all
-    /// persistent watches.</summary>
+    /// kinds of watches that match the type.</summary>
     private static ImmutableArray<WatchKind> Kinds(WatcherType type) => type switch
     {
-        WatcherType.Data => [WatchKind.Data, WatchKind.Persistent, WatchKind.Recursive],
-        WatcherType.Children => [WatchKind.Child, WatchKind.Persistent, WatchKind.Recursive],
+        WatcherType.Data => [WatchKind.Data],
+        WatcherType.Children => [WatchKind.Child],
         WatcherType.Persistent => [WatchKind.Persistent],
         WatcherType.PersistentRecursive => [WatchKind.Recursive],
         _ => [WatchKind.Data, WatchKind.Child, WatchKind.Persistent, WatchKind.Recursive],

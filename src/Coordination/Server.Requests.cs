@@ -40,9 +40,17 @@ public partial class Server
                 new Close(c.Id, "the server doesn't know the client's authentication scheme"),
             ]);
 
-        if (!c.Identities.Contains(identity)) s = With(s, c with { Identities = c.Identities.Add(identity) });
+        if (!c.Identities.Contains(identity))
+            s = With(s, c with { Identities = c.Identities.AddRange(WithPrivileges(identity)) });
         return new(s, [Reply(s, c, xid, DoneResult.Instance)]);
     }
+
+    /// <summary>Returns an identity, together with that of the superuser if the settings grant it.</summary>
+    [Rule("COORD-ACL-6")]
+    private ImmutableArray<Identity> WithPrivileges(Identity identity) =>
+        (identity.Scheme == "ip" ? settings.SkipsAcls : identity.Id == settings.SuperDigest)
+            ? [identity, Access.Super]
+            : [identity];
 
     /// <summary>Forwards a write to the leader. The client gets its response when this server has applied the write's
     /// transaction.</summary>

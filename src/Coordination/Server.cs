@@ -106,8 +106,7 @@ public partial class Server(Settings settings)
 
         var effects = ImmutableArray.CreateBuilder<Effect>(0);
         var (applied, leadership) = ApplyDelivered(s, i);
-        var watches = s.Watches;
-        foreach (var change in applied.Changes) watches = watches.Fire(change, effects);
+        var watches = FireWatches(s, i.Transaction.Operation, applied, effects);
         s = s with { Committed = applied.State, LastApplied = applied, Leadership = leadership, Watches = watches };
         s = Answer(s, i.Transaction, applied, effects);
         if (i.Transaction.Operation is CloseSession)

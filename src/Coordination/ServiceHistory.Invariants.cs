@@ -39,10 +39,11 @@ public sealed partial record ServiceHistory
                 return true;
             if (!step.Effects.OfType<Reply>().Any()) return true;
             var tree = step.State.Committed.Tree;
-            return r.Data.All(p => IsNotified(p) || tree.Find(p)?.Mzxid <= r.SeenZxid && Has(WatchKind.Data, p))
-                && r.Exist.All(p => IsNotified(p) || tree.Find(p) is null && Has(WatchKind.Data, p))
-                && r.Child.All(p => IsNotified(p) || tree.Find(p)?.Pzxid <= r.SeenZxid && Has(WatchKind.Child, p));
+            return r.Data.All(p => IsSettled(p) || tree.Find(p)?.Mzxid <= r.SeenZxid && Has(WatchKind.Data, p))
+                && r.Exist.All(p => IsSettled(p) || tree.Find(p) is null && Has(WatchKind.Data, p))
+                && r.Child.All(p => IsSettled(p) || tree.Find(p)?.Pzxid <= r.SeenZxid && Has(WatchKind.Child, p));
 
+            bool IsSettled(string path) => IsNotified(path) || !MayRead(step.State, i.Connection, tree.Find(path)?.Acl);
             bool IsNotified(string path) =>
                 step.Effects.Any(e => e is Notify n && n.Path == path && n.Connection == i.Connection);
             bool Has(WatchKind kind, string path) => step.State.Watches.Has(kind, path, i.Connection);
@@ -53,11 +54,18 @@ public sealed partial record ServiceHistory
         "a server sends a transaction's watch events before any response that shows the transaction",
         w =>
         {
-            if (w.Latest is not { Input: Delivered, Step: { Ignored: null } step, Before: var before }) return true;
+            if (w.Latest is not { Input: Delivered d, Step: { Ignored: null } step, Before: var before }) return true;
             var events = ImmutableArray.CreateBuilder<Effect>();
             step.State.LastApplied!.Changes.Aggregate(before.Watches,
                 (watches, change) => watches.Fire(change, events));
-            return step.Effects.Take(events.Count).SequenceEqual(events);
+            var due = events.Where(IsDue).ToImmutableArray();
+            return step.Effects.Where(IsDue).Take(due.Length).SequenceEqual(due);
+
+            // An event is certainly due if its client may read the znode under each ACL that it had in this step.
+            bool IsDue(Effect e) => e is not Notify n
+                || MayRead(before, n.Connection, before.Committed.Tree.Find(n.Path)?.Acl)
+                && (d.Transaction.Operation is Multi m ? m.Operations : [d.Transaction.Operation]).OfType<Create>()
+                    .All(create => create.Path != n.Path || MayRead(before, n.Connection, create.Acl));
         });
 
     /// <summary>The invariants that involve more than one server, or more than one step of a simulated run.</summary>
@@ -81,7 +89,9 @@ public sealed partial record ServiceHistory
         new("a session closed",
             w => w.Latest is { Input: Delivered d, Step.Ignored: null }
                 && d.Transaction is { Operation: CloseSession, Header.Xid: not 0 }),
-        new("a session moved", w => w.Latest is { } l && l.Step.Effects.Any(e => e is SendServer { Message: Moved })),
+        new("a session moved",
+            w => w.Latest is { Before.Leadership: { } before, Step.State.Leadership: { } after }
+                && before.Owners.Any(o => after.Owners.GetValueOrDefault(o.Key, o.Value) != o.Value)),
         new("a multi failed",
             w => w.Latest is { Input: Delivered { Transaction.Operation: Fail { At: >= 0 } }, Step.Ignored: null }),
         new("a multi succeeded",
@@ -100,4 +110,7 @@ public sealed partial record ServiceHistory
         new("a deposed server closed its connections",
             w => w.Latest is { Input: Deposed } l && !l.Step.Effects.IsEmpty),
     ];
+
+    private static bool MayRead(ServerState s, ConnectionId connection, AclList? acl) =>
+        acl is null || Access.Allows(acl, Permissions.Read, s.Connections[connection].Identities);
 }

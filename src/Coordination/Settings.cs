@@ -20,4 +20,11 @@ public sealed record Settings(ServerId Me)
     /// <summary>The interval, in milliseconds, at which the leader looks for empty containers and deletes
     /// them.</summary>
     public int ContainerCheckMs { get; init; } = 60_000;
+
+    /// <summary>The <c>digest</c> identity, as <c>user:hash</c>, that has every permission. Null if there is
+    /// none.</summary>
+    public string? SuperDigest { get; init; }
+
+    /// <summary>Whether every client of this server has every permission.</summary>
+    public bool SkipsAcls { get; init; }
 }

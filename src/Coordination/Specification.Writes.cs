@@ -7,7 +7,11 @@ public sealed partial record Specification
     /// <summary>The result of a write: the model's new state, the response, and the changes that can trigger
     /// watches.</summary>
     public sealed record Written(Specification After, Result Result,
-        params ImmutableArray<(WatchEventType Type, string Path)> Changes);
+        params ImmutableArray<(WatchEventType Type, string Path)> Changes)
+    {
+        /// <summary>The results of the single operations of a multi that succeeded, and otherwise nothing.</summary>
+        internal ImmutableArray<Written> Parts { get; init; } = [];
+    }
 
     /// <summary>Applies a write without checking the client's permissions. Returns the new state, and the main parts of
     /// the response, such as the error code and the path of a created znode.</summary>
@@ -82,6 +86,7 @@ public sealed partial record Specification
     private Written AllOrNothing(Caller caller, ImmutableArray<WriteRequest> operations, long zxid, long wallMs)
     {
         var (after, results, changes) = (this, new List<Result>(), new List<(WatchEventType, string)>());
+        var parts = ImmutableArray<Written>.Empty;
         foreach (var operation in operations)
         {
             var one = operation is CreateRequest or DeleteRequest or SetDataRequest or CheckRequest
@@ -89,11 +94,11 @@ public sealed partial record Specification
                 : new(after, new ErrorResult(ErrorCode.Unimplemented));
             if (one.Result is ErrorResult error)
                 return new(this, FailedMulti(results.Count, error, operations.Length - results.Count - 1));
-            after = one.After;
+            (after, parts) = (one.After, parts.Add(one));
             results.Add(operation is CheckRequest ? DoneResult.Instance : one.Result);
             changes.AddRange(one.Changes);
         }
-        return new(after, new MultiResult([.. results]), [.. changes]);
+        return new(after, new MultiResult([.. results]), [.. changes]) { Parts = parts };
     }
 
     private static MultiResult FailedMulti(int operationsBefore, ErrorResult error, int operationsAfter) => new(

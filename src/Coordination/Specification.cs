@@ -69,7 +69,8 @@ public sealed partial record Specification(ImmutableSortedDictionary<string, Spe
     /// empty response.</summary>
     public Result Read(Caller caller, Request request) => request switch
     {
-        ExistsRequest r => Find(r.Path) is { } znode ? new StatResult(znode.Stat) : new ErrorResult(ErrorCode.NoNode),
+        ExistsRequest r when r.Path.Contains('\0') => new ErrorResult(ErrorCode.BadArguments),
+        ExistsRequest r => IfReadable(caller, r.Path, znode => new StatResult(znode.Stat)),
         GetDataRequest r => IfReadable(caller, r.Path, znode => new DataResult(znode.Data, znode.Stat)),
         GetChildrenRequest r => IfReadable(caller, r.Path,
             znode => new ChildrenResult(ChildrenOf(r.Path), r.WantsStat ? znode.Stat : null)),

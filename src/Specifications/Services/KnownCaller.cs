@@ -42,7 +42,7 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
     {
         World => entry.Id == Anyone,
         Auth => Ids(Digest).Any(),
-        Digest => entry.Id.Count(c => c == ':') == 1 && !entry.Id.EndsWith(':'),
+        Digest => entry.Id.TrimEnd(':').Count(c => c == ':') == 1,
         Ip => IpNetworks.IsValid(entry.Id),
         _ => false,
     };

@@ -19,7 +19,8 @@ internal sealed partial class ServerModel
     /// server.</summary>
     private void PrepareWrite(ServerId from, Forward m, Moment at)
     {
-        var hasMoved = m.Request is not OpenSessionRequest && _serverOf.GetValueOrDefault(m.Session, from) != from;
+        var hasMoved = m.Request is not (OpenSessionRequest or CloseSessionRequest)
+            && _serverOf.GetValueOrDefault(m.Session, from) != from;
         var written = hasMoved ? new(Proposed.Data, new ErrorResult(ErrorCode.SessionMoved))
             : Proposed.Data.Write(new KnownCaller(m.Session, m.Identities), m.Request, NextZxid, at.WallMs);
         var header = new Header(m.Session, from, m.Connection, m.Xid, at.WallMs);
@@ -39,7 +40,6 @@ internal sealed partial class ServerModel
         var timeoutMs = RefusedTimeoutMs;
         if (Proposed.Sessions.TryGetValue(m.Session, out var open) && open.Password.Span.SequenceEqual(m.Password.Span))
         {
-            if (_serverOf.TryGetValue(m.Session, out var old) && old != to) Send(old, new Moved(m.Session), at);
             Attach(m.Session, to, at);
             timeoutMs = open.TimeoutMs;
         }

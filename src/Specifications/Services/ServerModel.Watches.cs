@@ -5,13 +5,13 @@ namespace Reference.Specifications.Services;
 
 internal sealed partial class ServerModel
 {
-    /// <summary>Sends one event to each client that has a matching watch, and removes the matching one-time
-    /// watches.</summary>
-    private void Fire(WatchEventType type, string path)
+    /// <summary>Sends one event to each client that has a matching watch and may read the znode, and removes
+    /// the matching one-time watches.</summary>
+    private void Fire(WatchEventType type, string path, AclList acl)
     {
         foreach (var client in Clients.Where(client => client.Watches.Any(watch => watch.Reports(type, path))))
         {
-            Expect(new Notify(client.Id, type, path));
+            if (client.Caller.May(Permissions.Read, acl)) Expect(new Notify(client.Id, type, path));
             Store(client with { Watches = client.Watches.RemoveAll(w => w.FiresOnce && w.Reports(type, path)) });
         }
     }
@@ -24,20 +24,21 @@ internal sealed partial class ServerModel
 
     private ImmutableArray<Watch> WatchesAfter(ClientModel client, Request request, Result result) => request switch
     {
-        ExistsRequest { Watch: true } r => client.Watches.Add(new(WatchKind.Data, r.Path)),
+        ExistsRequest { Watch: true } r when result is StatResult or ErrorResult { Error: ErrorCode.NoNode } =>
+            client.Watches.Add(new(WatchKind.Data, r.Path)),
         _ when result is ErrorResult => client.Watches,
         GetDataRequest { Watch: true } r => client.Watches.Add(new(WatchKind.Data, r.Path)),
         GetChildrenRequest { Watch: true } r => client.Watches.Add(new(WatchKind.Child, r.Path)),
         AddWatchRequest { Mode: WatchMode.Persistent } r => client.Watches.Add(new(WatchKind.Persistent, r.Path)),
         AddWatchRequest r => client.Watches.Add(new(WatchKind.Recursive, r.Path)),
         RemoveWatchesRequest r => client.Watches.RemoveAll(watch => watch.Path == r.Path && watch.HasType(r.Type)),
-        SetWatchesRequest r => client.Watches.AddRange(RestoreWatches(client.Id, r)),
+        SetWatchesRequest r => client.Watches.AddRange(RestoreWatches(client, r)),
         _ => client.Watches,
     };
 
     /// <summary>Sends a reconnected client the watch events that it has missed. Returns the client's remaining
     /// watches.</summary>
-    private IEnumerable<Watch> RestoreWatches(ConnectionId id, SetWatchesRequest r)
+    private IEnumerable<Watch> RestoreWatches(ClientModel client, SetWatchesRequest r)
     {
         (WatchKind Kind, string Path, WatchEventType? Missed)[] oneTime =
         [
@@ -45,14 +46,17 @@ internal sealed partial class ServerModel
             .. r.Exist.Select(path => (WatchKind.Data, path, MissedCreation(path))),
             .. r.Child.Select(path => (WatchKind.Child, path, Missed(Data.Find(path)?.Stat.Pzxid, ChildrenChanged))),
         ];
+        oneTime = [.. oneTime.Select(watch => IsHidden(watch.Path) ? watch with { Missed = null } : watch)];
         foreach (var (_, path, missed) in oneTime)
-            if (missed is { } type) Expect(new Notify(id, type, path));
+            if (missed is { } type) Expect(new Notify(client.Id, type, path));
         return
         [
             .. oneTime.Where(watch => watch.Missed is null).Select(watch => new Watch(watch.Kind, watch.Path)),
             .. r.Persistent.Select(path => new Watch(WatchKind.Persistent, path)),
             .. r.PersistentRecursive.Select(path => new Watch(WatchKind.Recursive, path)),
         ];
+
+        bool IsHidden(string path) => Data.Find(path) is { } znode && !client.Caller.May(Permissions.Read, znode.Acl);
 
         WatchEventType? MissedCreation(string path) => Data.Znodes.ContainsKey(path) ? Created : null;
 

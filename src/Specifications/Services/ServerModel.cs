@@ -68,7 +68,6 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
             case Revalidate m when Leads: MoveSession(from, m, at); break;
             case Touched m when Leads: RestartTimeouts(m.Sessions, at); break;
             case Revalidated m when from == Activation?.Leader: FinishConnecting(m); break;
-            case Moved m when from == Activation?.Leader: Disconnect(m.Session); break;
         }
     }
 
@@ -90,10 +89,17 @@ internal sealed partial class ServerModel(ServerId me, Timing timing, ImmutableA
     private void ApplyNext()
     {
         var before = Log[AppliedIndex++];
-        foreach (var (type, path) in Applied.Written.Changes)
+        var data = before.Data;
+        foreach (var part in Applied.Written.Parts.DefaultIfEmpty(Applied.Written))
         {
-            Fire(type, path);
-            if (type != WatchEventType.DataChanged) Fire(WatchEventType.ChildrenChanged, Specification.ParentOf(path));
+            foreach (var (type, path) in part.Changes)
+            {
+                var parent = Specification.ParentOf(path);
+                Fire(type, path, (data.Find(path) ?? part.After.Znodes[path]).Acl);
+                if (type != WatchEventType.DataChanged)
+                    Fire(WatchEventType.ChildrenChanged, parent, data.Znodes[parent].Acl);
+            }
+            data = part.After;
         }
         if (Applied.Header.Origin == me) AnswerWrite(Applied);
         if (Applied.Sessions.Count < before.Sessions.Count) Disconnect(Applied.Header.Session);

@@ -9,7 +9,7 @@ internal static class ServiceGoals
 {
     private const string
         Expired = "a session expires",
-        Moves = "a session moves to another server",
+        Moves = "the leader lets a session continue at a follower",
         Refused = "a server refuses a client's session",
         MovedWrite = "a write comes from a server that its session has left",
         Container = "an emptied container is deleted",
@@ -38,7 +38,7 @@ internal static class ServiceGoals
     {
         (AlarmFired, Propose { Transaction.Operation: CloseSession }) => Expired,
         (AlarmFired, Propose) => Container,
-        (_, SendServer { Message: Moved }) => Moves,
+        (_, SendServer { Message: Revalidated { TimeoutMs: > 0 } }) => Moves,
         (_, AnswerConnect { TimeoutMs: 0 }) => Refused,
         (_, Propose { Transaction.Operation: Fail { Error: SessionMoved } }) => MovedWrite,
         (_, Propose { Transaction.Operation: Fail { At: > 0 } }) => FailedMulti,

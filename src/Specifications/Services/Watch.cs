@@ -23,8 +23,8 @@ internal sealed record Watch(WatchKind Kind, string Path)
 
     public bool HasType(WatcherType type) => type switch
     {
-        WatcherType.Data => Kind != WatchKind.Child,
-        WatcherType.Children => Kind != WatchKind.Data,
+        WatcherType.Data => Kind == WatchKind.Data,
+        WatcherType.Children => Kind == WatchKind.Child,
         WatcherType.Persistent => Kind == WatchKind.Persistent,
         WatcherType.PersistentRecursive => Kind == WatchKind.Recursive,
         _ => type == WatcherType.Any,

@@ -24,13 +24,16 @@ public class ServerConnectionsTests
     [InlineData(127)]
     [InlineData(128)]
     [InlineData(255)]
+    [InlineData(0)]
+    [InlineData(384)]
+    [InlineData(int.MaxValue)]
     public void A_session_id_names_its_server_whatever_number_the_server_has(int id)
     {
         var (server, at) = (new Server(new(new(id))), new Moment(1, 1));
         var s = server.Take(server.InitialState(ServiceState.Initial), new Activated(1, new(id), at)).State;
         s = Commit(s, new ConnectRequested(new(1), "127.0.0.1", 0, 1_000, SessionId.None, Blob.None, 1, 2, at));
         var session = Assert.Single(s.Committed.Sessions).Key;
-        Assert.Equal(id, (int)((ulong)session.Value >> 56));
+        Assert.Equal(id % 256, (int)((ulong)session.Value >> 56));
 
         s = Commit(s, new Requested(new(1), 1, Requests.Create("/e", CreateMode.Ephemeral), at));
         Assert.Equal(session.Value, s.Committed.Tree.Find("/e")!.EphemeralOwner);
@@ -95,21 +98,52 @@ public class ServerConnectionsTests
         Assert.Equal(ErrorCode.Ok, client.Error(Requests.Create("/a")));
     }
 
-    [Theory, Trait("Rule", "COORD-MOVE-3")]
-    [InlineData(2)]
-    [InlineData(1)]
-    [InlineData(3)]
-    public void The_old_connection_is_closed_when_a_session_continues_on_a_new_one(int server)
+    [Fact, Trait("Rule", "COORD-MOVE-3")]
+    public void The_old_connection_is_closed_when_a_session_continues_at_the_same_server()
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(2);
-        var connection = service.Connect(server, 0, client.Session, client.Password);
+        var connection = service.Connect(2, 0, client.Session, client.Password);
         service.DeliverAll();
         Assert.IsType<AnswerConnect>(Assert.Single(service.Sent[connection.Value]));
         Assert.IsType<Close>(service.Sent[client.Connection.Value][^1]);
-        Assert.Equal(connection, service[server].Attached[client.Session]);
+        Assert.Equal(connection, service[2].Attached[client.Session]);
         Assert.DoesNotContain(client.Connection, service[2].Connections.Keys);
         service.AssertInvariants();
+    }
+
+    [Theory, Trait("Rule", "COORD-MOVE-3")]
+    [InlineData(2, 1)]
+    [InlineData(2, 3)]
+    [InlineData(1, 3)]
+    public void A_second_client_can_close_a_session_because_the_first_is_not_made_to_reconnect(int first, int second)
+    {
+        var service = new SmallService().Elect(1);
+        var client = new SmallClient(service).Connect(first);
+        client.Create("/e", CreateMode.Ephemeral);
+        var connection = service.Connect(second, 0, client.Session, client.Password);
+        service.DeliverAll();
+        Assert.True(client.Receive().IsOpen);
+
+        service.Request(second, connection, 1, new CloseSessionRequest());
+        service.DeliverAll();
+
+        Assert.False(client.Receive().IsOpen);
+        Assert.Null(service[first].Committed.Tree.Find("/e"));
+        service.AssertInvariants();
+    }
+
+    [Fact, Trait("Rule", "COORD-MOVE-3")]
+    public void A_session_can_be_closed_through_a_server_that_it_has_left()
+    {
+        var service = new SmallService().Elect(1);
+        var client = new SmallClient(service).Connect(2);
+        service.Connect(3, 0, client.Session, client.Password);
+        service.Deliver(3, 1);
+
+        client.Send(new CloseSessionRequest());
+
+        Assert.Empty(service.DeliverAll().AssertInvariants()[1].Committed.Sessions);
     }
 
     [Fact, Trait("Rule", "COORD-MOVE-3")]

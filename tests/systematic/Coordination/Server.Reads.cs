@@ -119,7 +119,9 @@ public class ServerReadsTests
         Assert.Equal(0, service[2].Watches.Count);
         Assert.IsType<WatchAddedResult>(client.Call(new AddWatchRequest("/a", WatchMode.PersistentRecursive)));
         Assert.Equal(ErrorCode.MarshallingError, client.Error(new AddWatchRequest("/a", (WatchMode)2)));
-        Assert.Equal(ErrorCode.Ok, client.Error(new CheckWatchesRequest("/a", WatcherType.Data)));
+        Assert.Equal(ErrorCode.NoWatcher, client.Error(new RemoveWatchesRequest("/a", WatcherType.Data)));
+        Assert.Equal(ErrorCode.NoWatcher, client.Error(new RemoveWatchesRequest("/a", WatcherType.Children)));
+        Assert.Equal(ErrorCode.Ok, client.Error(new CheckWatchesRequest("/a", WatcherType.Any)));
         Assert.Equal(ErrorCode.MarshallingError, client.Error(new CheckWatchesRequest("/a", (WatcherType)9)));
         Assert.Equal(ErrorCode.Ok, client.Error(new RemoveWatchesRequest("/a", WatcherType.PersistentRecursive)));
         Assert.Equal(0, service[2].Watches.Count);

@@ -56,7 +56,7 @@ public class ServiceWorldTests
         "a sequential znode was created", "a read waited for a write", "transactions were replayed")]
     [InlineData("service1r", 58_770,
         "transactions were replayed", "a proposal was lost", "a proposal outlived its leader", "a multi succeeded")]
-    [InlineData("service2", 156_572,
+    [InlineData("service2", 176_287,
         "a client had seen newer data than its server", "a reconnected client got a missed event", "a watch fired",
         "a session closed", "a session moved", "a server caught up by a snapshot",
         "a deposed server closed its connections")]
