@@ -45,7 +45,11 @@ public sealed partial class EnsembleLoop
         var step = _service.Take(input);
         if (step.Ignored is { } why && _logger.IsEnabled(LogLevel.Debug))
             _logger.LogDebug("{Input} ignored: {Why}", input, why);
-        foreach (var effect in step.Effects) Run(effect);
+        foreach (var effect in step.Effects)
+        {
+            if (effect is Service.Notify notify && input is Service.Delivered cause) _clients.Send(notify, cause.Zxid);
+            else Run(effect);
+        }
     }
 
     private void Run(Effect effect)
@@ -173,7 +177,7 @@ public sealed partial class EnsembleLoop
             var bytes = await _storage.TakeSnapshotAsync(zxid, SnapshotCodec.Parts(service)).ConfigureAwait(false);
             _loop.Inbox.Post(new(null, new SnapshotWritten(zxid, bytes)));
         }
-        catch (IOException e)
+        catch (Exception e)
         {
             _fault.TrySetException(e);
         }

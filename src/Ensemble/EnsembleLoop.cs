@@ -53,6 +53,8 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             MinSessionTimeoutMs = settings.MinSessionTimeout,
             MaxSessionTimeoutMs = settings.MaxSessionTimeout,
             HeartbeatMs = Math.Max(1, settings.TickTime / 2),
+            SuperDigest = settings.SuperDigest,
+            SkipsAcls = settings.SkipAcl,
         };
         var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot) : Service.ServiceState.Initial;
         var server = new Service.Server(serverSettings);
@@ -76,7 +78,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             var mode = service.Role switch
             {
                 Service.Role.Inactive => ServerMode.Looking,
-                _ when _settings.Servers.Count == 1 => ServerMode.Standalone,
+                _ when _settings.Servers.Count == 1 && _settings.StandaloneEnabled => ServerMode.Standalone,
                 Service.Role.Leading => ServerMode.Leader,
                 _ => ServerMode.Follower,
             };
@@ -194,7 +196,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             Take(new Disconnected(link.Peer));
         }
         _links[link.Peer] = link;
-        _logger.LogInformation("connected to server {Peer}", link.Peer);
+        _logger.LogInformation("connected to server {Peer}, protocol version {Version}", link.Peer, link.Version);
         Take(new Connected(link.Peer));
     }
 

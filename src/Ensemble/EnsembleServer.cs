@@ -13,27 +13,28 @@ namespace Reference.Ensemble;
 /// clients.</summary>
 public sealed class EnsembleServer : IDisposable
 {
-    private readonly IDisposable _folderLock;
+    private readonly ServerFolders _folders;
     private readonly EnsembleStorage _storage;
     private readonly PeerPort _peers;
     private readonly ClientPort _clients;
     private readonly EnsembleLoop _loop;
     private readonly TraceWriter? _trace;
 
-    private EnsembleServer(IDisposable folderLock, EnsembleSettings settings, INetwork network, IDisk disk,
-        IClock clock, ILoggerFactory loggers, EnsembleTestHooks? hooks)
+    private EnsembleServer(ServerFolders folders, EnsembleSettings settings, INetwork network, IClock clock,
+        ILoggerFactory loggers, EnsembleTestHooks? hooks)
     {
-        _folderLock = folderLock;
-        var recovered = Recovery.Run(disk, loggers.CreateLogger("storage"));
+        _folders = folders;
+        var recovered = folders.Recover(loggers.CreateLogger("storage"));
         _trace = settings.Trace is { } path ? TraceWriter.Create(path) : null;
         _loop = new EnsembleLoop(settings, recovered, clock, _trace, hooks?.Steps, loggers.CreateLogger("ensemble"));
-        _storage = new EnsembleStorage(disk, recovered, settings.SnapRetainCount, _loop.OnPersisted, clock,
+        _storage = new EnsembleStorage(folders.Disk, recovered, settings.SnapRetainCount, _loop.OnPersisted, clock,
             loggers.CreateLogger("storage"));
         _peers = OpenPort(settings.Servers[settings.MyId].Port,
             () => new PeerPort(settings, network, clock, _loop, _loop.OnOpened, loggers.CreateLogger("peers")));
         try
         {
-            var portSettings = new ClientPortSettings { Ensemble = settings };
+            var portSettings =
+                new ClientPortSettings { Ensemble = settings, ConnectTimeoutMs = settings.SessionlessCnxnTimeout };
             var nextRandom = hooks?.NextRandom ?? SecureRandom.Next;
             _clients = OpenPort(settings.ClientAddress.Port,
                 () => new ClientPort(portSettings, network, clock, _loop, nextRandom, loggers.CreateLogger("clients")));
@@ -44,6 +45,7 @@ public sealed class EnsembleServer : IDisposable
             throw;
         }
         _loop.Attach(_storage, _clients);
+        loggers.CreateLogger("clients").LogInformation("listening for clients on {Address}", _clients.Local);
     }
 
     /// <summary>The address where clients connect.</summary>
@@ -57,7 +59,8 @@ public sealed class EnsembleServer : IDisposable
 
     /// <summary>Restores the server's state from its data folder, and opens its ports. The server responds to clients
     /// only after <see cref="RunAsync"/> is called.</summary>
-    /// <exception cref="UserError">The folder or a port is in use, or the folder belongs to another server.</exception>
+    /// <exception cref="UserError">A folder or a port is in use, an address is wrong, or a folder belongs to another
+    /// server, to Apache ZooKeeper or to a newer release.</exception>
     /// <exception cref="CorruptFileException">A file in the data folder is damaged.</exception>
     public static EnsembleServer Open(EnsembleSettings settings, INetwork network, IDisk disk, IClock clock,
         ILoggerFactory loggers) => Open(settings, network, disk, clock, loggers, null);
@@ -68,14 +71,14 @@ public sealed class EnsembleServer : IDisposable
     internal static EnsembleServer Open(EnsembleSettings settings, INetwork network, IDisk disk, IClock clock,
         ILoggerFactory loggers, EnsembleTestHooks? hooks)
     {
-        var folderLock = DataFolder.Lock(disk, settings.MyId, settings.Servers.Keys);
+        var folders = new ServerFolders(settings, disk, loggers.CreateLogger("storage"));
         try
         {
-            return new(folderLock, settings, network, disk, clock, loggers, hooks);
+            return new(folders, settings, network, clock, loggers, hooks);
         }
         catch
         {
-            folderLock.Dispose();
+            folders.Dispose();
             throw;
         }
     }
@@ -86,7 +89,7 @@ public sealed class EnsembleServer : IDisposable
     {
         var storage = _storage.RunAsync();
         var loop = _loop.RunAsync();
-        var ports = Task.WhenAll((Task[])[_peers.RunAsync(), _clients.RunAsync()]);
+        var ports = Tasks.AllOrFirstFailureAsync([_peers.RunAsync(), _clients.RunAsync()]);
         var first = await Task.WhenAny((Task[])[storage, loop, ports, _loop.Fault]).ConfigureAwait(false);
         _peers.Dispose();
         _clients.Dispose();
@@ -109,7 +112,7 @@ public sealed class EnsembleServer : IDisposable
         _storage.Dispose();
         _loop.Dispose();
         _trace?.Dispose();
-        _folderLock.Dispose();
+        _folders.Dispose();
     }
 
     private static T OpenPort<T>(int port, Func<T> listen)

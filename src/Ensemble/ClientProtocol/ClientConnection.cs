@@ -202,6 +202,10 @@ public sealed class ClientConnection : IDisposable
                 ReplyWriting.Write(frames, notify);
                 Stats.CountEvent();
                 break;
+            case ChangeEvent change:
+                ReplyWriting.Write(frames, change.Notify, change.Zxid);
+                Stats.CountEvent();
+                break;
             case AnswerConnect answer:
                 ReplyWriting.Write(frames, answer, _knowsReadOnly);
                 break;

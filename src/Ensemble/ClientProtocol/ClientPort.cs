@@ -19,6 +19,9 @@ public sealed class ClientPort : IDisposable
     // Ids start from the current time, so that a restarted server doesn't repeat them.
     private const int ConnectionIdBits = 20;
 
+    // A session that has moved lives on, so only a probe ends the connection that its client has left behind.
+    private const int ProbeSeconds = 60;
+
     private readonly ClientPortSettings _settings;
     private readonly IClientPortBackend _backend;
     private readonly IClock _clock;
@@ -32,6 +35,7 @@ public sealed class ClientPort : IDisposable
     private readonly ConnectionStats _closedStats = new();
     private readonly ClientMemory _memory;
     private long _lastId;
+    private int _slots;
     private volatile bool _disposed;
 
     /// <summary>Opens the port. Clients can connect after <see cref="RunAsync"/> is called.</summary>
@@ -87,17 +91,14 @@ public sealed class ClientPort : IDisposable
         var acceptor = new Acceptor(_listener, _clock, _log);
         while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
-            if (_disposed || !TryAcquireSlot(accepted.Remote.Address))
+            if ((_disposed ? "the server is stopping" : AcquireSlot(accepted.Remote.Address)) is { } why)
             {
-                if (!_disposed)
-                    _log.LogWarning(
-                        "refused {Remote}: its address already has {Limit} connections, which is all that "
-                            + "maxClientCnxns allows",
-                        accepted.Remote, _settings.Ensemble.MaxClientCnxns);
+                if (!_disposed) _log.LogWarning("refused {Remote}: {Why}", accepted.Remote, why);
                 accepted.Abort();
                 continue;
             }
 
+            accepted.KeepAlive(ProbeSeconds);
             var id = new ConnectionId(++_lastId);
             _ = ServeAsync(new(id, _memory.Add(accepted), _settings, _clock, _backend, Broken));
         }
@@ -127,6 +128,10 @@ public sealed class ClientPort : IDisposable
                 return false;
         }
     }
+
+    /// <summary>Sends a client a watch event that the transaction with the given zxid has caused.</summary>
+    internal void Send(Notify notify, long zxid) =>
+        FindAndMarkDirty(notify.Connection)?.Run(new ChangeEvent(notify, zxid));
 
     /// <summary>Starts to send all replies and watch events that were queued since the last call.</summary>
     public void Flush()
@@ -182,6 +187,10 @@ public sealed class ClientPort : IDisposable
         {
             if (!_disposed && !connection.IsClosing) LogClosed(connection, e.Message);
         }
+        catch (Exception e)
+        {
+            _log.LogError(e, "closed the connection of {Remote} because of a bug in this server", connection.Remote);
+        }
         finally
         {
             Forget(connection);
@@ -229,8 +238,21 @@ public sealed class ClientPort : IDisposable
     private void End(ClientConnection connection, string why)
     {
         if (_log.IsEnabled(LogLevel.Debug)) LogClosed(connection, why);
-        if (connection.RunFlush() is null) _ = connection.CloseAsync();
+        if (connection.RunFlush() is null) _ = CloseAsync(connection);
         else connection.Abort();
+    }
+
+    private async Task CloseAsync(ClientConnection connection)
+    {
+        try
+        {
+            await connection.CloseAsync().ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            _log.LogError(e, "the connection of {Remote} couldn't be closed in order", connection.Remote);
+            connection.Abort();
+        }
     }
 
     private void Broken(ClientConnection connection, string why) => Abort(connection, why);
@@ -245,14 +267,20 @@ public sealed class ClientPort : IDisposable
         _log.LogInformation("closed the connection of {Remote}, session 0x{Session:x}: {Why}",
             connection.Remote, connection.SessionId, why);
 
-    private bool TryAcquireSlot(IPAddress address)
+    /// <summary>Counts a new connection. Returns the reason if a limit forbids it, and otherwise null.</summary>
+    private string? AcquireSlot(IPAddress address)
     {
+        var (each, all) = (_settings.Ensemble.MaxClientCnxns, _settings.Ensemble.MaxCnxns);
         lock (_perAddress)
         {
             var taken = _perAddress.GetValueOrDefault(address);
-            if (_settings.Ensemble.MaxClientCnxns > 0 && taken >= _settings.Ensemble.MaxClientCnxns) return false;
+            if (each > 0 && taken >= each)
+                return $"its address already has {each} connections, which is all that maxClientCnxns allows";
+            if (all > 0 && _slots >= all)
+                return $"the server already has {all} connections, which is all that maxCnxns allows";
             _perAddress[address] = taken + 1;
-            return true;
+            _slots++;
+            return null;
         }
     }
 
@@ -260,6 +288,7 @@ public sealed class ClientPort : IDisposable
     {
         lock (_perAddress)
         {
+            _slots--;
             if (--_perAddress[address] == 0) _perAddress.Remove(address);
         }
     }

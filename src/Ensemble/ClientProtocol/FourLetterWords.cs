@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using Reference.Coordination;
 using Reference.Ensemble.Settings;
+using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 
 namespace Reference.Ensemble.ClientProtocol;
@@ -138,20 +139,21 @@ public sealed class FourLetterWords
         Line(text, $"secureClientPort=-1");
         Line(text, $"dataDir={_settings.DataDir}/version-2");
         Line(text, $"dataDirSize={status.DiskBytes.Snapshots + status.DiskBytes.Log}");
-        Line(text, $"dataLogDir={_settings.DataDir}/version-2");
+        Line(text, $"dataLogDir={_settings.DataLogDir ?? _settings.DataDir}/version-2");
         Line(text, $"dataLogSize={status.DiskBytes.Snapshots + status.DiskBytes.Log}");
         Line(text, $"tickTime={_settings.TickTime}");
         Line(text, $"maxClientCnxns={_settings.MaxClientCnxns}");
         Line(text, $"minSessionTimeout={_settings.MinSessionTimeout}");
         Line(text, $"maxSessionTimeout={_settings.MaxSessionTimeout}");
         Line(text, $"clientPortListenBacklog=-1");
-        Line(text, $"serverId={_settings.MyId}");
-        if (_settings.Servers.Count == 1) return;
+        Line(text, $"serverId={_settings.ConfiguredIdOf(_settings.MyId)}");
+        if (status.Mode == ServerMode.Standalone) return;
         Line(text, $"initLimit={_settings.InitLimit}");
         Line(text, $"syncLimit={_settings.SyncLimit}");
         Line(text, $"peerType=0");
         Line(text, $"membership: ");
-        foreach (var (id, (host, port)) in _settings.Servers) Line(text, $"server.{id}={host}:{port}:participant");
+        foreach (var (id, (host, port)) in _settings.Servers)
+            Line(text, $"server.{_settings.ConfiguredIdOf(id)}={Addresses.Join(host, port)}:participant");
     }
 
     private void Cons(StringBuilder text, ServerStatus status, ClientConnection caller)

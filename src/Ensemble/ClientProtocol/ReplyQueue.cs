@@ -82,10 +82,10 @@ public sealed class ReplyQueue(
                 if (_frames.Length > 0) await WriteAsync().ConfigureAwait(false);
             }
         }
-        catch (IOException e)
+        catch (Exception e)
         {
             Break();
-            broken(e);
+            broken(e as IOException ?? new($"a reply can't be sent because of a bug in this server: {e}", e));
         }
     }
 

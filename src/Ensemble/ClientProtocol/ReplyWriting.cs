@@ -24,11 +24,13 @@ public static class ReplyWriting
         frames.End();
     }
 
-    public static void Write(FrameBuffer frames, Notify notify)
+    public static void Write(FrameBuffer frames, Notify notify) => Write(frames, notify, zxid: -1);
+
+    internal static void Write(FrameBuffer frames, Notify notify, long zxid)
     {
         frames.Begin();
         var writer = new JuteWriter(frames);
-        writer.Write(new ReplyHeader { Xid = SpecialXid.WatchEvent, Zxid = -1 });
+        writer.Write(new ReplyHeader { Xid = SpecialXid.WatchEvent, Zxid = zxid });
         writer.Write(new WatcherEvent { Type = (int)notify.Type, State = WatcherEvent.Connected, Path = notify.Path });
         frames.End();
     }

@@ -7,8 +7,9 @@ namespace Reference.Ensemble.Peers;
 
 /// <summary>The first message that a server sends on a new connection to another server. It contains the server's id
 /// and the list of all members of the ensemble.</summary>
-/// <remarks>The frame contains MessagePack values in this order: a fixed text, the version, the sender, the receiver,
-/// the incarnation, and an array of the members' ids.</remarks>
+/// <remarks>The frame contains MessagePack values in this order: a fixed text, the lowest version of the protocol
+/// that the sender speaks, the sender, the receiver, the incarnation, an array of the members' ids, and the highest
+/// version. A sender with only one version may omit the last. A reader ignores whatever follows.</remarks>
 /// <param name="From">The server that sends the frame.</param>
 /// <param name="To">The server that the sender wants to reach.</param>
 /// <param name="Incarnation">A number that changes when the sender restarts.</param>
@@ -16,22 +17,38 @@ namespace Reference.Ensemble.Peers;
 public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSortedSet<NodeId> Members)
 {
     private const string Magic = "reference-peer";
-    private const int Version = 2;
+
+    /// <summary>The versions of the protocol between servers that this release speaks.</summary>
+    internal static readonly (int Lowest, int Highest) Own = (2, 2);
+
+    /// <summary>What to do if two servers have no version in common.</summary>
+    internal const string FullRestart =
+        "A rolling upgrade can't bridge that gap: stop all servers, and start them all with the newer release (a full "
+            + "restart). Their data stays valid";
+
+    /// <summary>The versions that the sender speaks.</summary>
+    internal (int Lowest, int Highest) Versions { get; init; } = Own;
+
+    /// <summary>The highest version that both the sender and this server speak. The link uses it.</summary>
+    internal int CommonVersion => Math.Min(Versions.Highest, Own.Highest);
 
     public void Write(IBufferWriter<byte> buffer)
     {
         var writer = new MessagePackWriter(buffer);
         writer.Write(Magic);
-        writer.Write(Version);
+        writer.Write(Versions.Lowest);
         writer.Write(From.Value);
         writer.Write(To.Value);
         writer.Write(Incarnation);
         writer.WriteArrayHeader(Members.Count);
         foreach (var member in Members) writer.Write(member.Value);
+        writer.Write(Versions.Highest);
         writer.Flush();
     }
 
-    /// <exception cref="MalformedFrameException">The frame isn't a greeting, or has another version.</exception>
+    /// <exception cref="MalformedFrameException">The frame isn't a greeting, or its sender speaks none of this
+    /// server's versions.</exception>
+    [Rule("ZAB-LINK-1")]
     public static Hello Read(ReadOnlyMemory<byte> frame)
     {
         try
@@ -39,16 +56,16 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
             var reader = new MessagePackReader(frame);
             if (reader.ReadString() != Magic)
                 throw new MalformedFrameException("the other side isn't an ensemble server");
-            var version = reader.ReadInt32();
-            if (version != Version)
-                throw new MalformedFrameException($"the other server speaks version {version} of the protocol, "
-                    + $"but this server speaks version {Version}");
+            var lowest = reader.ReadInt32();
+            if (lowest > Own.Highest) throw Mismatch($"no version below {lowest}");
             var (from, to, incarnation) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64());
             var members = new NodeId[reader.ReadArrayHeader()];
             for (var i = 0; i < members.Length; i++) members[i] = new(reader.ReadInt32());
-            return new(new(from), new(to), incarnation, [.. members]);
+            var highest = reader.End ? lowest : reader.ReadInt32();
+            if (highest < Own.Lowest) throw Mismatch($"no version above {highest}");
+            return new(new(from), new(to), incarnation, [.. members]) { Versions = (lowest, highest) };
         }
-        catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException)
+        catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or OverflowException)
         {
             throw new MalformedFrameException($"the greeting can't be read: {e.Message}");
         }
@@ -66,4 +83,9 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
             return $"the other server has the id {From}, which isn't a member of this ensemble";
         return To == self ? null : $"the other server expected server {To} here: make the server.N lines alike on both";
     }
+
+    private static MalformedFrameException Mismatch(string theirs) => new(
+        $"the other server speaks {theirs} of the protocol between servers, and this server speaks "
+            + (Own.Lowest == Own.Highest ? $"version {Own.Lowest}" : $"versions {Own.Lowest} to {Own.Highest}")
+            + $". {FullRestart}");
 }

@@ -51,6 +51,9 @@ public sealed class PeerLink(
 
     public NodeId Peer { get; } = peer;
 
+    /// <summary>The version of the protocol that the two servers have agreed on.</summary>
+    internal int Version { get; init; } = Hello.Own.Lowest;
+
     private FrameWriter Writer => _writer ??= new(connection, e => Close(e.Message));
 
     /// <summary>Queues a message for the server at the other end of this link. The method <see cref="Flush"/> sends the
@@ -75,7 +78,7 @@ public sealed class PeerLink(
             if (_behindSnapshot is null) _behindSnapshot = [];
             else throw new InvalidOperationException("the link is still sending another snapshot");
         }
-        _ = StreamAsync(zxid, parts);
+        _ = StreamOrCloseAsync(zxid, parts);
     }
 
     /// <summary>Sends the queued messages.</summary>
@@ -117,7 +120,7 @@ public sealed class PeerLink(
             logger.LogWarning("link to server {Peer} closed: {Reason}", Peer, e.Message);
             Close(e.Message);
         }
-        catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException)
+        catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or OverflowException)
         {
             logger.LogWarning("link to server {Peer} closed: a frame can't be read: {Reason}", Peer, e.Message);
             Close(e.Message);
@@ -125,6 +128,10 @@ public sealed class PeerLink(
         catch (IOException e)
         {
             Close(e.Message);
+        }
+        catch (Exception e)
+        {
+            Fail(e);
         }
         reader.Dispose();
         events.Ended(this, _closeReason!);
@@ -166,6 +173,25 @@ public sealed class PeerLink(
         else ServiceMessageCodec.Write(ref content, (Coordination.Message)message);
         content.Flush();
         Writer.End();
+    }
+
+    /// <summary>Closes the link after a bug. Otherwise it would stay open and carry nothing.</summary>
+    private void Fail(Exception e)
+    {
+        logger.LogError(e, "link to server {Peer} closed because of a bug in this server", Peer);
+        Close(e.Message);
+    }
+
+    private async Task StreamOrCloseAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
+    {
+        try
+        {
+            await StreamAsync(zxid, parts).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            Fail(e);
+        }
     }
 
     private async Task StreamAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)

@@ -13,6 +13,7 @@ public sealed class PeerPort : IDisposable
     private const long FirstPauseMs = 10, MaxPauseMs = 100;
     private const int ReadAhead = 64 * 1024;
     private const int ProbeSeconds = 2;
+    private const int BetweenReportsMs = 60_000, MaxReported = 100;
 
     private readonly NodeId _self;
     private readonly EnsembleSettings _settings;
@@ -25,6 +26,8 @@ public sealed class PeerPort : IDisposable
     private readonly IListener? _listener;
     private readonly CancellationTokenSource _ended = new();
     private readonly long _incarnation;
+    private readonly HashSet<string> _reported = [];
+    private long _forgetMs;
 
     /// <param name="settings">The settings, with the addresses of all members.</param>
     /// <param name="network">The network that connects the servers.</param>
@@ -33,6 +36,7 @@ public sealed class PeerPort : IDisposable
     /// <param name="opened">Called with each new link, before the link's first message.</param>
     /// <param name="logger">Logs which servers were refused, and why.</param>
     /// <exception cref="AddressInUseException">Another process listens on this server's port.</exception>
+    /// <exception cref="UserError">This machine doesn't have the server's address.</exception>
     public PeerPort(EnsembleSettings settings, INetwork network, IClock clock, ILinkEvents events,
         Action<PeerLink> opened, ILogger logger)
     {
@@ -40,20 +44,15 @@ public sealed class PeerPort : IDisposable
         _self = new(settings.MyId);
         _members = [.. settings.Servers.Keys.Select(id => new NodeId(id))];
         _incarnation = clock.WallMs;
-        var (host, port) = settings.Servers[settings.MyId];
-        if (_members.Count > 1) _listener = network.Listen(new(AddressOf(host), port));
+        if (_members.Count > 1) _listener = Listen();
     }
 
     /// <summary>Connects to other servers and accepts connections from them, until this object is disposed.</summary>
     public async Task RunAsync()
     {
-        var dials = _members.Where(m => m < _self).Select(DialAsync).ToArray();
-        if (_listener is not null)
-        {
-            var acceptor = new Acceptor(_listener, _clock, _logger);
-            while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } connection) _ = AnswerAsync(connection);
-        }
-        await Task.WhenAll(dials).ConfigureAwait(false);
+        var tasks = _members.Where(m => m < _self).Select(DialAsync).ToList();
+        if (_listener is not null) tasks.Add(AcceptAsync(_listener));
+        await Tasks.AllOrFirstFailureAsync(tasks).ConfigureAwait(false);
     }
 
     /// <summary>Closes all connections to other servers, and opens no new connections.</summary>
@@ -63,16 +62,50 @@ public sealed class PeerPort : IDisposable
         _listener?.Dispose();
     }
 
-    private static IPAddress AddressOf(string host)
+    private IListener Listen()
     {
-        if (IPAddress.TryParse(host, out var address)) return address;
-        return host == "localhost" ? IPAddress.Loopback : IPAddress.Any;
+        const string OrAll = "To listen on all addresses instead, set quorumListenOnAllIPs=true";
+        var (host, port) = _settings.Servers[_self.Value];
+        try
+        {
+            var address = Addresses.Resolve(_settings.QuorumListenOnAllIPs ? "" : host);
+            if (IPAddress.IsLoopback(address) && !IPAddress.TryParse(host, out _)
+                && _settings.Servers.Values.Any(other => other.Host != host))
+                _logger.LogWarning("{Host} is {Address} here, so only servers on this machine can connect. {Advice}",
+                    host, address, OrAll);
+            return _network.Listen(new(address, port));
+        }
+        catch (UserError e)
+        {
+            throw new UserError($"server.{_settings.ConfiguredIdOf(_self.Value)}: {e.Message}. {OrAll}");
+        }
+    }
+
+    private async Task AcceptAsync(IListener listener)
+    {
+        var acceptor = new Acceptor(listener, _clock, _logger);
+        while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } connection) _ = AnswerAsync(connection);
+    }
+
+    /// <summary>Returns whether a refusal should be logged. Servers try again ten times a second, so each is logged
+    /// about once a minute.</summary>
+    private bool IsNews(string refusal)
+    {
+        lock (_reported)
+        {
+            if (_clock.NowMs >= _forgetMs || _reported.Count >= MaxReported)
+            {
+                _reported.Clear();
+                _forgetMs = _clock.NowMs + BetweenReportsMs;
+            }
+            return _reported.Add(refusal);
+        }
     }
 
     private async Task DialAsync(NodeId peer)
     {
         var (host, port) = _settings.Servers[peer.Value];
-        var pause = FirstPauseMs;
+        var (address, pause) = (Addresses.Join(host, port), FirstPauseMs);
         while (!_ended.IsCancellationRequested)
         {
             var wasOpened = false;
@@ -88,11 +121,12 @@ public sealed class PeerPort : IDisposable
             }
             catch (MalformedFrameException e)
             {
-                _logger.LogWarning("no link to server {Peer} at {Host}:{Port}: {Reason}", peer, host, port, e.Message);
+                if (IsNews($"{peer} {e.Message}"))
+                    _logger.LogWarning("no link to server {Peer} at {Address}: {Reason}", peer, address, e.Message);
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
-                _logger.LogDebug("no link to server {Peer} at {Host}:{Port}: {Reason}", peer, host, port, e.Message);
+                _logger.LogDebug("no link to server {Peer} at {Address}: {Reason}", peer, address, e.Message);
             }
             pause = wasOpened ? FirstPauseMs : Math.Min(pause * 2, MaxPauseMs);
             await PauseAsync(pause).ConfigureAwait(false);
@@ -112,11 +146,12 @@ public sealed class PeerPort : IDisposable
         await SendHelloAsync(connection, peer).ConfigureAwait(false);
         var reader = NewReader(connection);
         if (!await reader.ReadAsync().ConfigureAwait(false) || !reader.TryRead(out var frame))
-            throw new MalformedFrameException("the other server refused the link: its log says why");
+            throw new MalformedFrameException("the other server refused the link: its log says why. If that is the "
+                + $"version of the protocol, the server is too old. {Hello.FullRestart}");
         var hello = Hello.Read(frame);
         if (hello.Refusal(_self, _members) is { } why) throw new MalformedFrameException(why);
         if (hello.From != peer) throw new MalformedFrameException($"this address belongs to server {hello.From}");
-        return new(peer, connection, reader, _events, _logger);
+        return new(peer, connection, reader, _events, _logger) { Version = hello.CommonVersion };
     }
 
     private async Task AnswerAsync(IConnection connection)
@@ -131,11 +166,16 @@ public sealed class PeerPort : IDisposable
         }
         catch (MalformedFrameException e)
         {
-            _logger.LogWarning("refused a link from {Remote}: {Reason}", connection.Remote, e.Message);
+            if (IsNews($"{connection.Remote.Address} {e.Message}"))
+                _logger.LogWarning("refused a link from {Remote}: {Reason}", connection.Remote, e.Message);
         }
         catch (IOException e)
         {
             _logger.LogDebug("{Remote} left without a greeting: {Reason}", connection.Remote, e.Message);
+        }
+        catch (Exception e)
+        {
+            _logger.LogError(e, "closed the link from {Remote} because of a bug in this server", connection.Remote);
         }
     }
 
@@ -157,7 +197,7 @@ public sealed class PeerPort : IDisposable
             throw new MalformedFrameException($"server {hello.From} tries to connect to server {_self}, but only the "
                 + $"server with the higher id may connect");
         await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
-        return new(hello.From, connection, reader, _events, _logger);
+        return new(hello.From, connection, reader, _events, _logger) { Version = hello.CommonVersion };
     }
 
     private async Task SendHelloAsync(IConnection connection, NodeId to)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Reference.Hosting;
 using Reference.Zab;
@@ -80,84 +79,43 @@ public sealed record EnsembleSettings
     /// starts.</summary>
     public IReadOnlyList<string> IgnoredKeys { get; init; } = [];
 
+    /// <summary>What the operator should know about the configuration, one line each.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The folder for the transaction log, or null if the log is in <see cref="DataDir"/>.</summary>
+    public string? DataLogDir { get; init; }
+
+    /// <summary>Whether the port for other servers opens on all addresses, and not only on that of this server's entry
+    /// in <see cref="Servers"/>.</summary>
+    public bool QuorumListenOnAllIPs { get; init; }
+
+    /// <summary>Whether the only server of an ensemble calls itself standalone. Otherwise it is a leader.</summary>
+    public bool StandaloneEnabled { get; init; } = true;
+
+    /// <summary>The maximal number of all client connections together. 0 means no limit.</summary>
+    public int MaxCnxns { get; init; }
+
+    /// <summary>The time in milliseconds that a new client has to send its connect request.</summary>
+    public int SessionlessCnxnTimeout { get; init; } = 10_000;
+
+    /// <inheritdoc cref="Coordination.Settings.SuperDigest"/>
+    public string? SuperDigest { get; init; }
+
+    /// <inheritdoc cref="Coordination.Settings.SkipsAcls"/>
+    public bool SkipAcl { get; init; }
+
+    /// <summary>Whether the operator has given this server its id. A standalone server needs none.</summary>
+    internal bool HasOwnId { get; init; } = true;
+
+    /// <summary>For the keys of <see cref="Servers"/>, the ids in the configuration, which may have 63 bits.</summary>
+    internal ImmutableDictionary<int, long> ConfiguredIds { get; init; } = [];
+
     /// <summary>Reads the settings from <c>zoo.cfg</c>. If <paramref name="id"/> is null, the file <c>myid</c> in the
     /// data folder contains the server's id.</summary>
-    /// <exception cref="UserError">A key or value is unknown, missing or wrong.</exception>
-    public static EnsembleSettings From(Properties p, int? id = null)
-    {
-        var tick = p.Int("tickTime", 2000, 1, int.MaxValue / 20);   // The default maxSessionTimeout is 20 ticks.
-        var dataDir =
-            Path.GetFullPath(p.Required("dataDir", "the folder where this server keeps its log and snapshots"));
-        var port = p.Int("clientPort", 0, 1, 65535);
-        if (port == 0) p.Required("clientPort", "the port where clients connect, such as 2181");
-        var address = p.Text("clientPortAddress", "127.0.0.1");
-        if (!IPAddress.TryParse(address, out var ip)) throw p.Invalid("clientPortAddress", address, "an IP address");
+    /// <exception cref="UserError">Values are missing or wrong, or ask for a protection that the server lacks. The
+    /// message has a line for each fault.</exception>
+    public static EnsembleSettings From(Properties p, int? id = null) =>
+        p.Gather(() => ZooCfg.Read(p, id)) with { Warnings = p.Warnings };
 
-        var servers = ImmutableSortedDictionary.CreateBuilder<int, (string, int)>();
-        foreach (var (rest, value) in p.WithPrefix("server."))
-        {
-            if (!int.TryParse(rest, NumberStyles.None, CultureInfo.InvariantCulture, out var server)
-                || server is < 1 or > 255)
-                throw p.Invalid("server." + rest, value, "named server.N with N from 1 to 255");
-            var parts = value.Split(';')[0].Split(':');
-            if (parts.Length is < 2 or > 4
-                || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var peerPort)
-                || peerPort is < 1 or > 65535)
-                throw p.Invalid("server." + rest, value,
-                    "host:port, or host:port:electionport as ZooKeeper has it (the first port serves both here)");
-            if (parts.Length == 4 && parts[3] != "participant")
-                throw p.Invalid("server." + rest, value,
-                    "a participant, because this server doesn't support observers");
-            servers[server] = (parts[0], peerPort);
-        }
-
-        if (id is < 1 or > 255) throw new UserError($"{id} isn't a server id: give --id a number from 1 to 255");
-        var myId = id ?? ReadMyId(dataDir);
-        if (servers.Count == 0) servers[myId] = (ip.ToString(), 0);
-        if (!servers.ContainsKey(myId))
-            throw new UserError($"server id {myId} isn't among the members "
-                + $"{string.Join(", ", servers.Keys.Select(k => $"server.{k}"))}: correct "
-                + $"{Path.Combine(dataDir, "myid")} or the list of members");
-
-        var min = p.Int("minSessionTimeout", 2 * tick, 1);
-        var settings = new EnsembleSettings
-        {
-            MyId = myId,
-            DataDir = dataDir,
-            Servers = servers.ToImmutable(),
-            ClientAddress = new(ip, port),
-            TickTime = tick,
-            InitLimit = p.Int("initLimit", 10, 1),
-            SyncLimit = p.Int("syncLimit", 5, 1, int.MaxValue / tick),
-            SnapCount = p.Int("snapCount", 100_000, 2),
-            SnapRetainCount = p.Int("autopurge.snapRetainCount", 3, 3),
-            MaxClientCnxns = p.Int("maxClientCnxns", 60),
-            JuteMaxBuffer = p.Int("jute.maxbuffer", 0xfffff, 1024),
-            QueuedMaxBytes = p.Long("queuedMaxBytes", ClientMemory.DefaultLimit, 16 * 1024 * 1024),
-            MinSessionTimeout = min,
-            MaxSessionTimeout = p.Int("maxSessionTimeout", 20 * tick, min),
-            Whitelist = [.. p.List("4lw.commands.whitelist", "srvr")],
-            AdminAddress = AdminSettings.Read(p),
-        };
-        return settings with { IgnoredKeys = p.RefuseUnknownKeys(Ignored) };
-    }
-
-    private static int ReadMyId(string dataDir)
-    {
-        var path = Path.Combine(dataDir, "myid");
-        if (!File.Exists(path))
-            throw new UserError($"{path} is missing: write this server's id (1 to 255) into it, or give --id");
-        var text = File.ReadAllText(path).Trim();
-        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id is >= 1 and <= 255
-            ? id
-            : throw new UserError($"{path}: '{text}' isn't a server id: write a number from 1 to 255");
-    }
-
-    /// <summary>ZooKeeper settings that the server accepts in its configuration file, but ignores.</summary>
-    private static readonly ImmutableSortedSet<string> Ignored =
-    [
-        "admin.commandURL", "autopurge.purgeInterval", "dataLogDir", "electionAlg", "forceSync",
-        "globalOutstandingLimit", "leaderServes", "maxCnxns", "preAllocSize", "quorumListenOnAllIPs",
-        "reconfigEnabled", "standaloneEnabled", "syncEnabled", "cnxTimeout", "localSessionsEnabled",
-    ];
+    internal long ConfiguredIdOf(int server) => ConfiguredIds.GetValueOrDefault(server, server);
 }

@@ -14,43 +14,64 @@ public static class DataFolder
     /// ensemble.</exception>
     public static IDisposable Lock(IDisk disk, int myId, IEnumerable<int> members)
     {
-        disk.CreateFolder(StorageNames.Folder);
-        var folderLock = disk.TryLock(StorageNames.Lock);
-        if (folderLock is null)
-        {
-            var holder = disk.LockedBy(StorageNames.Lock) is { } pid ? $"process {pid}" : "another process";
-            throw new UserError(
-                $"{disk.Root} is in use by {holder}: stop that process, or give this server a dataDir of its own");
-        }
-
+        ForeignFiles.Refuse(disk);
+        var folderLock = LockOnly(disk, "dataDir");
         try
         {
-            Check(disk, StorageNames.MyId, myId.ToString(CultureInfo.InvariantCulture), "server");
-            Check(disk, StorageNames.Members, string.Join(",", members), "the ensemble of servers");
+            Claim(disk, myId, [.. members.Select(id => (long)id)]);
             return folderLock;
         }
-        catch (UserError)
+        catch
         {
             folderLock.Dispose();
             throw;
         }
     }
 
-    private static void Check(IDisk disk, string path, string expected, string what)
+    /// <summary>Locks a folder, whose key in the configuration is <paramref name="key"/>.</summary>
+    internal static IDisposable LockOnly(IDisk disk, string key)
     {
-        var found = disk.Exists(path) ? Read(disk, path) : "";
+        disk.CreateFolder(StorageNames.Folder);
+        if (disk.TryLock(StorageNames.Lock) is { } folderLock) return folderLock;
+        var holder = disk.LockedBy(StorageNames.Lock) is { } pid ? $"process {pid}" : "another process";
+        throw new UserError(
+            $"{disk.Root} is in use by {holder}: stop that process, or give this server a {key} of its own");
+    }
+
+    /// <summary>Writes the server's id and members into a new folder, or compares them with those of an old
+    /// one.</summary>
+    /// <param name="disk">The locked folder.</param>
+    /// <param name="myId">The id, or null for a standalone server that nobody has given one.</param>
+    /// <param name="members">The ids of all servers.</param>
+    internal static void Claim(IDisk disk, long? myId, long[] members)
+    {
+        if (myId is { } id) Check(disk, StorageNames.MyId, Text(id), "server", "dataDir");
+
+        // A standalone server without an id can use the data of any server that was alone.
+        if (myId is null && Read(disk, StorageNames.Members) is [_, ..] found && !found.Contains(',')) return;
+        Check(disk, StorageNames.Members, string.Join(",", members.Select(Text)), "the ensemble of servers", "dataDir");
+    }
+
+    /// <summary>Writes the server's id into a new <c>dataLogDir</c>, or compares it with that of an old one.</summary>
+    internal static void ClaimLogs(IDisk disk, long myId) =>
+        Check(disk, StorageNames.LogOwner, Text(myId), "server", "dataLogDir");
+
+    private static void Check(IDisk disk, string path, string expected, string what, string key)
+    {
+        var found = Read(disk, path);
         if (found == expected) return;
         if (found.Length > 0)
-            throw new UserError($"{disk.Root} holds the data of {what} {found}, and this is {what} {expected}: give "
-                + $"this server its own dataDir, or correct {path} if that file is wrong");
+            throw new UserError($"{disk.Root} holds the data of {what} {Properties.Shown(found)}, and this is {what} "
+                + $"{expected}: give this server its own {key}, or correct {path} if that file is wrong");
         AtomicFile.Write(disk, path, Encoding.ASCII.GetBytes(expected + "\n"));
     }
 
+    /// <summary>Returns the first line of a file, and a number in its plain spelling.</summary>
     private static string Read(IDisk disk, string path)
     {
-        using var file = disk.Open(path, create: false);
-        var bytes = new byte[Math.Min(file.Length, 4096)];
-        file.Read(0, bytes);
-        return Encoding.ASCII.GetString(bytes).Trim();
+        var line = ForeignFiles.TextOf(disk, path).TrimStart('\ufeff').Trim().Split('\n')[0].Trim();
+        return long.TryParse(line, CultureInfo.InvariantCulture, out var number) ? Text(number) : line;
     }
+
+    private static string Text(long id) => id.ToString(CultureInfo.InvariantCulture);
 }

@@ -180,7 +180,8 @@ public sealed class EnsembleStorage : IDisposable
 
     private void Purge()
     {
-        var snapshots = Recovery.Zxids(_disk, "snapshot.");
+        var snapshots = Recovery.Zxids(_disk, "snapshot.").FindAll(zxid =>
+            ForeignFiles.StartOf(_disk, SnapshotFile.NameOf(zxid)).AsSpan().StartsWith(FormatMark.OfSnapshot));
         if (snapshots.Count <= _retain) return;
         var kept = snapshots[^_retain];
         foreach (var zxid in snapshots.SkipLast(_retain)) _disk.Delete(SnapshotFile.NameOf(zxid));

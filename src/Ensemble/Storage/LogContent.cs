@@ -15,8 +15,8 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
     IReadOnlyList<(LogRecord Record, long End)> Records, long End, long Used)
 {
     private const string Remedy =
-        "Restore this server's folder from a backup. If all other servers are healthy, you can instead delete all "
-            + "files in it except myid: this server then copies everything from its leader";
+        "Restore this server's folder from a backup. If all other servers are healthy, you can instead move the "
+            + "folder version-2 out of dataDir and dataLogDir: this server then copies everything from its leader";
 
     /// <summary>The length of the incomplete write at the end of the file, in bytes. A crash can leave such a
     /// write.</summary>
@@ -66,7 +66,7 @@ public sealed record LogContent(string Name, long Sequence, Zxid First,
 
     /// <summary>Returns an exception that reports a damaged file and gives advice to the operator.</summary>
     public static CorruptFileException Corrupt(IDisk disk, string name, long offset, string what) =>
-        new(Path.Combine(disk.Root, name), offset, what, Remedy);
+        new(SplitDisk.FullPath(disk, name), offset, what, Remedy);
 
     /// <summary>Returns whether invalid bytes in a log file are corruption, rather than a write that a crash
     /// interrupted. They are corruption if a later flush has written a valid record after them.</summary>

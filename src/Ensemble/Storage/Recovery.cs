@@ -20,9 +20,7 @@ public static class Recovery
     [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
     public static Recovered Run(IDisk disk, ILogger log)
     {
-        var temporaries = disk.List(StorageNames.Folder)
-            .Where(n => n.EndsWith(StorageNames.Temporary, StringComparison.Ordinal));
-        foreach (var name in temporaries) disk.Delete($"{StorageNames.Folder}/{name}");
+        foreach (var path in PathsIn(disk).Where(StorageNames.IsTemporary)) disk.Delete(path);
         try
         {
             return Read(disk, log);
@@ -122,7 +120,7 @@ public static class Recovery
             if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "
                     + "never acknowledged",
-                    Path.Combine(disk.Root, name), content.TornBytes, content.End);
+                    SplitDisk.FullPath(disk, name), content.TornBytes, content.End);
             foreach (var (record, after) in records) Apply(disk, name, entries, record, after, baseZxid);
             if (isLast) last = LogFile.Continue(disk, content, end);
         }
@@ -181,9 +179,7 @@ public static class Recovery
     /// server for a new one. It returns the suffix of the renamed files.</remarks>
     private static string SetAside(IDisk disk)
     {
-        var names = disk.List(StorageNames.Folder).Select(name => $"{StorageNames.Folder}/{name}")
-            .Where(name => name != StorageNames.Members && !name.Contains(".incomplete", StringComparison.Ordinal))
-            .ToArray();
+        var names = PathsIn(disk).Where(StorageNames.IsState).ToArray();
         var suffix = ".incomplete";
         for (var again = 2; names.Any(name => disk.Exists(name + suffix)); again++) suffix = $".incomplete{again}";
         var epochs = Zxids(disk, "snapshot.").Concat(Zxids(disk, "log.")).Select(zxid => zxid.Epoch).Append(1)
@@ -193,6 +189,10 @@ public static class Recovery
         disk.FlushFolder(StorageNames.Folder);
         return suffix;
     }
+
+    /// <summary>Returns the paths of all files in the folder <c>version-2</c>.</summary>
+    internal static IEnumerable<string> PathsIn(IDisk disk) =>
+        disk.List(StorageNames.Folder).Select(name => $"{StorageNames.Folder}/{name}");
 
     private static int EpochIn(IDisk disk, string path)
     {

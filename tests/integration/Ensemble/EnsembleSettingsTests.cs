@@ -1,10 +1,99 @@
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Ensemble;
 
-public class EnsembleSettingsTests
+public sealed class EnsembleSettingsTests : IDisposable
 {
+    private readonly TemporaryFolder _folder = new();
+
+    [Theory]
+    [InlineData("clientPort=2181", "127.0.0.1:2181", true)]
+    [InlineData("clientPort=2181 clientPortAddress=localhost", "127.0.0.1:2181", false)]
+    [InlineData("clientPort=2181 clientPortAddress=[::1]", "[::1]:2181", false)]
+    [InlineData("clientPort=2181 clientPortAddress=::", "[::]:2181", false)]
+    [InlineData("server.1=a:2888:3888;2181", "127.0.0.1:2181", true)]
+    [InlineData("server.1=a:2888:3888;2181 clientPortAddress=0.0.0.0", "0.0.0.0:2181", false)]
+    [InlineData("server.1=a:2888:3888:participant;0.0.0.0:2181 server.2=b:2888:3888;2182", "0.0.0.0:2181", false)]
+    [InlineData("server.1=a:2888:3888;127.0.0.2:2181 clientPort=2181 clientPortAddress=::", "127.0.0.2:2181", false)]
+    [InlineData("server.1=[::1]:2888:3888:PARTICIPANT;[::1]:2181", "[::1]:2181", false)]
+    public void The_client_port_stays_on_loopback_only_without_an_address(string lines, string address, bool isTold)
+    {
+        var settings = Read("1", lines);
+
+        Assert.Equal(address, $"{settings.ClientAddress}");
+        Assert.Equal(isTold, settings.Warnings.Any(w => w.Contains("clientPortAddress=", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("server.1=a", "server.1")]
+    [InlineData("server.1=a:0:3888", "server.1")]
+    [InlineData("server.1=a:99999:3888", "server.1")]
+    [InlineData("server.1=::1:2888:3888", "brackets")]
+    [InlineData("server.1=[::1:2888:3888", "brackets")]
+    [InlineData("server.1=a/b:2888:3888", "server.1")]
+    [InlineData("server.1=a:2888:3888;x", "server.1")]
+    [InlineData("server.x=a:2888:3888", "server.N")]
+    [InlineData("server.1=a:1:2 server.01=b:1:2", "same server")]
+    [InlineData("server.2=a:1:2 server.3=b:1:2", "isn't among the members")]
+    [InlineData("server.1=a:1:2:observer server.2=b:1:2", "observer")]
+    [InlineData("server.1=a:1:2;2182", "clientPort differs")]
+    [InlineData("server.1=a:1:2;127.0.0.2:2181 clientPortAddress=127.0.0.3", "clientPortAddress differs")]
+    [InlineData("clientPortAddress=127.0.0.1:2181", "without a port")]
+    [InlineData("minSessionTimeout=70000", "above maxSessionTimeout")]
+    [InlineData("dynamicConfigFile=/no/such/file", "can't be read")]
+    [InlineData("secureClientPort=2281", "TLS")]
+    [InlineData("sslQuorum=TRUE", "TLS")]
+    [InlineData("authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "SASL")]
+    [InlineData("quorum.auth.enableSasl=true", "SASL")]
+    [InlineData("group.1=1:2:3", "groups")]
+    public void A_wrong_line_or_a_missing_protection_is_refused_by_name(string lines, string advice) =>
+        Assert.Contains(advice, Assert.Throws<UserError>(() => Read("1", $"clientPort=2181 {lines}")).Message,
+            StringComparison.Ordinal);
+
+    [Fact]
+    public void All_faults_are_reported_at_once()
+    {
+        var error = Assert.Throws<UserError>(() =>
+            Read(null, "tickTime=soon server.1=a:1:2 server.2=b server.3=c:1:2 enforceQuota=true"));
+
+        Assert.Matches("^.*tickTime.*\n.*server.2.*\n.*myid.*\n.*clientPort.*\n.*quotas.*$", error.Message);
+    }
+
+    [Fact]
+    public void Values_that_stand_for_a_default_are_read_as_ZooKeeper_does()
+    {
+        var settings = Read(null, "clientPort=2181 minSessionTimeout=-1 maxSessionTimeout=-1 maxClientCnxns=-1 "
+            + "autopurge.snapRetainCount=1 jute.maxbuffer=0x200000 sslQuorum=false peerType=participant");
+
+        Assert.Equal((6000, 60_000, 0, 3, 2 << 20), (settings.MinSessionTimeout, settings.MaxSessionTimeout,
+            settings.MaxClientCnxns, settings.SnapRetainCount, settings.JuteMaxBuffer));
+    }
+
+    [Fact]
+    public void Observers_are_left_out_and_keys_without_meaning_are_named_in_one_warning()
+    {
+        var settings = Read("1", "clientPort=2181 server.1=a:1:2 server.2=[::2]:1:2|b:1:2 server.3=c:1:2:observer "
+            + "tcpKeepAlive=true metricsProvider.httpPort=7000 maxClientCnxn=5");
+
+        Assert.Equal([("a", 1), ("::2", 1)], settings.Servers.Values);
+        Assert.Equal(["metricsProvider.httpPort", "tcpKeepAlive"], settings.IgnoredKeys);
+        Assert.All(["server.3 is an observer", "only the first", "did you mean maxClientCnxns"],
+            text => Assert.Single(settings.Warnings, w => w.Contains(text, StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Servers_must_not_stand_in_both_files()
+    {
+        File.WriteAllText(_folder.At("servers"), "server.1=a:1:2;2181\ntickTime=5");
+
+        var error = Assert.Throws<UserError>(() =>
+            Read("1", $"server.2=b:1:2 dynamicConfigFile={_folder.At("servers")}"));
+
+        Assert.Matches("server.2 can't stand beside .*\n.*servers:2: .*only server.N lines", error.Message);
+    }
+
     [Theory]
     [InlineData("tickTime=107374183")]
     [InlineData("syncLimit=1073742")]
@@ -15,5 +104,13 @@ public class EnsembleSettingsTests
         var error = Assert.Throws<UserError>(() => EnsembleSettings.From(properties, id: 1));
 
         Assert.Contains(line, error.Message, StringComparison.Ordinal);
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private EnsembleSettings Read(string? myId, string lines)
+    {
+        if (myId is not null) ConfiguredServer.WithId(_folder.Path, myId);
+        return EnsembleSettings.From(Properties.Parse("zoo.cfg", [$"dataDir={_folder.Path}", .. lines.Split(' ')]));
     }
 }

@@ -59,7 +59,7 @@ public sealed class UnreadResponses
         }
     }
 
-    [Fact, Trait("Rule", "LIMIT-RESPONSE-2"), Trait("Rule", "LIMIT-RESPONSE-3")]
+    [Fact, Trait("Rule", "LIMIT-RESPONSE-2"), Trait("Rule", "LIMIT-RESPONSE-3"), Trait("Setting", "queuedMaxBytes")]
     public async Task An_ensemble_server_stays_within_its_memory_limit_while_clients_do_not_read()
     {
         const int clients = 300, requestsEach = 20;

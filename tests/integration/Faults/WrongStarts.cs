@@ -26,15 +26,13 @@ public sealed class WrongStarts
         await AssertRefusedAsync(process, line.Split('=')[0], advice);
     }
 
-    [Theory]
-    [InlineData("0")]
-    [InlineData("256")]
-    public async Task A_server_id_must_fit_into_the_top_byte_of_a_session_id(string id)
+    [Fact]
+    public async Task A_server_id_must_not_be_negative()
     {
         using var folder = new TemporaryFolder();
-        await using var process = ServerProcess.Start(["ensemble", "--id", id], folder,
+        await using var process = ServerProcess.Start(["ensemble", "--id=-1"], folder,
             ServerProcess.EnsembleConfig(Data(folder), Ports.Free()));
-        await AssertRefusedAsync(process, id, "from 1 to 255");
+        await AssertRefusedAsync(process, "-1", "at least 0");
     }
 
     [Theory]

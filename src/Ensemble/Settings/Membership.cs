@@ -1,0 +1,93 @@
+using Reference.Hosting;
+
+namespace Reference.Ensemble.Settings;
+
+/// <summary>The servers of an ensemble according to a configuration, and which of them this one is.</summary>
+/// <param name="Lines">The lines of the servers that vote. A standalone server needs none.</param>
+/// <param name="MyId">The id of this server.</param>
+/// <param name="HasOwnId">Whether the id comes from <c>myid</c> or <c>--id</c>.</param>
+internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bool HasOwnId)
+{
+    private const string DynamicKey = "dynamicConfigFile";
+    private const long StandaloneId = 1;
+
+    public ServerLine? Own => Lines.FirstOrDefault(line => line.Id == MyId);
+
+    /// <summary>Reads the server lines, from the dynamic file if there is one, and the id.</summary>
+    /// <param name="p">The configuration, which gets all faults.</param>
+    /// <param name="dataDir">The folder of <c>myid</c>, or null if the configuration lacks it.</param>
+    /// <param name="id">The value of <c>--id</c>.</param>
+    public static Membership Read(Properties p, string? dataDir, int? id)
+    {
+        var isComplete = p.Find(DynamicKey) is not { } file || p.Try(() => Include(p, file), false);
+        var (all, keys) = (ServerLine.ReadAll(p), p.WithPrefix(ServerLine.Prefix).Count);
+        if (id < 0) p.Report(new UserError($"{id} isn't a server id: give --id a whole number of at least 0"));
+        var myId = id ?? (dataDir is null ? null : ReadMyId(p, Path.Combine(dataDir, "myid"), isNeeded: keys > 1));
+
+        var lines = all.FindAll(line => !line.IsObserver);
+        var membership = new Membership(lines, myId ?? lines.FirstOrDefault()?.Id ?? StandaloneId, myId is not null);
+        foreach (var observer in all.Except(lines))
+        {
+            var what = $"{observer.Key} is an observer, and this server supports none";
+            if (observer.Id != myId && lines.Count > 0) p.Warn(observer.Key, $"{what}, so it is left out");
+            else p.Report(observer.Key, $"{what}: make it a participant in the files of all servers");
+        }
+        if (isComplete && keys > 0 && all.Count == keys && myId >= 0 && all.TrueForAll(line => line.Id != myId))
+            p.Report(new UserError($"server id {myId} isn't among the members "
+                + $"{string.Join(", ", all.Select(line => line.Key))}: correct "
+                + $"{(id is null ? Properties.Shown(Path.Combine(dataDir!, "myid")) : "--id")} or the server lines"));
+        return membership;
+    }
+
+    /// <summary>Returns the number that stands for each id in the protocol, whose numbers have 32 bits. An id that fits
+    /// is its own number. Larger ids get the highest numbers, in their order, which all servers agree on.</summary>
+    public SortedDictionary<long, int> Numbers()
+    {
+        var (numbers, free) = (new SortedDictionary<long, int>(), (long)int.MaxValue);
+        foreach (var id in Lines.Select(line => line.Id).Append(MyId).Distinct().OrderDescending())
+            free = (numbers[id] = (int)Math.Min(id, free)) - 1L;
+        return numbers;
+    }
+
+    private static bool Include(Properties p, string file)
+    {
+        foreach (var key in p.Keys.Where(IsServerKey))
+            p.Report(key, $"{Properties.Shown(key)} can't stand beside {DynamicKey}: move it into that file");
+        var second = Properties.ReadFile(file);
+        p.Include(second);
+        foreach (var key in second.Keys.Where(key => !IsServerKey(key) && key != "version"))
+            p.Report(key, "the file of dynamicConfigFile may have only server.N lines: move this one to zoo.cfg");
+        if (!second.Keys.Any(IsServerKey))
+            p.Report(DynamicKey, $"{Properties.Shown(file)} names no server: add a server.N line for each");
+        return true;
+    }
+
+    private static bool IsServerKey(string key) => key.StartsWith(ServerLine.Prefix, StringComparison.Ordinal);
+
+    /// <summary>Returns the id in the first line of <c>myid</c>. A server that is alone does without, because Debian's
+    /// sample of that file is a sentence.</summary>
+    private static long? ReadMyId(Properties p, string path, bool isNeeded)
+    {
+        string fault;
+        try
+        {
+            var text = File.ReadLines(path).FirstOrDefault(line => line.Trim().Length > 0)?.Trim() ?? "";
+            if (ServerLine.IdIn(text) is { } id) return id;
+            fault = $"has '{Properties.Shown(text)}', which isn't a server id";
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            if (!isNeeded) return null;
+            fault = "is missing";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            fault = $"can't be read ({Properties.Shown(e.Message)})";
+        }
+
+        fault = $"{Properties.Shown(path)} {fault}";
+        if (isNeeded) p.Report(new UserError($"{fault}: write the N of this server's line into it, or give --id"));
+        else p.Warn("dataDir", $"{fault}, but a standalone server needs none");
+        return null;
+    }
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Reference.Hosting;
+
+namespace Reference.Ensemble.Settings;
+
+/// <summary>A line <c>server.N=host:port[:electionPort][:role][;[clientHost:]clientPort]</c>.</summary>
+/// <param name="Key">The key as the file spells it.</param>
+/// <param name="Id">The number N.</param>
+/// <param name="Host">The host, without brackets.</param>
+/// <param name="Port">The first port, which also serves for elections.</param>
+/// <param name="IsObserver">Whether the role is <c>observer</c>.</param>
+/// <param name="Client">Where the server's clients connect, if the line says so.</param>
+internal sealed partial record ServerLine(
+    string Key, long Id, string Host, int Port, bool IsObserver, (string? Host, int Port)? Client)
+{
+    public const string Prefix = "server.";
+
+    private const string HostPattern = @"(?:\[(?<host>[^\]]+)\]|(?<host>[^:\[\]]+))";
+
+    /// <summary>Returns the valid lines of a file in the order of their ids, and reports the others.</summary>
+    public static List<ServerLine> ReadAll(Properties p)
+    {
+        List<ServerLine> lines = [];
+        foreach (var (name, value) in p.WithPrefix(Prefix))
+        {
+            if (p.Try<ServerLine?>(() => Parse(p, name, value), null) is not { } line) continue;
+            if (lines.Find(other => other.Id == line.Id) is { } twin)
+                p.Report(line.Key, $"{line.Key} and {twin.Key} name the same server: keep one of them");
+            else lines.Add(line);
+        }
+        return [.. lines.OrderBy(line => line.Id)];
+    }
+
+    public static long? IdIn(string text) =>
+        long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id) && id >= 0
+            ? id
+            : null;
+
+    private static ServerLine Parse(Properties p, string name, string value)
+    {
+        var key = Prefix + name;
+        var id = IdIn(name) ?? throw p.Invalid(key, value, "named server.N, where N is a whole number of at least 0");
+        var halves = value.Split(';', 2, StringSplitOptions.TrimEntries);
+        var addresses = halves[0].Split('|');
+        var peer = Peer().Match(addresses[0]);
+        var client = halves is [_, [_, ..] rest] ? ClientPart().Match(rest) : null;
+        if (!IsValid(peer, lowestPort: 1) || client is not null && !IsValid(client, lowestPort: 0))
+            throw p.Invalid(key, value, "host:port:electionPort, with ports up to 65535 and an IPv6 address in "
+                + "brackets. It may go on with :participant, and with ;clientPort or ;host:clientPort");
+        if (addresses.Length > 1) p.Warn(key, $"{key} has several addresses, and this server uses only the first");
+
+        var isObserver = peer.Groups["role"].Value.Equals("observer", StringComparison.OrdinalIgnoreCase);
+        return new(key, id, HostIn(peer)!, PortIn(peer), isObserver,
+            client is null ? null : (HostIn(client), PortIn(client)));
+    }
+
+    private static bool IsValid(Match address, int lowestPort) =>
+        address.Success && PortIn(address) >= lowestPort && PortIn(address) <= ushort.MaxValue
+        && (HostIn(address) is not { } host || Addresses.IsHost(host));
+
+    private static string? HostIn(Match address) =>
+        address.Groups["host"] is { Success: true } host ? host.Value : null;
+
+    private static int PortIn(Match address) => int.Parse(address.Groups["port"].Value, CultureInfo.InvariantCulture);
+
+    [GeneratedRegex("^" + HostPattern + ":(?<port>[0-9]{1,5})(?::[0-9]{1,5})?(?::(?<role>participant|observer))?:?$",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex Peer();
+
+    [GeneratedRegex("^(?:" + HostPattern + ":)?(?<port>[0-9]{1,5})$")]
+    private static partial Regex ClientPart();
+}

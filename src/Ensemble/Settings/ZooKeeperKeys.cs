@@ -1,0 +1,132 @@
+using Reference.Hosting;
+using static Reference.Hosting.Setting;
+
+namespace Reference.Ensemble.Settings;
+
+/// <summary>Every key of ZooKeeper 3.9's <c>zoo.cfg</c>, and what an ensemble server does about it.</summary>
+/// <remarks>ZooKeeper turns each key that it doesn't know into the system property <c>zookeeper.KEY</c>, so those
+/// properties are keys too.</remarks>
+internal static class ZooKeeperKeys
+{
+    public static readonly SettingTable Table = new([.. ObeyedKeys(), .. Protections(), .. MeaninglessKeys()]);
+
+    private static Setting[] ObeyedKeys() =>
+    [
+        Obeyed("dataDir", null, "The folder for snapshots and epochs, and for the log if there is no `dataLogDir`."),
+        Obeyed("dataLogDir", null, "The folder for the transaction log. A log in `dataDir` moves there at the start."),
+        Obeyed("clientPort", null, "The port for clients. 0 means any free port."),
+        Obeyed("clientPortAddress", "127.0.0.1", "The host name or address for clients. ZooKeeper's default is all."),
+        Obeyed("server.*", null, "A member, as `host:port[:electionPort][:participant][;[host:]clientPort]`. The first "
+            + "port serves for elections too."),
+        Obeyed("dynamicConfigFile", null, "A file with the `server.N` lines. It is read at the start only."),
+        Obeyed("quorumListenOnAllIPs", "false", "Opens the port for other servers on all addresses, and not only on "
+            + "that of the server's own line."),
+        Obeyed("standaloneEnabled", "true", "Whether a single server reports the mode `standalone`, or `leader`."),
+        Obeyed("tickTime", $"{ZooCfg.DefaultTickMs}", "The length of a tick, in milliseconds."),
+        Obeyed("initLimit", "10", "The ticks that a follower has to find its leader and to synchronize."),
+        Obeyed("syncLimit", "5", "The ticks of silence after which a leader and a follower give each other up."),
+        Obeyed("minSessionTimeout", "-1", "The shortest session timeout, in milliseconds. -1 means 2 ticks."),
+        Obeyed("maxSessionTimeout", "-1", "The longest session timeout, in milliseconds. -1 means 20 ticks."),
+        Obeyed("snapCount", "100000", "The transactions after which the server writes a snapshot, at the latest."),
+        Obeyed("autopurge.snapRetainCount", "3", "The snapshots that the server keeps, at least 3."),
+        Obeyed("maxClientCnxns", "60", "The connections that one client address may have. 0 means no limit."),
+        Obeyed("maxCnxns", "0", "The connections that all clients together may have. 0 means no limit."),
+        Obeyed("nio.sessionlessCnxnTimeout", "10000", "The milliseconds that a new client has to ask for a session."),
+        Obeyed("jute.maxbuffer", "1048575", "The largest request, in bytes."),
+        Obeyed("queuedMaxBytes", $"{ClientMemory.DefaultLimit}", "The memory for the requests and responses of all "
+            + "clients, in bytes. ZooKeeper has no such key."),
+        Obeyed("4lw.commands.whitelist", null, "The four-letter commands besides `srvr`, or `*` for all.")
+            with { MayBeEmpty = true },
+        Obeyed("DigestAuthenticationProvider.superDigest", null, "The `user:hash` that has every permission."),
+        Obeyed("skipACL", "no", "`yes` gives every client every permission."),
+        Obeyed("admin.enableServer", "true", "Whether the server has an admin port."),
+        Obeyed("admin.serverAddress", "127.0.0.1", "The host name or address of the admin port."),
+        Obeyed("admin.serverPort", "0", "The admin port. 0 means any free port."),
+    ];
+
+    private static IEnumerable<Setting> Protections() =>
+    [
+        .. Asking("TLS for clients", IsSet, "secureClientPort secureClientPortAddress"),
+        .. Asking("TLS for clients", IsTrue, "client.portUnification"),
+        .. Asking("TLS between servers", IsTrue, "sslQuorum portUnification"),
+        .. Asking("TLS on the admin port", IsTrue, "admin.forceHttps admin.needClientAuth admin.portUnification"),
+        .. Asking("authentication by SASL or a plug-in", IsSet, "authProvider.* requireClientAuthScheme"),
+        .. Asking("a duty of clients to authenticate", IsTrue, "sessionRequireClientSASLAuth enforce.auth.enabled"),
+        .. Asking("SASL between servers", IsTrue,
+            "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl"),
+        Protection("ensembleAuthName", "a check that clients mean this ensemble", IsSet),
+        Protection("DigestAuthenticationProvider.enabled", "a ban on digest authentication", IsFalse),
+        Protection("DigestAuthenticationProvider.digestAlg", "a password hash other than SHA-1",
+            value => value.ToUpperInvariant() is not ("SHA1" or "SHA-1" or "SHA")),
+        Protection("audit.enable", "an audit log", IsTrue),
+        Protection("enforceQuota", "enforcement of quotas", IsTrue),
+        .. Asking("quorums by groups and weights", IsSet, "group.* weight.*"),
+        Protection("peerType", "an observer, a role without a vote",
+            value => !value.Equals("participant", StringComparison.OrdinalIgnoreCase))
+            with { Advice = "Make it a participant in the files of all servers" },
+    ];
+
+    private static IEnumerable<Setting> MeaninglessKeys() =>
+    [
+        .. Because("there is no TLS", """
+            ssl.* sslQuorumReloadCertFiles client.certReload client.secure fips-mode
+            X509AuthenticationProvider.superUser
+            """),
+        .. Because("there is no SASL", """
+            kerberos.* quorum.auth.* sasl.* superUser superUser.* SASLAuthenticationProvider.superPassword
+            allowSaslFailedClients letAnySaslUserDoX requireKerberosConfig security.auth_to_local kinit jaasLoginRenew
+            enforce.auth.schemes
+            """),
+        .. Because("old snapshots are deleted after each new one", "autopurge.purgeInterval"),
+        .. Because("every write is synced", "forceSync"),
+        .. Because("the server sizes and formats its files itself", """
+            preAllocSize snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor snapshot.compression.method
+            snapshot.trust.empty serializeLastProcessedZxid.enabled closeSessionTxn.enabled digest.enabled
+            """),
+        .. Because("the server creates its folders, and an empty one has no vote", "datadir.autocreate db.autocreate"),
+        .. Because("writes are batched by load", "flushDelay maxBatchSize maxWriteQueuePollTime"),
+        .. Because("queuedMaxBytes and a limit for each connection bound the load", """
+            globalOutstandingLimit largeRequestMaxBytes largeRequestThreshold connection_throttle_* request_throttle_*
+            request_throttler.shutdownTimeout request_stale_connection_check request_stale_latency_check
+            throttled_op_wait_time clientPortListenBacklog
+            """),
+        .. Because("the members change only with a restart", "reconfigEnabled version"),
+        .. Because("a quorum is always a majority", "oraclePath"),
+        .. Because("there are no observers", "observerMasterPort observerMaster.sizeLimit observer.* syncEnabled"),
+        .. Because("a server uses the first address of a line", "multiAddress.*"),
+        .. Because("every session is replicated", "localSessionsEnabled localSessionsUpgradingEnabled"),
+        .. Because("a server without a quorum serves nobody", "readonlymode.enabled"),
+        .. Because("there are no TTL znodes", "extendedTypesEnabled emulate353TTLNodes"),
+        .. Because("emptied containers are deleted once a minute", "znode.container.*"),
+        .. Because("the leader always serves clients", "leaderServes"),
+        .. Because("keepalive is always on", "tcpKeepAlive clientTcpKeepAlive"),
+        .. Because("elections and links are timed by tickTime, initLimit and syncLimit", """
+            electionAlg electionPortBindRetry cnxTimeout quorumCnxnTimeoutMs connectToLearnerMasterLimit
+            leaderConnectDelayDuringRetryMs fastleader.minNotificationInterval fastleader.maxNotificationInterval
+            """),
+        .. Because("a follower that is over 1,000 transactions behind a snapshot gets the snapshot",
+            "commitLogCount forceSnapshotSync"),
+        .. Because("the admin port has the metrics, at /metrics", """
+            metricsProvider.* fsync.warningthresholdms pathStats.* messageTracker.* jmx.log4j.* audit.impl.class
+            """),
+        .. Because("the admin port has its own pages, and none of ZooKeeper's commands", """
+            admin.commandURL admin.idleTimeout admin.httpVersion admin.rateLimiterIntervalInMS admin.snapshot.enabled
+            admin.restore.enabled IPAuthenticationProvider.usexforwardedfor
+            """),
+        .. Because("they tune the Java server's threads and caches", """
+            serverCnxnFactory nio.* netty.* commitProcessor.* leader.* learner.* quorum.cnxn.threads.size jvm.pause.*
+            follower.skipLearnerRequestToNextProcessor forward_learner_requests_to_commit_processor_disabled
+            maxResponseCacheSize maxGetChildrenResponseCacheSize watchManagerName watcherCleanThreadsNum
+            watcherCleanThreshold watcherCleanIntervalInSeconds maxInProcessingDeadWatchers bitHashCacheSize
+            enableEagerACLCheck intBufferStartingSizeBytes jute.maxbuffer.extrasize testingonly.initialZxid
+            """),
+    ];
+
+    private static IEnumerable<Setting> Asking(string protection, Func<string, bool> asks, string names) =>
+        Split(names).Select(name => Protection(name, protection, asks));
+
+    private static IEnumerable<Setting> Because(string why, string names) =>
+        Split(names).Select(name => Meaningless(name, why));
+
+    private static string[] Split(string names) => names.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+}

@@ -1,0 +1,64 @@
+using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Settings;
+using Reference.Hosting;
+
+namespace Reference.Ensemble.Storage;
+
+/// <summary>The locked folders of a server: <c>dataDir</c>, and <c>dataLogDir</c> if it has one.</summary>
+internal sealed class ServerFolders : IDisposable
+{
+    private readonly Stack<IDisposable> _held = [];
+    private readonly IDisk _data, _logs;
+
+    /// <summary>Checks both folders before it changes either, and locks them.</summary>
+    /// <exception cref="UserError">A folder is in use, or its files aren't this server's.</exception>
+    public ServerFolders(EnsembleSettings settings, IDisk data, ILogger log)
+    {
+        Disk = _data = _logs = data;
+        try
+        {
+            ForeignFiles.Refuse(data);
+            if (settings.DataLogDir is { } logDir)
+            {
+                _logs = Hold(new FileDisk(logDir));
+                ForeignFiles.Refuse(_logs);
+                LogFolder.RefuseStranger(data, _logs);
+                Hold(DataFolder.LockOnly(_logs, "dataLogDir"));
+                Disk = new SplitDisk(data, _logs);
+            }
+            Hold(DataFolder.LockOnly(data, "dataDir"));
+            long[] members = [.. settings.Servers.Keys.Select(settings.ConfiguredIdOf)];
+            var id = settings.ConfiguredIdOf(settings.MyId);
+            DataFolder.Claim(data, settings.HasOwnId ? id : null, members);
+            if (_logs != data && members.Length > 1) DataFolder.ClaimLogs(_logs, id);
+            LogFolder.Settle(data, _logs, log);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Both folders as one.</summary>
+    public IDisk Disk { get; }
+
+    /// <inheritdoc cref="Recovery.Run"/>
+    public Recovered Recover(ILogger log)
+    {
+        var recovered = Recovery.Run(Disk, log);
+        LogFolder.Record(_data, _logs);
+        return recovered;
+    }
+
+    public void Dispose()
+    {
+        while (_held.TryPop(out var held)) held.Dispose();
+    }
+
+    private T Hold<T>(T resource) where T : IDisposable
+    {
+        _held.Push(resource);
+        return resource;
+    }
+}
