@@ -66,21 +66,20 @@ public static class GroupProperties
     }
 
     /// <summary>Reads the settings that a consumer has with or without a group.</summary>
-    internal static ConsumerSettings Fetching(ClientProperties properties, ConsumerSettings defaults,
-        long? reset) => new()
-        {
-            FetchMinBytes = properties.Int("fetch.min.bytes", defaults.FetchMinBytes),
-            FetchMaxBytes = properties.Int("fetch.max.bytes", defaults.FetchMaxBytes),
-            PartitionMaxBytes = properties.Int("max.partition.fetch.bytes", defaults.PartitionMaxBytes),
-            MaxWaitMs = properties.Int("fetch.max.wait.ms", defaults.MaxWaitMs),
-            RequestTimeoutMs = properties.Int("request.timeout.ms", defaults.RequestTimeoutMs, min: 1),
-            RetryBackoffMs = properties.Int("retry.backoff.ms", defaults.RetryBackoffMs),
-            RefusesTransactions =
+    internal static ConsumerSettings Fetching(ClientProperties properties, ConsumerSettings usual, long? reset) => new()
+    {
+        FetchMinBytes = properties.Int("fetch.min.bytes", usual.FetchMinBytes),
+        FetchMaxBytes = properties.Int("fetch.max.bytes", usual.FetchMaxBytes),
+        PartitionMaxBytes = properties.Int("max.partition.fetch.bytes", usual.PartitionMaxBytes),
+        MaxWaitMs = properties.Int("fetch.max.wait.ms", usual.MaxWaitMs),
+        RequestTimeoutMs = properties.Int("request.timeout.ms", usual.RequestTimeoutMs, min: 1),
+        RetryBackoffMs = properties.Int("retry.backoff.ms", usual.RetryBackoffMs),
+        RefusesTransactions =
             properties.OneOf("isolation.level", "", "read_uncommitted", "read_committed") == "read_committed",
-            ResetTo = reset,
-            WasReset = (partition, from, to) =>
-                Screen.Warn($"{partition} has no offset {from}, so reading goes on at {to}"),
-        };
+        ResetTo = reset,
+        WasReset = (partition, from, to) =>
+            Screen.Warn($"{partition} has no offset {from}, so reading goes on at {to}"),
+    };
 
     private static ImmutableArray<string> StrategiesOf(ClientProperties properties)
     {
