@@ -35,6 +35,9 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     /// starting the brokers.</summary>
     public Task BackgroundFlushesWaitFor { get; set; } = Task.CompletedTask;
 
+    /// <summary>The error with which connecting to a broker fails if that broker isn't running.</summary>
+    public Func<BrokerId, Exception> UnknownBroker { get; init; } = id => new IOException($"broker {id} isn't known");
+
     public string FolderOf(int id) => Path.Combine(_root, $"{id}");
 
     public OneBroker Start(int id)
@@ -191,7 +194,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
             _all._brokers.TryGetValue(broker.Value, out var other)
                 ? KafkaConnection.ConnectAsync(
                     TcpNetwork.Instance, "127.0.0.1", other.Port, $"broker-{Self}", cancellation)
-                : Task.FromException<KafkaConnection>(new IOException($"broker {broker} isn't known"));
+                : Task.FromException<KafkaConnection>(_all.UnknownBroker(broker));
 
         public Task<int?> WriteIsr(PartitionId partition, WriteIsr order)
         {
