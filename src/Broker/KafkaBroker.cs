@@ -61,6 +61,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     private readonly CancellationTokenSource _closing = new();
     private readonly List<Task> _running = [];
     private readonly ElectionCounter _elections = new();
+    private LogDirs? _dirs;
     private EnsembleSession? _session;
     private BrokerCluster? _cluster;
     private LogFolders? _folders;
@@ -92,7 +93,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     public IMonitored Monitored { get; private set; } =
         new StartingBroker(settings.BrokerId, "connecting to the ensemble");
 
-    private LogDirs Dirs => field ??= new(disk, settings, OtherDisks);
+    private LogDirs Dirs => _dirs ??= new(disk, settings, OtherDisks);
 
     /// <summary>Starts the broker and registers it in ZooKeeper. The task completes when the broker can serve
     /// clients.</summary>
@@ -150,7 +151,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         _groups?.Close();
         if (_session is not null) await _session.DisposeAsync().ConfigureAwait(false);
         _producerIds?.Dispose();
-        Dirs.Dispose();
+        _dirs?.Dispose();
     }
 
     /// <summary>Locks the log directories, unless this broker has already locked them.</summary>

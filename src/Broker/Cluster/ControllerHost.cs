@@ -37,7 +37,7 @@ public sealed class ControllerHost
         _core =
             new("controller", new(ControllerState.Initial, new Controller(settings).Take, observers), Run, clock, log);
         _links = new(_core.Scope, network, clock, $"controller-{settings.Me}", _core.Post, log);
-        _core.Store.Purpose = "work as the controller";
+        _core.Store.Purpose = "use the ensemble as the controller";
     }
 
     /// <summary>Receives the events of the broker's ZooKeeper session.</summary>

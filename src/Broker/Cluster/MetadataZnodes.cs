@@ -15,7 +15,8 @@ namespace Reference.Broker.Cluster;
 /// <param name="changed">Called when a watched znode has changed.</param>
 /// <param name="clock">The clock for the timestamps in znodes.</param>
 /// <param name="log">Receives a line for each denied request, and for each znode with unreadable data.</param>
-public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey> changed, IClock clock, ILogger log)
+public sealed partial class MetadataZnodes(
+    Action<int, Input> answer, Action<MetadataKey> changed, IClock clock, ILogger log)
 {
     // Even with the longest topic names, this many deletions fill only a third of ZooKeeper's largest transaction.
     private const int RemovalsPerWrite = 1000;
@@ -23,7 +24,6 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
     private readonly MessageQueue<(ZooKeeperClient Client, int Generation, Effect Request)> _requests =
         new(int.MaxValue);
     private readonly MessageQueue<(int Generation, Task<Input?> Answer)> _answers = new(int.MaxValue);
-    private readonly Dictionary<MetadataKey, Action<WatchedEvent>> _watchers = [];
 
     internal EnsembleTroubles Troubles { get; } = new(clock, log);
 
@@ -45,7 +45,11 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         _requests.Post((client, generation, request));
 
     /// <summary>Processes the requests that are already in the queue, and then stops.</summary>
-    public void Close() => _requests.Close();
+    public void Close()
+    {
+        _requests.Close();
+        _rereads.Dispose();
+    }
 
     private async Task SendAllAsync()
     {
@@ -85,7 +89,7 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
                 {
                     List<Task> parents = [];
                     var operations = await Operations(client, write.Operations, parents).ConfigureAwait(false);
-                    return WriteAll(client, operations, parents);
+                    return WriteAll(client, write, operations, parents);
                 }
                 catch (ZooKeeperException e)
                 {
@@ -116,95 +120,25 @@ public sealed class MetadataZnodes(Action<int, Input> answer, Action<MetadataKey
         }
     }
 
-    private async Task<Input?> WatchAll(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
-    {
-        await Task.WhenAll([.. keys.Select(key => Watch(client, key))]).ConfigureAwait(false);
-        return null;
-    }
-
-    private Task Watch(ZooKeeperClient client, MetadataKey key)
-    {
-        if (!_watchers.TryGetValue(key, out var watcher)) _watchers[key] = watcher = _ => changed(key);
-        return key.IsFolder
-            ? EnsembleFolders.WatchAsync(client, key.Path, watcher)
-            : client.ExistsAsync(key.Path, watcher);
-    }
-
-    private static async Task<Input?> ListAll(ZooKeeperClient client, MetadataKey folder)
+    /// <summary>Sends the transaction that <see cref="Operations"/> has made of a write, and reports its result.
+    /// <paramref name="parents"/> are the creations of znodes that the transaction needs.</summary>
+    private static async Task<Input?> WriteAll(ZooKeeperClient client, Write write,
+        (ImmutableArray<Operation> Operations, ImmutableArray<int> Index) sent, List<Task> parents)
     {
         try
         {
-            return new Listed(folder, await client.GetChildrenAsync(folder.Path).ConfigureAwait(false));
-        }
-        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
-        {
-            return new Listed(folder, []);
-        }
-    }
-
-    private async Task<Input?> ReadAll(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
-    {
-        var reads = new Task<MetadataEntry>[keys.Length];
-        for (var i = 0; i < reads.Length; i++) reads[i] = ReadOne(client, keys[i]);
-        return new Found([.. await Task.WhenAll(reads).ConfigureAwait(false)]);
-    }
-
-    private async Task<MetadataEntry> ReadOne(ZooKeeperClient client, MetadataKey key)
-    {
-        try
-        {
-            var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
-            if (Parse(key, data, stat.Version) is not { } value) return new(key, null);
-            return new(key, new(value, stat.Version, stat.Czxid, stat.EphemeralOwner, stat.Mzxid));
-        }
-        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
-        {
-            return new(key, null);
-        }
-    }
-
-    /// <summary>Parses the data of a znode. Returns null for invalid data, so that the znode counts as
-    /// missing.</summary>
-    /// <remarks>If the znodes of the election or the cluster id counted as missing, each broker would try again and
-    /// again to create them. So an invalid controller epoch counts as the highest possible one, and the read of the
-    /// others fails. An invalid notification counts as empty, so that the controller deletes it.</remarks>
-    private MetadataValue? Parse(MetadataKey key, Blob data, int version)
-    {
-        try
-        {
-            return ZnodeJson.Read(key, data.Memory, version);
-        }
-        catch (InvalidDataException) when (key == MetadataKey.ControllerEpoch)
-        {
-            return ControllerEpochZnode.Max;
-        }
-        catch (InvalidDataException e) when (key.Kind is MetadataKind.IsrChange)
-        {
-            Troubles.Log($"{e.Message} The controller deletes this znode");
-            return new PartitionList([]);
-        }
-        catch (InvalidDataException e) when (key.Kind is not (MetadataKind.Controller or MetadataKind.Cluster))
-        {
-            Troubles.Log($"{e.Message} The controller treats this znode as missing until you correct it");
-            return null;
-        }
-    }
-
-    /// <param name="client">The client.</param>
-    /// <param name="write">The result of <see cref="Operations"/>.</param>
-    /// <param name="parents">The creations of the znodes that the write needs as parents.</param>
-    private static async Task<Input?> WriteAll(ZooKeeperClient client,
-        (ImmutableArray<Operation> Operations, ImmutableArray<int> Index) write, List<Task> parents)
-    {
-        try
-        {
-            var transaction = Transact(client, write.Operations);
+            var transaction = Transact(client, sent.Operations);
             await Task.WhenAll([.. parents]).ConfigureAwait(false);
             return new Wrote(await transaction.ConfigureAwait(false));
         }
         catch (ZooKeeperMultiException e) when (ErrorOf(e.Error) is { } error)
         {
-            return new Wrote(0, error, write.Index[e.FailedIndex]);
+            var index = sent.Index[e.FailedIndex];
+            // Someone has removed one of the folders that every broker needs. Trying again wouldn't help.
+            if (error == MetadataError.NoNode
+                && write.Operations[index] is CreateEntry { Key.Kind: not MetadataKind.Partition })
+                throw;
+            return new Wrote(0, error, index);
         }
     }
 

@@ -65,13 +65,14 @@ public sealed class DeniedRequests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_broker_that_may_not_read_changed_settings_says_so_and_catches_up_once_it_may()
+    public async Task A_broker_that_may_not_read_some_settings_stays_the_controller_and_catches_up_once_it_may()
     {
         await Deny(Permissions.Read, "/config/topics/t");
         await ZooKeeper.MultiAsync(
             new SetDataOperation("/config/topics/t", Settings("retention.ms", "77")),
             new CreateOperation("/config/changes/config_change_1", Blob.None));
         Assert.Contains("NoAuth", await _warnings.NextWithAsync("the settings of"));
+        Assert.Equal(ErrorCode.None, (await _broker.CreateAsync("u", [1])).Error);
 
         await Allow("/config/topics/t");
         await Operator.Until(async () => await _broker.SettingAsync("t", "retention.ms") == "77");
@@ -112,6 +113,14 @@ public sealed class DeniedRequests : IAsyncLifetime, IDisposable
         await ZooKeeper.CreateAsync("/admin/delete_topics/t", Blob.None);
 
         await Operator.Until(async () => await ZooKeeper.ExistsAsync("/brokers/topics/t") is null);
+    }
+
+    [Fact]
+    public async Task A_topic_whose_settings_have_no_folder_in_the_ensemble_is_refused_with_the_reason()
+    {
+        await ZooKeeper.MultiAsync(new DeleteOperation("/config/topics/t"), new DeleteOperation("/config/topics"));
+
+        Assert.Contains("/config/topics/u: NoNode", (await _broker.CreateAsync("u", [1])).ErrorMessage);
     }
 
     [Fact, Trait("Rule", "CTRL-STORE-3")]
