@@ -9,7 +9,9 @@ public static class SiteFiles
 {
     private const string Brotli = ".br";
 
-    private static readonly Lazy<Dictionary<string, byte[]>> All = new(Unpack);
+    private static Lazy<Dictionary<string, byte[]>> All { get; set; } = new(() => Unpack(
+        typeof(SiteFiles).Assembly.GetManifestResourceStream("site.pack")
+        ?? throw new UserError("this program has no page: build it again without -p:BuildPage=false")));
 
     /// <summary>Returns the content of a file, or null if the site has no such file.</summary>
     /// <exception cref="UserError">This program was built without the web page.</exception>
@@ -35,10 +37,12 @@ public static class SiteFiles
         File.WriteAllText(Path.Combine(folder, ".nojekyll"), "");
     }
 
-    private static Dictionary<string, byte[]> Unpack()
+    /// <summary>Replaces the embedded site with one that was built later.</summary>
+    internal static void Use(Stream pack) => All = new(Unpack(pack));
+
+    private static Dictionary<string, byte[]> Unpack(Stream packed)
     {
-        using var pack = new BinaryReader(typeof(SiteFiles).Assembly.GetManifestResourceStream("site.pack")
-            ?? throw new UserError("this program has no page: build it again without -p:BuildPage=false"));
+        using var pack = new BinaryReader(packed);
         using var reader = new BinaryReader(new MemoryStream(Decompress(pack.ReadBytes((int)pack.BaseStream.Length))));
         var files = new Dictionary<string, byte[]>();
         while (reader.BaseStream.Position < reader.BaseStream.Length)

@@ -19,13 +19,10 @@ public sealed class NativeBuild : IDisposable
 
     /// <summary>Starts to compile the program to a native executable, in a low-priority process. Later calls return the
     /// same task.</summary>
-    public static Task<BufferedCommandResult> Start() => _publishing ??= Cli.Wrap("nice")
-        .WithArguments(
-        [
-            "-n", "10", "dotnet", "publish", Installed.InRepository("src/Reference"),
-            "--disable-build-servers", "-o", (_folder = new()).Path,
-        ])
-        .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync().Task;
+    public static Task<BufferedCommandResult> Start() => _publishing ??= PublishAsync((_folder = new()).Path);
+
+    /// <summary>Completes when no build of the native executable is under way.</summary>
+    public static Task Ended => _publishing ?? Task.CompletedTask;
 
     /// <summary>Waits until the native executable is built, and returns its path. The test fails if the build prints a
     /// warning or creates more than one file.</summary>
@@ -39,6 +36,18 @@ public sealed class NativeBuild : IDisposable
     {
         _publishing?.Wait();
         _folder?.Dispose();
+    }
+
+    private static async Task<BufferedCommandResult> PublishAsync(string folder)
+    {
+        // Otherwise, this build and the page's tests could build the page at the same time.
+        await Page.CurrentPage.BuildAsync();
+        return await Cli.Wrap("nice").WithArguments(
+            [
+                "-n", "10", "dotnet", "publish", Installed.InRepository("src/Reference"),
+                "--disable-build-servers", "-o", folder,
+            ])
+            .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
     }
 }
 

@@ -15,6 +15,7 @@ public sealed class BrowserFixture : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Assertions.SetDefaultExpectTimeout(90_000);
+        await CurrentPage.BuildAsync();
         _server = await PageServer.OpenAsync(0);
     }
 

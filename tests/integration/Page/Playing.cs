@@ -4,7 +4,7 @@ using Reference.Worlds.Playground;
 
 namespace Reference.Integration.Page;
 
-[Collection(OwnProcesses.Name)]
+[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
 public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private const string AtRisk = "A committed transaction can be lost.", Lost = "A committed transaction is lost.";

@@ -8,7 +8,7 @@ using StbImageSharp;
 
 namespace Reference.Integration.Page;
 
-[Collection(OwnProcesses.Name)]
+[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
 public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private static readonly (string Address, string Text)[] All =
