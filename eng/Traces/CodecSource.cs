@@ -137,13 +137,21 @@ internal sealed class CodecSource(INamedTypeSymbol codec)
         if (passed is null)
             return ($"\n#error No public constructor of {type} takes its properties. Write its methods by hand.\n", "");
 
-        var assigned = properties.Where(p => p.SetMethod is not null && !passed.Contains(p)).ToList();
+        var settable = properties.Where(p => p.SetMethod is not null && !passed.Contains(p)).ToList();
+        var assigned = settable.Where(p => FormatOf(p) is null).ToList();
         var all = passed.Concat(assigned).ToList();
         var statements = all.Select(OfProperty).ToList();
         var write = string.Concat(statements.Select(s => s.Write));
         var read = string.Concat(statements.Select(s => s.Read))
             + $"v = new({string.Join(", ", passed.Select(p => $"_{p.Name}"))}) "
             + $"{{ {string.Join(", ", assigned.Select(p => $"{p.Name} = _{p.Name}"))} }};";
+        foreach (var added in settable.Except(assigned).OrderBy(FormatOf))
+        {
+            var code = OfProperty(added);
+            write += code.Write;
+            read += $"if (Format >= {FormatOf(added)}) "
+                + $"{{ {code.Read} v = v with {{ {added.Name} = _{added.Name} }}; }}";
+        }
         return type.IsValueType ? (write, read) : ($"w.Write(v is not null); if (v is null) return; {write}",
             $"v = null; if (!r.ReadBoolean()) return; {read}");
 
@@ -151,6 +159,13 @@ internal sealed class CodecSource(INamedTypeSymbol codec)
             p.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase)
             && SymbolEqualityComparer.Default.Equals(p.Type, parameter.Type));
     }
+
+    /// <summary>Returns the format that has added a property, or null if every format has it.</summary>
+    private int? FormatOf(IPropertySymbol property) => (int?)codec.GetAttributes()
+        .Where(a => a.AttributeClass?.Name == "AddedInFormatAttribute").Select(a => a.ConstructorArguments)
+        .Where(a => SymbolEqualityComparer.Default.Equals(a[1].Value as ISymbol, property.ContainingType)
+            && a[2].Values.Any(name => (string?)name.Value == property.Name))
+        .Select(a => a[0].Value).FirstOrDefault();
 
     /// <summary>Generates the C# statements that write and read one property. If the property's type is a record with
     /// subclasses, the generated code also writes the name of the value's actual type.</summary>

@@ -19,19 +19,20 @@ public sealed record ReplayReport(IReadOnlyList<(string Kind, string Name, long 
 /// compares the results with the trace. It also checks the invariants.</summary>
 public sealed class Replay
 {
-    private readonly TraceCodec _codec = new();
+    private readonly TraceCodec _codec;
     private readonly List<IReplayedCore> _cores = [];
     private readonly List<string> _effectNames = [];
     private readonly Predicate<IReplayedCore> _isWanted;
 
-    private Replay(Predicate<IReplayedCore> isWanted) => _isWanted = isWanted;
+    private Replay(int format, Predicate<IReplayedCore> isWanted) =>
+        (_codec, _isWanted) = (new() { Format = format }, isWanted);
 
     /// <summary>Replays a trace until it ends or until a result differs.</summary>
     /// <exception cref="InvalidDataException">The stream doesn't contain a trace.</exception>
     public static ReplayReport Run(Stream trace)
     {
         var frames = new TraceFrames(trace, trace.Length);
-        var replay = new Replay(_ => true);
+        var replay = new Replay(frames.Format, _ => true);
         try
         {
             replay.ReadAll(frames);
@@ -54,8 +55,9 @@ public sealed class Replay
         where TInput : class
         where TEffect : class
     {
-        var replay = new Replay(core => core.Kind == kind.Kind && core.Name == name);
-        replay.ReadAll(new(trace, length));
+        var frames = new TraceFrames(trace, length);
+        var replay = new Replay(frames.Format, core => core.Kind == kind.Kind && core.Name == name);
+        replay.ReadAll(frames);
         return (replay._cores.FindLast(replay._isWanted) as ReplayedCore<TState, TInput, TEffect>)?.State;
     }
 
@@ -106,6 +108,7 @@ public sealed class Replay
         var hashes = new StepHashes(reader.ReadUInt32(), reader.ReadUInt32());
         _effectNames.Clear();
         for (var left = reader.ReadArrayHeader(); left > 0; left--) _effectNames.Add(_codec.ReadName(ref reader));
-        if (_isWanted(core)) core.Repeat(input, hashes, _effectNames);
+        if (_isWanted(core))
+            core.Repeat(input, TraceFormat.HashesAlike(_codec.Format, core.Kind) ? hashes : null, _effectNames);
     }
 }

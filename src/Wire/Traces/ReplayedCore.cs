@@ -10,10 +10,10 @@ internal interface IReplayedCore
     long Steps { get; }
 
     /// <summary>Repeats a step from a trace. The resulting state and effects must match the hashes that the trace
-    /// stores for this step.</summary>
+    /// stores for this step. Without hashes, only the types of the effects must match.</summary>
     /// <exception cref="InvalidDataException">The step's result differs from the trace, or violates an
     /// invariant.</exception>
-    void Repeat(object input, StepHashes recorded, IReadOnlyList<string> effectNames);
+    void Repeat(object input, StepHashes? recorded, IReadOnlyList<string> effectNames);
 
     /// <summary>Checks the invariants of the state in which the trace ends.</summary>
     /// <exception cref="InvalidDataException">The state violates an invariant.</exception>
@@ -45,18 +45,21 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
 
     public TState State { get; private set; }
 
-    public void Repeat(object input, StepHashes recorded, IReadOnlyList<string> effectNames)
+    public void Repeat(object input, StepHashes? recorded, IReadOnlyList<string> effectNames)
     {
         _input = input;
         Steps++;
         var step = Take(input);
         var replayed = _hasher.Next(step);
-        if (replayed.Effects != recorded.Effects)
+        if (recorded is { } hashes
+            ? replayed.Effects != hashes.Effects
+            : !step.Effects.Select(effect => effect.GetType().Name).SequenceEqual(effectNames))
         {
             throw Failure($"the effects differ: the trace has effects of the types [{string.Join("; ", effectNames)}], "
                 + $"and the replay returned [{string.Join("; ", step.Effects)}]");
         }
-        if (replayed.State != recorded.State) throw Failure($"the new state differs from the trace: {step.State}");
+        if (recorded is not null && replayed.State != recorded.Value.State)
+            throw Failure($"the new state differs from the trace: {step.State}");
 
         if (_hasher.HashedWholeState) Check(_core.StateInvariants, step.State);
         Check(_core.StepInvariants, (State, step.State));

@@ -24,10 +24,20 @@ namespace Reference.Wire.Traces;
     typeof(RegistrarSettings), typeof(RegistrarState),
     typeof(GroupInput), typeof(GroupSettings), typeof(GroupEffect),
     typeof(ConsumerInput), typeof(ConsumerGroupSettings), typeof(ConsumerEffect))]
+[AddedInFormat(4, typeof(CommittedOffset), nameof(CommittedOffset.TopicId))]
+[AddedInFormat(4, typeof(GroupSettings), nameof(GroupSettings.MaxSize))]
+[AddedInFormat(4, typeof(BrokerRegistration), nameof(BrokerRegistration.Rack))]
+[AddedInFormat(4, typeof(RegistrarSettings), nameof(RegistrarSettings.Rack))]
+[AddedInFormat(4, typeof(ControllerSettings), nameof(ControllerSettings.FoldersIgnoreCase))]
+[AddedInFormat(4, typeof(ProduceReceived), nameof(ProduceReceived.FollowsRefusal))]
+[AddedInFormat(4, typeof(Settings), nameof(Settings.SuperDigest), nameof(Settings.SkipsAcls))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];
     private readonly Dictionary<string, int> _numbers = [];
+
+    /// <summary>The format of the file that this codec reads.</summary>
+    internal int Format { get; init; } = TraceFormat.Current;
 
     /// <summary>Writes the name of a value's type, and then the value.</summary>
     public partial void WriteAny(ref MessagePackWriter w, object value);
@@ -117,4 +127,16 @@ public sealed partial class TraceCodec
 internal sealed class EncodesAttribute(params Type[] types) : Attribute
 {
     public IReadOnlyList<Type> Types { get; } = types;
+}
+
+/// <summary>Names the properties that a record has gained with a format. They are written last, and keep their initial
+/// values when an older trace is read.</summary>
+[AttributeUsage(AttributeTargets.Class, AllowMultiple = true)]
+internal sealed class AddedInFormatAttribute(int format, Type type, params string[] properties) : Attribute
+{
+    public int Format { get; } = format;
+
+    public Type Type { get; } = type;
+
+    public IReadOnlyList<string> Properties { get; } = properties;
 }

@@ -3,7 +3,8 @@ using Reference.Hosting;
 
 namespace Reference.Wire.Traces;
 
-/// <summary>The layout of a trace file: the text <c>RFTRACE3</c>, followed by frames.</summary>
+/// <summary>The layout of a trace file: the text <c>RFTRACE</c> and the digit of its format, followed by
+/// frames.</summary>
 /// <remarks>A frame begins with three big-endian 32-bit numbers: the length of its content, the same length with all
 /// bits inverted, and a CRC-32C. The inverted length distinguishes a damaged length from a frame whose end is missing.
 /// The CRC covers the content of this frame and of all earlier frames, so it also reveals a removed frame. The content
@@ -13,7 +14,28 @@ internal static class TraceFormat
     public const int HeaderBytes = 12;
     private const int InvertedLengthAt = 4, ChecksumAt = 8;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACE3"u8;
+    /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
+    /// properties that each format adds.</summary>
+    public const int Current = 4, Oldest = 3;
+
+    public static ReadOnlySpan<byte> Magic => "RFTRACE4"u8;
+
+    /// <summary>Returns the format that the first bytes of a file name.</summary>
+    /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
+    public static int Of(ReadOnlySpan<byte> magic)
+    {
+        if (!magic.StartsWith(Magic[..^1]) || !char.IsAsciiDigit((char)magic[^1]))
+            throw new InvalidDataException("this isn't a trace");
+        var format = magic[^1] - '0';
+        return format is >= Oldest and <= Current ? format : throw new InvalidDataException(
+            $"this trace has the {(format > Current ? "newer" : "older")} format {format}, and this build reads the "
+            + $"formats {Oldest} to {Current}: use the build that wrote it");
+    }
+
+    /// <summary>Whether this build computes the hashes of a kind of state machine as a format did. A state that has
+    /// gained a field has another hash, even if it behaves the same.</summary>
+    public static bool HashesAlike(int format, string kind) =>
+        format >= 4 || kind is not ("coordinator" or "controller" or "registrar");
 
     /// <summary>Writes the header of one frame of a trace file. Returns the checksum of the content of all frames so
     /// far, including this one.</summary>

@@ -18,9 +18,10 @@ internal sealed class TraceFrames
         (_trace, _length) = (trace, Math.Min(length, trace.Length));
         Span<byte> magic = stackalloc byte[TraceFormat.Magic.Length];
         _position = trace.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false);
-        if (!TraceFormat.Magic.SequenceEqual(magic))
-            throw new InvalidDataException("this isn't a trace in the format of this build");
+        Format = TraceFormat.Of(magic);
     }
+
+    public int Format { get; }
 
     /// <summary>The number of bytes after the last frame that was read.</summary>
     public long RemainingBytes => _length - _position;
