@@ -19,6 +19,7 @@ public static class ExploreCommand
         {
             Description = "The worlds to explore. A world is a small simulated system. --list shows all worlds.",
             Arity = ArgumentArity.ZeroOrMore,
+            HelpName = "world",
         };
         world.AcceptOnlyFromAmong([.. worlds.Select(w => w.Name)]);
         var list = new Option<bool>("--list") { Description = "List the worlds, and say what each of them contains." };

@@ -30,8 +30,10 @@ public sealed class RunReplay(Func<Counterexample, Stage> stageOf)
         var (broken, done) = stage.Replay(moves);
         if (broken is null)
         {
+            var same = done.AsSpan().CommonPrefixLength(moves.AsSpan());
             Console.Out.WriteLine($"{file}: the run no longer breaks {saved.Invariant}. "
-                + $"{done.Length} of {moves.Length} steps were possible");
+                + $"{done.Length} of {moves.Length} steps were possible"
+                + (same < moves.Length ? $"; the code differs at step {same + 1} ({saved.Moves[same]})" : ""));
             return 0;
         }
         var again = Counterexample.Of(stage, new(saved.World, saved.Seed, done, broken), saved.Engine);

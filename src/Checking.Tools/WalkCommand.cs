@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using System.Text.Json.Nodes;
 
 namespace Reference.Checking.Tools;
@@ -13,9 +14,11 @@ public static class WalkCommand
     {
         var world = new Argument<string>("world")
         {
-            Description = "The world to simulate. A world is a small simulated system.",
+            Description = "The world to simulate. A world is a small simulated system. --list shows all worlds.",
+            HelpName = "world",
         };
         world.AcceptOnlyFromAmong([.. worlds.Select(w => w.World)]);
+        var list = new Option<bool>("--list") { Description = "List the worlds.", Action = new ListAction(worlds) };
         var seed = new Option<ulong>("--seed")
         {
             Description = "The seed of the random choices.",
@@ -37,7 +40,7 @@ public static class WalkCommand
             "Simulate random runs of a small system, and check all invariants after every step. "
             + $"Example: walk {worlds[0].World} --seconds 30")
         {
-            world, seed, seconds, steps, json, save,
+            world, list, seed, seconds, steps, json, save,
         };
         command.SetAction(parsed =>
         {
@@ -65,5 +68,16 @@ public static class WalkCommand
             return 1;
         });
         return command;
+    }
+
+    private sealed class ListAction(IReadOnlyList<Stage> worlds) : SynchronousCommandLineAction
+    {
+        public override bool ClearsParseErrors => true;
+
+        public override int Invoke(ParseResult parseResult)
+        {
+            foreach (var stage in worlds) Console.Out.WriteLine(stage.World);
+            return 0;
+        }
     }
 }

@@ -1,15 +1,23 @@
 using System.CommandLine;
+using Reference.Commands;
 using Reference.Systematic.Architecture;
 using Reference.Systematic.Coyote;
+using Reference.Systematic.Manual;
 using Reference.Systematic.Playground;
 using Reference.Systematic.Scripts;
 using Reference.Systematic.Spec;
 
-var root = new RootCommand("Ties rules, code and tests together, writes the generated pages of spec/, and runs Coyote.")
+// Released instructions run these commands of the program through this project.
+if (args is ["explore" or "zoo" or "walk" or "replay" or "break" or "calibrate", ..]) return await Root.RunAsync(args);
+
+var root = new RootCommand("Ties rules, code and tests together, writes the generated pages, and runs Coyote. "
+    + "The commands explore, zoo, walk, replay, break and calibrate go to the program in src/Reference.")
 {
     RulesCommand.Make(),
     CoyoteCommand.Make(),
     SpecCommand.Make(),
+    ManualCommand.Make(),
+    StatesCommand.Make(),
     ScriptCommand.Make(),
     RunsCommand.Make(),
 };

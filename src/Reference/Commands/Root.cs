@@ -1,48 +1,19 @@
 using System.CommandLine;
-using System.Runtime.CompilerServices;
-using Reference.Checking.Tools;
+using System.CommandLine.Help;
 using Reference.Hosting;
 
 namespace Reference.Commands;
 
-/// <summary>Runs the commands of this program. The exit code is 0 for success, 1 for a failure or lost data, and 2 for
-/// wrong usage or a wrong configuration. <see cref="ServerCommands"/> has further exit codes.</summary>
+/// <summary>Runs the commands of this program. <see cref="ExitCodes"/> lists what it returns.</summary>
 public static class Root
 {
-    private static readonly (string Name, Func<Command> Make)[] Commands =
-    [
-        ("page", PageCommand.Make),
-        ("cluster", ClusterCommand.Make),
-        ("demo", DemoCommand.Make),
-        ("chaos", ChaosCommand.Make),
-        ("ensemble", ServerCommands.MakeEnsemble),
-        ("broker", ServerCommands.MakeBroker),
-        ("topics", ClientCommands.MakeTopics),
-        ("produce", ClientCommands.MakeProduce),
-        ("consume", ConsumeCommand.Make),
-        ("groups", GroupsCommand.Make),
-        ("status", StatusCommand.Make),
-        ("plan", PlanCommand.Make),
-        ("dump-log", DumpLogCommand.Make),
-        ("explore", () => ExploreCommand.Make(OurWorlds.ForExplorer(), example: "oracle-2")),
-        ("walk", () => WalkCommand.Make(OurWorlds.ForRandomRuns())),
-        ("simulate", () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
-        ("zoo", ZooCommand.Make),
-        ("break", () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),
-        ("replay", ReplayCommand.Make),
-        ("compare", () => RuntimeFeature.IsDynamicCodeSupported ? CompareCommand.Make() : NeedsCompiler("compare")),
-        ("mutate", () => RuntimeFeature.IsDynamicCodeSupported ? MutateCommand.Make() : NeedsCompiler("mutate")),
-        ("calibrate", CalibrateCommand.Make),
-    ];
-
     public static async Task<int> RunAsync(string[] arguments)
     {
-        var root = new RootCommand("Run a cluster that ZooKeeper clients and Kafka clients can use, or check the "
-            + "protocols behind it. Begin with the command demo, which takes a minute.");
         // Some commands load all simulations and the whole specification. So build only the command that will run.
-        var named = Commands.Where(command => command.Name == arguments.FirstOrDefault()).ToArray();
-        foreach (var (_, make) in named.Length > 0 ? named : Commands) root.Add(make());
-        var parsed = root.Parse(arguments);
+        var named = CommandList.All.Where(command => command.Name == arguments.FirstOrDefault()).ToList();
+        var root = Make(named.Count > 0 ? named : CommandList.All);
+        // A name that begins with @ is a name, and not a file of further arguments.
+        var parsed = root.Parse(arguments, new() { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
             Screen.Error($"{string.Join(' ', parsed.Errors.Select(e => OneLine(e.Message)))} "
@@ -66,15 +37,12 @@ public static class Root
         }
     }
 
-    /// <summary>Creates a stub for a command that isn't available in the native executable. The stub tells the user how
-    /// to run the command with <c>dotnet run</c>.</summary>
-    private static Command NeedsCompiler(string name)
+    internal static RootCommand Make(IEnumerable<ListedCommand> commands)
     {
-        var advice = $"The command {name} compiles code while it runs, and a native executable has no compiler. "
-            + $"Use: dotnet run -c Release --project src/Reference -- {name}";
-        var command = new Command(name, advice) { new Argument<string[]>("arguments") { Hidden = true } };
-        command.SetAction(int (_) => throw new UserError(advice));
-        return command;
+        var root = new RootCommand(Help.About);
+        foreach (var command in commands) root.Add(command.Make());
+        root.Options.OfType<HelpOption>().Single().Action = new Help();
+        return root;
     }
 
     private static string OneLine(string text) =>

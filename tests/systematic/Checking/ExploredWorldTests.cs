@@ -1,39 +1,42 @@
 using Reference.Checking;
+using Reference.Systematic.Manual;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Systematic.Checking;
 
-/// <summary>Counts all states of some small simulations, and compares the counts with the expected numbers.</summary>
+/// <summary>Explores every listed world, and compares the results with the table in docs/states.md.</summary>
 public class ExploredWorldTests
 {
-    /// <summary>The test cases. Each consists of a simulation's name and the number of states that an exhaustive search
-    /// is expected to visit.</summary>
-    public static TheoryData<string, long> Counts => new()
-    {
-        { "election", 26_735 },
-        { "oracle-1", 60_962 },
-        { "oracle-2", 322_277 },
-        { "oracle-1-snapshot", 279_905 },
-        { "full-1", 1_477_627 },
-        { "isr-small", 11_598 },
-        { "isr-crash", 121_513 },
-        { "producer", 281_077 },
-        { "producer-2", 2_015_108 },
-        { "load", 7_567 },
-        { "group-2", 10_837 },
-        { "group-2-crash", 109_430 },
-    };
+    private const long Small = 125_000, Medium = 2_100_000, Beginning = 20_000;
+    private const string Advice = "if the change is meant: dotnet run -c Release --project tests/systematic -- states";
 
-    [Theory, MemberData(nameof(Counts))]
-    public void The_explorer_visits_every_state_of_a_small_world(string name, long states)
-    {
-        var found = ExploredWorlds.All.Single(w => w.Name == name).Explore(new(0, true, new()));
-        Assert.True(found.Violation is null, found.ToString());
-        Assert.True(found.Fixpoint, found.ToString());
-        Assert.Equal(states, found.States);
-    }
+    private static readonly Dictionary<string, StateCount> Published = StateCounts.Read();
+
+    public static TheoryData<string> Between(long above, long atMost) =>
+        [.. Published.Values.Where(count => count.States > above && count.States <= atMost).Select(c => c.World)];
 
     [Fact]
+    public void Every_listed_world_has_a_published_count() =>
+        Assert.Equal(StateCounts.Worlds.Select(world => world.Name).Order(), Published.Keys.Order());
+
+    [Theory, MemberData(nameof(Between), 0, Small)]
+    public void A_small_world_has_its_published_number_of_states(string name)
+    {
+        var found = Explore(name, new());
+        Assert.True(StateCount.Of(name, found) == Published[name], $"{found}; {Advice} {name}");
+    }
+
+    [Theory, MemberData(nameof(Between), Small, Medium), Trait("Tier", "Full")]
+    public void A_larger_world_has_its_published_number_of_states(string name) =>
+        A_small_world_has_its_published_number_of_states(name);
+
+    /// <summary>The command <c>states</c> explores the rest of these worlds.</summary>
+    [Theory, MemberData(nameof(Between), Medium, long.MaxValue), Trait("Tier", "Full")]
+    public void The_first_states_of_a_large_world_break_no_invariant(string name) =>
+        Assert.InRange(Explore(name, new(MaxStates: Beginning)).States, Beginning, long.MaxValue);
+
+    [Fact]
+    [Trait("Tier", "Full")]
     public void Another_seed_gives_the_same_number_of_states()
     {
         var world = ExploredWorlds.All.Single(w => w.Name == "oracle-1");
@@ -43,10 +46,18 @@ public class ExploredWorldTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void The_same_seed_gives_the_same_state_hashes_in_ten_explorations()
     {
         var world = ExploredWorlds.All.Single(w => w.Name == "oracle-1");
         Assert.Single(Enumerable.Range(0, 10)
             .Select(run => world.Explore(new(5, true, new(Workers: 1 + run % 2))).Chain).Distinct());
+    }
+
+    private static Exploration Explore(string name, Bounds bounds)
+    {
+        var found = ExploredWorlds.All.Single(w => w.Name == name).Explore(new(0, true, bounds));
+        Assert.True(found.Violation is null, found.ToString());
+        return found;
     }
 }

@@ -9,6 +9,10 @@ namespace Reference.Commands;
 /// that the results match the recorded ones.</summary>
 public static class ReplayCommand
 {
+    /// <summary>With several files, the command returns the exit code that comes last in this list.</summary>
+    private static readonly List<int> Seriousness =
+        [ExitCodes.Success, ExitCodes.NoLongerFails, ExitCodes.Failure, ExitCodes.WrongUsage];
+
     public static Command Make()
     {
         var files = new Argument<string[]>("file")
@@ -23,7 +27,8 @@ public static class ReplayCommand
         {
             files, runs.Step, runs.Mermaid,
         };
-        command.SetAction(parsed => parsed.GetValue(files)!.Max(file => ReplayFile(file, runs, parsed)));
+        command.SetAction(parsed =>
+            parsed.GetValue(files)!.Select(file => ReplayFile(file, runs, parsed)).MaxBy(Seriousness.IndexOf));
         return command;
     }
 
@@ -32,8 +37,9 @@ public static class ReplayCommand
         try
         {
             if (RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && Deterministic.Report.IsReport(file))
-                return SimulationReplay.Run(file, parsed.GetValue(runs.Step), parsed.GetValue(runs.Mermaid));
-            if (!Directory.Exists(file) && CounterexampleFile.IsCounterexample(file)) return runs.Repeat(file, parsed);
+                return OfRun(SimulationReplay.Run(file, parsed.GetValue(runs.Step), parsed.GetValue(runs.Mermaid)));
+            if (!Directory.Exists(file) && CounterexampleFile.IsCounterexample(file))
+                return OfRun(runs.Repeat(file, parsed));
             return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException
@@ -44,4 +50,7 @@ public static class ReplayCommand
             return 2;
         }
     }
+
+    /// <summary>A saved run is meant to fail, so a script must be able to tell its passing from a trace's.</summary>
+    private static int OfRun(int exitCode) => exitCode == ExitCodes.Success ? ExitCodes.NoLongerFails : exitCode;
 }

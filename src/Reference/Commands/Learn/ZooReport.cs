@@ -130,19 +130,9 @@ public sealed class ZooReport(bool printsRuns, string? folder)
     /// <summary>Returns the results as JSON.</summary>
     public string ToJson() => new JsonObject
     {
-        ["bugs"] = _searches.ToJson(s => new JsonObject
-        {
-            ["id"] = s.ZooBug.Id,
-            ["name"] = s.ZooBug.Name,
-            ["killed"] = s.IsFound,
-            ["engine"] = s.ZooBug.Engine,
-            ["world"] = s.ZooBug.World,
-            ["seed"] = s.Seed,
-            ["invariant"] = s.Shrunk?.Broken.Invariant,
-            ["seconds"] = s.Result.Seconds,
-            ["events"] = s.Shrunk?.Moves.Length,
-            ["file"] = s.File,
-        }),
+        // Users' programs read the same list under either name.
+        ["bugs"] = _searches.ToJson(JsonOf),
+        ["animals"] = _searches.ToJson(JsonOf),
         ["controls"] = _controls.ToJson(c => new JsonObject
         {
             ["id"] = c.Control.Id,
@@ -164,6 +154,20 @@ public sealed class ZooReport(bool printsRuns, string? folder)
             ["violation"] = w.Result.Found?.Broken.ToString(),
         }),
     }.ToJsonString();
+
+    private static JsonObject JsonOf(BugSearch s) => new()
+    {
+        ["id"] = s.ZooBug.Id,
+        ["name"] = s.ZooBug.Name,
+        ["killed"] = s.IsFound,
+        ["engine"] = s.ZooBug.Engine,
+        ["world"] = s.ZooBug.World,
+        ["seed"] = s.Seed,
+        ["invariant"] = s.Shrunk?.Broken.Invariant,
+        ["seconds"] = s.Result.Seconds,
+        ["events"] = s.Shrunk?.Moves.Length,
+        ["file"] = s.File,
+    };
 
     private static bool IsTerminal => !Console.IsOutputRedirected && !Console.IsErrorRedirected;
 

@@ -1,0 +1,69 @@
+using System.CommandLine;
+using System.Runtime.CompilerServices;
+using Reference.Checking.Tools;
+using Reference.Hosting;
+
+namespace Reference.Commands;
+
+/// <summary>A command, with the line that <c>--help</c> shows for it.</summary>
+internal sealed record ListedCommand(string Name, string Summary, Func<Command> Make);
+
+/// <summary>The program's commands, grouped by who uses them. Each group's code has a folder of its own.</summary>
+internal static class CommandList
+{
+    public static readonly ImmutableArray<(string Title, ImmutableArray<ListedCommand> Commands)> Groups =
+    [
+        ("Learn the protocols",
+        [
+            new("demo", "Kill two leaders of a real cluster, and lose no record.", DemoCommand.Make),
+            new("page", "Play with the protocols in a browser.", PageCommand.Make),
+            new("zoo", "Find historical bugs again, and draw them.", ZooCommand.Make),
+            new("break", "Break one rule, and see what goes wrong.",
+                () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),
+        ]),
+        ("Run a cluster",
+        [
+            new("cluster", "Start three ensemble servers and three brokers on this machine.", ClusterCommand.Make),
+            new("ensemble", "Run one ensemble server from a zoo.cfg.", ServerCommands.MakeEnsemble),
+            new("broker", "Run one broker from a server.properties.", ServerCommands.MakeBroker),
+            new("status", "Show servers, leaders and lag.", StatusCommand.Make),
+            new("plan", "Measure how many partitions a throughput needs.", PlanCommand.Make),
+            new("dump-log", "Print the contents of a partition's files.", DumpLogCommand.Make),
+        ]),
+        ("Use a cluster",
+        [
+            new("topics", "Create, list, describe, alter and delete topics.", ClientCommands.MakeTopics),
+            new("produce", "Send the lines of standard input to a topic.", ClientCommands.MakeProduce),
+            new("consume", "Print the records of a topic.", ConsumeCommand.Make),
+            new("groups", "List, describe, reset and delete consumer groups.", GroupsCommand.Make),
+        ]),
+        ("Check the code",
+        [
+            new("explore", "Visit every state of a small world.",
+                () => ExploreCommand.Make(OurWorlds.ForExplorer(), example: "oracle-2")),
+            new("walk", "Take random runs through a larger world.", () => WalkCommand.Make(OurWorlds.ForRandomRuns())),
+            new("simulate", "Run a whole cluster with faults, repeatably from one seed.",
+                () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
+            new("chaos", "Kill and pause real processes while clients write.", ChaosCommand.Make),
+            new("replay", "Repeat a saved run, or the trace of a real process.", ReplayCommand.Make),
+            new("mutate", "Count how many small wrong changes the checks notice.",
+                () => RuntimeFeature.IsDynamicCodeSupported ? MutateCommand.Make() : NeedsCompiler("mutate")),
+            new("compare", "Check that the explorer's reductions hide no bug.",
+                () => RuntimeFeature.IsDynamicCodeSupported ? CompareCommand.Make() : NeedsCompiler("compare")),
+            new("calibrate", "Check the explorer against known state counts.", CalibrateCommand.Make),
+        ]),
+    ];
+
+    public static IEnumerable<ListedCommand> All => Groups.SelectMany(group => group.Commands);
+
+    /// <summary>Creates a stub for a command that isn't available in the native executable. The stub tells the user how
+    /// to run the command with <c>dotnet run</c>.</summary>
+    private static Command NeedsCompiler(string name)
+    {
+        var advice = $"The command {name} compiles code while it runs, and a native executable has no compiler. "
+            + $"Use: dotnet run -c Release --project src/Reference -- {name}";
+        var command = new Command(name, advice) { new Argument<string[]>("arguments") { Hidden = true } };
+        command.SetAction(int (_) => throw new UserError(advice));
+        return command;
+    }
+}

@@ -1,0 +1,30 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+
+namespace Reference.Commands;
+
+/// <summary>Prints <c>--help</c>: one line for each command, or the options of the command that was named.</summary>
+internal sealed class Help : SynchronousCommandLineAction
+{
+    public const string About = "Learn, run and check how ZooKeeper and Kafka replicate. Begin with demo.";
+
+    private const int WidthInPipe = 100;
+
+    public override bool ClearsParseErrors => true;
+
+    public override int Invoke(ParseResult parseResult)
+    {
+        if (parseResult.CommandResult.Command is not RootCommand root)
+            return (Console.IsOutputRedirected ? new HelpAction { MaxWidth = WidthInPipe } : new()).Invoke(parseResult);
+
+        var output = parseResult.InvocationConfiguration.Output;
+        output.WriteLine($"{About}\nUsage: {root.Name} COMMAND [options] | COMMAND --help | --version");
+        foreach (var (title, commands) in CommandList.Groups)
+        {
+            output.WriteLine($"\n{title}:");
+            foreach (var command in commands) output.WriteLine($"  {command.Name,-10} {command.Summary}");
+        }
+        return ExitCodes.Success;
+    }
+}

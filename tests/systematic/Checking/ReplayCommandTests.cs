@@ -1,0 +1,49 @@
+using System.Diagnostics;
+using Reference.Checking.Tools;
+using Reference.Commands;
+
+namespace Reference.Systematic.Checking;
+
+/// <summary>Runs this project as a program, so these tests also show that it forwards the released commands.</summary>
+public sealed class ReplayCommandTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("replay-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public void A_saved_run_that_no_longer_breaks_anything_has_its_own_exit_code_and_names_the_step()
+    {
+        Assert.Equal(ExitCodes.Success, Run("zoo A2 --folder .").ExitCode);
+        var broken = CounterexampleFile.Load(Path.Combine(_folder, "A2.json"));
+        (broken with { Mutant = null }).Save(Path.Combine(_folder, "fixed.json"));
+
+        var (exitCode, output) = Run("replay fixed.json");
+
+        Assert.Equal(ExitCodes.NoLongerFails, exitCode);
+        Assert.Matches(@"no longer breaks .* differs at step \d+", output);
+        Assert.Equal(ExitCodes.Failure, Run("replay fixed.json A2.json").ExitCode);
+        Assert.Equal(ExitCodes.WrongUsage, Run("replay fixed.json missing.json").ExitCode);
+    }
+
+    [Theory]
+    [InlineData("explore"), InlineData("zoo"), InlineData("walk"), InlineData("replay"), InlineData("break")]
+    [InlineData("calibrate"), InlineData("rules"), InlineData("coyote"), InlineData("spec"), InlineData("script")]
+    [InlineData("runs")]
+    public void A_released_command_of_this_project_still_exists(string command) =>
+        Assert.Matches($@"Usage:\s+\S+ {command} ", Run($"{command} --help").Output);
+
+    private (int ExitCode, string Output) Run(string arguments)
+    {
+        var program = Path.ChangeExtension(typeof(ReplayCommandTests).Assembly.Location, null);
+        using var process = Process.Start(new ProcessStartInfo(program, arguments)
+        {
+            WorkingDirectory = _folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        var output = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        return (process.ExitCode, output);
+    }
+}

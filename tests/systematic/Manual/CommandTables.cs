@@ -1,0 +1,56 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text;
+using Reference.Commands;
+
+namespace Reference.Systematic.Manual;
+
+/// <summary>Describes the program's commands in Markdown, with the texts of <c>--help</c>.</summary>
+internal static class CommandTables
+{
+    public static string ExitCodeTable() => GeneratedPart.Table(
+        [["code", "commands", "meaning"], .. ExitCodes.All.Select(e => new[] { $"{e.Code}", e.Commands, e.Meaning })]);
+
+    public static string Commands()
+    {
+        var page = new StringBuilder();
+        foreach (var (title, commands) in CommandList.Groups)
+        {
+            page.Append($"\n## {title}\n");
+            foreach (var command in commands.Select(listed => listed.Make()))
+            {
+                page.Append($"\n### {command.Name}\n\n{Wrapped(Escaped(command.Description))}\n");
+                string[][] rows =
+                [
+                    .. command.Arguments.Where(a => !a.Hidden).Select(RowOf),
+                    .. command.Options.Where(o => !o.Hidden).Select(RowOf),
+                ];
+                if (rows.Length > 0) page.Append('\n').Append(GeneratedPart.Table([["option", "meaning"], .. rows]));
+            }
+        }
+        return page.Append('\n').ToString();
+    }
+
+    private static string[] RowOf(Argument argument) =>
+    [
+        $"`{argument.Name.ToUpperInvariant()}`",
+        Escaped(argument.Description) + Default(argument.HasDefaultValue ? argument.GetDefaultValue() : null),
+    ];
+
+    private static string[] RowOf(Option option) =>
+    [
+        string.Join(", ", option.Aliases.Order(StringComparer.Ordinal).Prepend(option.Name).Select(n => $"`{n}`")),
+        Escaped(option.Description) + (option.Required ? " Required." : "")
+            + Default(option.HasDefaultValue ? option.GetDefaultValue() : null),
+    ];
+
+    private static string Default(object? value) => value is IConvertible and not (false or "")
+        ? $" Default: `{Convert.ToString(value, CultureInfo.InvariantCulture)}`."
+        : "";
+
+    private static string Escaped(string? text) =>
+        (text ?? "").ReplaceLineEndings(" ").Replace("<", "&lt;").Replace("*", "\\*").Replace("__", "\\_\\_");
+
+    private static string Wrapped(string text) => text.Split(' ').Aggregate((lines, word) =>
+        lines + (lines.Length - lines.LastIndexOf('\n') + word.Length > 120 ? '\n' : ' ') + word);
+}

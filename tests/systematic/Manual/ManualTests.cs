@@ -1,0 +1,70 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using Reference.Commands;
+using Reference.Systematic.Architecture;
+
+namespace Reference.Systematic.Manual;
+
+public partial class ManualTests
+{
+    public static TheoryData<string> Commands => [.. CommandList.All.Select(command => command.Name)];
+
+    [Fact]
+    public void The_generated_tables_are_current() => Assert.All(ManualCommand.Parts, generated =>
+        Assert.True(generated.Part.Read() == generated.Content(),
+            $"docs/{generated.Part.Page} is out of date: dotnet run -c Release --project tests/systematic -- manual"));
+
+    [Fact]
+    public void Every_link_leads_to_a_file_and_a_heading()
+    {
+        var root = RuleIndex.Root();
+        string[] pages =
+        [
+            .. Directory.GetFiles(root, "*.md"), .. Directory.GetFiles(Path.Combine(root, "docs"), "*.md"),
+            .. Directory.GetFiles(Path.Combine(root, "spec"), "*.md", SearchOption.AllDirectories),
+        ];
+        Assert.Equal([], pages.SelectMany(page => Link().Matches(File.ReadAllText(page))
+            .Where(link => !Leads(page, link.Groups["file"].Value, link.Groups["heading"].Value))
+            .Select(link => $"{Path.GetRelativePath(root, page)}: {link}")));
+    }
+
+    [Fact]
+    public void The_help_has_one_line_of_at_most_80_columns_for_each_command()
+    {
+        var lines = HelpOf();
+        Assert.All(lines, line => Assert.InRange(line.Length, 0, 80));
+        Assert.InRange(lines.Length, 0, 40);
+        Assert.All(CommandList.All, command => Assert.Single(lines, line => line.StartsWith($"  {command.Name} ")));
+    }
+
+    [Theory, MemberData(nameof(Commands))]
+    public void The_help_of_a_command_fits_a_screen(string command)
+    {
+        var lines = HelpOf(command);
+        Assert.Contains(lines, line => line.Contains($" {command} "));
+        Assert.All(lines, line => Assert.InRange(line.Length, 0, 120));
+    }
+
+    private static string[] HelpOf(params string[] command)
+    {
+        var output = new StringWriter();
+        var parsed = Root.Make(CommandList.All).Parse([.. command, "--help"]);
+        Assert.Empty(parsed.Errors);
+        Assert.Equal(0, parsed.Invoke(new InvocationConfiguration { Output = output }));
+        return output.ToString().Split('\n');
+    }
+
+    private static bool Leads(string page, string file, string heading)
+    {
+        var target = file is "" ? page : Path.Combine(Path.GetDirectoryName(page)!, file);
+        if (heading is "" || !target.EndsWith(".md")) return Path.Exists(target);
+        return File.Exists(target) && File.ReadLines(target).Where(line => line.StartsWith('#'))
+            .Any(line => Punctuation().Replace(line, "").Trim().Replace(' ', '-').ToLowerInvariant() == heading);
+    }
+
+    [GeneratedRegex(@"\]\((?!https?:)(?<file>[^)#\s]*)(#(?<heading>[^)\s]+))?\)")]
+    private static partial Regex Link();
+
+    [GeneratedRegex(@"[^\w -]")]
+    private static partial Regex Punctuation();
+}

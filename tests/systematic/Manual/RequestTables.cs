@@ -1,0 +1,77 @@
+using System.Buffers.Binary;
+using Reference.Coordination;
+using Reference.Ensemble.ClientProtocol;
+using Reference.Wire.Jute;
+using Reference.Wire.Messages;
+
+namespace Reference.Systematic.Manual;
+
+/// <summary>Lists the requests that the servers answer, and those of Apache's that they lack.</summary>
+internal static class RequestTables
+{
+    /// <summary>What a broker of Kafka 3.9 with ZooKeeper serves: the message definitions of Apache Kafka that name
+    /// the listener <c>zkBroker</c>.</summary>
+    private static readonly (string Purpose, string Requests)[] OfKafka =
+    [
+        ("records", "Produce Fetch ListOffsets Metadata ApiVersions InitProducerId OffsetForLeaderEpoch"),
+        ("consumer groups", "OffsetCommit OffsetFetch FindCoordinator JoinGroup Heartbeat LeaveGroup SyncGroup "
+            + "DescribeGroups ListGroups DeleteGroups OffsetDelete ConsumerGroupHeartbeat ConsumerGroupDescribe"),
+        ("topics and settings", "CreateTopics DeleteTopics DeleteRecords CreatePartitions DescribeConfigs "
+            + "AlterConfigs IncrementalAlterConfigs DescribeCluster DescribeProducers UpdateFeatures"),
+        ("transactions", "AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers TxnOffsetCommit "
+            + "DescribeTransactions ListTransactions"),
+        ("moving partitions", "AlterPartitionReassignments ListPartitionReassignments ElectLeaders "
+            + "AlterReplicaLogDirs DescribeLogDirs"),
+        ("security and quotas", "SaslHandshake SaslAuthenticate DescribeAcls CreateAcls DeleteAcls "
+            + "CreateDelegationToken RenewDelegationToken ExpireDelegationToken DescribeDelegationToken "
+            + "DescribeUserScramCredentials AlterUserScramCredentials DescribeClientQuotas AlterClientQuotas"),
+        ("between brokers", "LeaderAndIsr StopReplica UpdateMetadata ControlledShutdown AlterPartition "
+            + "AllocateProducerIds Envelope"),
+    ];
+
+    public static string Kafka()
+    {
+        var served = Apis.All.ToDictionary(api => $"{api.Key}",
+            api => api.First == api.Last ? $"{api.First}" : $"{api.First}–{api.Last}");
+        var groups = OfKafka.Select(group => (group.Purpose, Names: group.Requests.Split(' '))).ToList();
+        if (served.Keys.Except(groups.SelectMany(group => group.Names)).FirstOrDefault() is { } unlisted)
+            throw new InvalidOperationException($"add {unlisted} to {nameof(RequestTables)}");
+        return $"Brokers serve {served.Count} of the {groups.Sum(group => group.Names.Length)} request types of "
+            + "Kafka 3.9 with ZooKeeper.\n\n" + GeneratedPart.Table(
+            [
+                ["purpose", "served, with versions", "missing"],
+                .. groups.Select(group => new[]
+                {
+                    group.Purpose,
+                    List(group.Names.Where(served.ContainsKey).Select(name => $"{name} {served[name]}")),
+                    List(group.Names.Where(name => !served.ContainsKey(name))),
+                }),
+            ]);
+    }
+
+    public static string ZooKeeper()
+    {
+        // The handshake creates a session, and Error only marks a result inside a multi.
+        var opcodes = Enum.GetValues<Opcode>().Except([Opcode.CreateSession, Opcode.Error]).Order()
+            .ToLookup(IsServed, opcode => $"{char.ToLowerInvariant($"{opcode}"[0])}{$"{opcode}"[1..]} ({(int)opcode})");
+        return GeneratedPart.Table([["served, with opcodes", "missing"], [List(opcodes[true]), List(opcodes[false])]]);
+    }
+
+    /// <summary>Gives the server's decoder a request without a body. Only an opcode that it serves makes it look for
+    /// the body.</summary>
+    private static bool IsServed(Opcode opcode)
+    {
+        var frame = new byte[8];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(4), (int)opcode);
+        try
+        {
+            return RequestReading.Read(frame, out _) is not RefusedRequest { Error: ErrorCode.Unimplemented };
+        }
+        catch (Hosting.MalformedFrameException)
+        {
+            return true;
+        }
+    }
+
+    private static string List(IEnumerable<string> items) => string.Join(", ", items.DefaultIfEmpty("–"));
+}
