@@ -1,0 +1,62 @@
+using System.Collections.Concurrent;
+using Reference.Commands;
+using Reference.Integration.Clients;
+using Reference.Integration.Hosting;
+
+namespace Reference.Integration.Release;
+
+/// <summary>A released commit, built from Git's history. The build stays in <c>artifacts/releases</c> for later
+/// runs.</summary>
+internal sealed record ReleasedBuild(string Commit, string Folder, string Program)
+{
+    /// <summary>The release that wrote data format 1. It kept its commands in <c>src/Broker</c>.</summary>
+    private const string FormatOne = "a8fe47f2a3283874933296d6a81549cce5bdfc15";
+
+    private static readonly ConcurrentDictionary<string, Lazy<Task<ReleasedBuild>>> Builds = [];
+
+    /// <summary>The commit that the file <c>eng/released-commit</c> names.</summary>
+    public static Task<ReleasedBuild> Last => Of(
+        File.ReadAllText(Installed.InRepository("eng/released-commit")).Trim(),
+        program: "Reference", projects: ["Reference", "Simulation"]);
+
+    public static Task<ReleasedBuild> First => Of(FormatOne, program: "Reference.Broker", projects: ["Broker"]);
+
+    /// <summary>Prepares a cluster whose processes run this release.</summary>
+    public LocalCluster ClusterIn(TemporaryFolder folder, bool trace = false)
+    {
+        var cluster = LocalCluster.OnFreePorts(folder.Path, trace);
+        foreach (var process in cluster.Processes)
+        {
+            process.Program = Program;
+            // The first release has no admin port, and refuses a key that it doesn't know.
+            var lines = File.ReadAllLines(process.Configuration)
+                .Where(line => Commit != FormatOne || !line.StartsWith("admin."));
+            // Short logs, so that a test's few writes leave snapshots too.
+            File.WriteAllLines(process.Configuration,
+                process.Kind == ServerKind.Ensemble ? lines.Append("snapCount=100") : lines);
+        }
+        return cluster;
+    }
+
+    private static Task<ReleasedBuild> Of(string commit, string program, string[] projects) =>
+        Builds.GetOrAdd(commit, _ => new(async () =>
+        {
+            var folder = Installed.InRepository($"artifacts/releases/{commit}");
+            if (!Directory.Exists(folder)) await Build(commit, projects, folder);
+            return new(commit, folder, Path.Combine(folder, program));
+        })).Value;
+
+    private static async Task Build(string commit, string[] projects, string folder)
+    {
+        using var source = new TemporaryFolder();
+        var archive = await Installed.Run("git", "",
+            "-C", Installed.InRepository(""), "archive", "-o", source.At("source.tar"), commit);
+        Assert.True(archive.ExitCode == 0,
+            $"The release guard needs the commit {commit}. In a shallow clone, run: git fetch --unshallow");
+        await System.Formats.Tar.TarFile.ExtractToDirectoryAsync(source.At("source.tar"), source.Path, false);
+        foreach (var project in projects)
+            await Checkout.Run("dotnet", "build", source.At($"src/{project}"), "-c", "Release",
+                "-o", folder + ".partial", "-p:BuildPage=false", "-p:RunAnalyzers=false", "-p:NuGetAudit=false");
+        Directory.Move(folder + ".partial", folder);
+    }
+}

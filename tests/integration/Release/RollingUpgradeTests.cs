@@ -1,0 +1,116 @@
+using System.Collections.Concurrent;
+using Confluent.Kafka;
+using Reference.Clients.ZooKeeper;
+using Reference.Commands;
+using Reference.Integration.Hosting;
+using Reference.Integration.Operating;
+
+namespace Reference.Integration.Release;
+
+[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper output)
+{
+    private const string Topic = "upgraded";
+    private const int Partitions = 6;
+
+    private readonly ConcurrentBag<(string Value, int Partition)> _records = [];
+    private readonly ConcurrentBag<string> _znodes = [];
+
+    /// <summary>The first order keeps old leaders over new followers for as long as it can. The second order upgrades
+    /// the brokers under an old ensemble, and the leaders first.</summary>
+    [Theory, InlineData("ensemble first, leaders last"), InlineData("brokers first, leaders first")]
+    public async Task A_cluster_upgrades_one_process_at_a_time_and_no_write_fails(string order)
+    {
+        using var folder = new TemporaryFolder();
+        await using var cluster = (await ReleasedBuild.Last).ClusterIn(folder);
+        cluster.Start();
+        await ClusterProbe.WaitUntilServing(cluster, default);
+        await ClusterContent.CreateTopic(cluster, Topic, Partitions);
+        await using var client = await ClusterContent.Connect(cluster);
+        using var stop = new CancellationTokenSource();
+        Task[] writers =
+        [
+            Produce(cluster, isIdempotent: true, stop.Token), Produce(cluster, isIdempotent: false, stop.Token),
+            CreateZnodes(client, stop.Token),
+        ];
+        try
+        {
+            await UntilProgress(writers);
+            foreach (var process in await InOrder(cluster, backwards: order.StartsWith("brokers")))
+            {
+                await process.StopAsync();
+                process.Program = ClusterProcess.OwnProgram;
+                process.Start();
+                await Operator.UntilReady(cluster.Processes.Select(p => p.AdminUrl));
+                await UntilProgress(writers);
+            }
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+        await Task.WhenAll(writers);
+
+        var read = ClusterContent.Records(
+            cluster, Enumerable.Range(0, Partitions).Select(p => new TopicPartition(Topic, p)));
+        Assert.Empty(_records.Except(read.Select(r => (r.Message.Value, r.Partition.Value))));
+        Assert.Distinct(read.Select(r => r.Message.Value).Where(value => value.StartsWith("once")));
+        await client.SyncAsync();
+        Assert.Empty(_znodes.Except((await client.GetChildrenAsync("/")).Select(name => $"/{name}")));
+        output.WriteLine($"{_records.Count} records and {_znodes.Count} znodes acknowledged, none failed or lost");
+    }
+
+    private static async Task<IEnumerable<ClusterProcess>> InOrder(LocalCluster cluster, bool backwards)
+    {
+        var leader = await ClusterProbe.EnsembleLeader(cluster);
+        var controller = (await ClusterProbe.Metadata(cluster.Brokers.First().Address, [], default))?.ControllerId;
+        var order = cluster.Ensemble.OrderBy(server => server == leader)
+            .Concat(cluster.Brokers.OrderBy(broker => broker.Id == controller));
+        return backwards ? order.Reverse() : order;
+    }
+
+    private async Task UntilProgress(Task[] writers)
+    {
+        var (records, znodes) = (_records.Count + 1000, _znodes.Count + 20);
+        await Operator.Until(() =>
+            Task.FromResult(_records.Count > records && _znodes.Count > znodes || writers.Any(w => w.IsCompleted)));
+        await Task.WhenAll(writers.Where(writer => writer.IsCompleted));
+    }
+
+    /// <summary>Writes to every partition until it is stopped. The task fails with the first write that does.</summary>
+    private async Task Produce(LocalCluster cluster, bool isIdempotent, CancellationToken stop)
+    {
+        var settings = new ProducerConfig
+        {
+            BootstrapServers = cluster.Bootstrap,
+            Acks = Acks.All,
+            EnableIdempotence = isIdempotent,
+            MessageTimeoutMs = 60_000,
+        };
+        using var producer = new ProducerBuilder<Null, string>(settings).SetLogHandler((_, _) => { }).Build();
+        for (var round = 0; !stop.IsCancellationRequested; round++)
+        {
+            var sent = Enumerable.Range(0, 3 * Partitions).Select(n => producer.ProduceAsync(
+                new TopicPartition(Topic, n % Partitions),
+                new() { Value = $"{(isIdempotent ? "once" : "any")} {round}.{n}" }));
+            foreach (var delivery in await Task.WhenAll(sent)) _records.Add((delivery.Value, delivery.Partition));
+        }
+    }
+
+    /// <summary>A restart breaks the connection, as in ZooKeeper, but the session must survive it.</summary>
+    private async Task CreateZnodes(ZooKeeperClient client, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                _znodes.Add(await client.CreateAsync("/n-", default, Coordination.CreateMode.PersistentSequential));
+                await Task.Delay(5, CancellationToken.None);      // bounds the load
+            }
+            catch (ZooKeeperException e) when (e.Error == ZooKeeperError.ConnectionLoss)
+            {
+                await client.WaitConnectedAsync(60_000);
+            }
+        }
+    }
+}
