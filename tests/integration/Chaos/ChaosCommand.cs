@@ -4,7 +4,7 @@ using Reference.Wire.Traces;
 
 namespace Reference.Integration.Chaos;
 
-[Collection(OwnProcesses.Name)]
+[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
 public sealed class ChaosCommandTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using Confluent.Kafka.Admin;
 namespace Reference.Integration.Clients;
 
 /// <summary>Tests that a topic can get more partitions while producers send records.</summary>
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class Growth(LocalClusterFixture fixture)
 {
     private const int OldPartitions = 2, NewPartitions = 6, Keys = 40;

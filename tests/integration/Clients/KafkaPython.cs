@@ -4,7 +4,7 @@ namespace Reference.Integration.Clients;
 
 /// <summary>Tests this repository's brokers with the client kafka-python, which shares no code with
 /// librdkafka.</summary>
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class KafkaPython(LocalClusterFixture fixture)
 {
     [InstalledFact(Installed.KafkaPython)]

@@ -1,7 +1,7 @@
 namespace Reference.Integration.Clients;
 
 /// <summary>Tests this repository's ensemble with kazoo, a ZooKeeper client for Python.</summary>
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class Kazoo(LocalClusterFixture fixture)
 {
     [InstalledFact(Installed.Kazoo)]

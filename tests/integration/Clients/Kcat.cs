@@ -4,7 +4,7 @@ using Reference.Integration.Clients.Groups;
 namespace Reference.Integration.Clients;
 
 /// <summary>Tests this repository's brokers with kcat, a command-line client for Kafka.</summary>
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class Kcat(LocalClusterFixture fixture)
 {
     [InstalledFact(Installed.Kcat)]

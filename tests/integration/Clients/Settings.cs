@@ -12,7 +12,7 @@ namespace Reference.Integration.Clients;
 
 /// <summary>Tests that an administrator can change the settings of topics and brokers without restarting a
 /// broker.</summary>
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class Settings(LocalClusterFixture fixture)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

@@ -7,7 +7,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Integration.Clients;
 
 /// <summary>Tests that ZooKeeper's own shell can read the brokers' znodes.</summary>
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class ZkCli(LocalClusterFixture fixture)
 {
     [InstalledFact(Installed.ZkCli)]

@@ -13,7 +13,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Kills servers with <c>kill -9</c> while clients write. The cluster must keep all acknowledged
 /// data.</summary>
-[Collection(OwnProcesses.Name)]
+[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
 public sealed class Killed : IClassFixture<LocalClusterFixture>
 {
     private const int Partitions = 3;

@@ -14,7 +14,7 @@ namespace Reference.Integration.Faults;
 
 /// <summary>Sends meaningless bytes to each port of a running cluster. The cluster must continue to serve its other
 /// clients.</summary>
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class Nonsense(LocalClusterFixture fixture)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

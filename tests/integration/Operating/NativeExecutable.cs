@@ -6,7 +6,7 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Operating;
 
-[Collection(NativeBuild.Name)]
+[Collection(NativeBuild.Name), Trait("Tier", "Full")]
 public sealed class NativeExecutable(NativeBuild build) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

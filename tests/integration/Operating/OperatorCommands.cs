@@ -4,7 +4,7 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Operating;
 
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class OperatorCommands(LocalClusterFixture fixture)
 {
     private readonly string _name = fixture.NewName("operated");

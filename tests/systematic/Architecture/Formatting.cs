@@ -5,6 +5,7 @@ namespace Reference.Systematic.Architecture;
 public class Formatting
 {
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task All_code_is_formatted_by_dotnet_format()
     {
         string[] arguments =

@@ -103,6 +103,7 @@ public class BreakTests
     /// <summary>Injects a deliberate bug into each protocol rule whose id has the given prefix, and tests that the
     /// simulations notice the bug. Rules listed in spec/gaps.md are exempt.</summary>
     [Theory, InlineData("ZAB-"), InlineData("REPL-IDEM-"), InlineData("GROUP-")]
+    [Trait("Tier", "Full")]
     public void The_checks_notice_every_wrong_rule_that_is_not_a_listed_gap(string area)
     {
         var index = EmbeddedSpec.Rules();

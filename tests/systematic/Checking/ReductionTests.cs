@@ -18,6 +18,7 @@ public class ReductionTests
     [InlineData(1, 0, 0, 1)]
     [InlineData(1, 1, 0, 0)]
     [InlineData(1, 0, 1, 0)]
+    [Trait("Tier", "Full")]
     public void Explorations_with_and_without_reductions_find_the_same_disks(
         int rounds, int crashes, int breaks, int proposals)
     {
@@ -37,6 +38,7 @@ public class ReductionTests
 
     // The command `compare` makes the same comparison for all worlds with reductions, and for the zoo.
     [Fact]
+    [Trait("Tier", "Full")]
     public void Reductions_hide_no_wrong_rule()
     {
         var mutants = ComparedMutant.FromRules.Where(m => m.World == "zab-broadcast").ToList();
@@ -114,6 +116,7 @@ public class ReductionTests
     [InlineData(2, 1, 1, 0, false)]
     [InlineData(2, 2, 1, 0, true)]
     [InlineData(3, 2, 1, 0, true)]
+    [Trait("Tier", "Full")]
     public void Explorations_with_and_without_reductions_find_the_same_clusters(
         int brokers, int minInSync, int crashes, int expiries, bool onlyKills)
     {

@@ -19,6 +19,7 @@ public class CoreTests
     }
 
     [Theory, MemberData(nameof(All))]
+    [Trait("Tier", "Full")]
     public void No_strategy_of_Coyote_breaks_an_invariant_of_the_cores(string world, string strategy)
     {
         // The explorer already visits every state of these three simulations, so they need fewer schedules.
@@ -42,6 +43,7 @@ public class CoreTests
     }
 
     [Theory, InlineData("zab"), InlineData("partition2"), InlineData("partition3")]
+    [Trait("Tier", "Full")]
     public void Tens_of_thousands_of_schedules_break_no_invariant(string world)
     {
         var report = CoyoteProcesses.Explore(world, "random", iterations: 34_000, seed: 11);

@@ -4,6 +4,7 @@ namespace Reference.Systematic.Coyote;
 
 /// <summary>Uses Microsoft Coyote to look for bugs in the production code of the ensemble server. The network, disks
 /// and clocks are simulated.</summary>
+[Trait("Tier", "Full")]
 public class HostTests
 {
     private static HostSetup World(string name) => HostSetup.All.Single(h => h.Name == name);

@@ -23,6 +23,7 @@ public class SimulatorTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void A_server_rejoins_after_a_power_failure() =>
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.PowerLoss, 1)])).Findings);
 

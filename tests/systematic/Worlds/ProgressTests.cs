@@ -39,6 +39,7 @@ public class ProgressTests
     }
 
     [Fact, Trait("Rule", "ZAB-LIVE-2"), Trait("Rule", "ZAB-ELECT-7")]
+    [Trait("Tier", "Full")]
     public void Every_election_ends_after_two_crashes()
     {
         var explored = ElectionCheck.TwoCrashes.Explore(Rules.Correct, seed: 0, new());

@@ -14,6 +14,7 @@ public class ServiceWorldTests
     public static TheoryData<string> Names => [.. ServiceWorlds.All.Keys];
 
     [Theory, MemberData(nameof(Names))]
+    [Trait("Tier", "Full")]
     public void Simulated_runs_of_the_service_break_no_invariant(string name) =>
         AssertNoBug(SimulatedRuns.Run(
             name, () => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.Correct), seed: 5, runs: 400));
@@ -63,6 +64,7 @@ public class ServiceWorldTests
     [InlineData("service3", 170_197,
         "a server was left behind", "a sync was answered", "a leader had several outstanding transactions",
         "a proposal was lost")]
+    [Trait("Tier", "Full")]
     public void No_state_of_a_small_world_breaks_an_invariant(string name, long states, params string[] goals)
     {
         var found = Explorer.Run(

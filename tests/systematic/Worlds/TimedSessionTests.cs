@@ -33,6 +33,7 @@ public class TimedSessionTests
 
     [Theory, InlineData(1, 1, 0, 13, 26_257), InlineData(1, 1, 0, 32, 78_564), InlineData(2, 0, 1, 11, 750_819)]
     [Trait("Rule", "COORD-TIME-1"), Trait("Rule", "COORD-TIME-2")]
+    [Trait("Tier", "Full")]
     public void No_state_of_a_small_world_with_clocks_breaks_an_invariant(
         int clients, int elections, int deaths, int horizon, long states)
     {

@@ -10,6 +10,7 @@ public class TimedTests
 {
     [Theory, InlineData(1), InlineData(2)]
     [Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"), Trait("Rule", "ZAB-TIME-3")]
+    [Trait("Tier", "Full")]
     public void Simulated_runs_with_clocks_break_no_invariant_and_reach_every_goal(ulong seed)
     {
         var result = SimulatedRuns.Run("timed3", () => LivenessWorlds.Timed3(), seed, runs: 600, stepsPerRun: 1500);
@@ -33,6 +34,7 @@ public class TimedTests
     [InlineData(3, 0, 0, 2, 0, 24_898)]
     [InlineData(2, 1, 0, 3, 0, 8_440)]
     [InlineData(2, 0, 0, 2, 1, 224_265)]
+    [Trait("Tier", "Full")]
     public void No_state_of_a_small_world_with_clocks_breaks_an_invariant(
         int servers, int messageTicks, int diskTicks, int syncLimit, int pauses, long states)
     {

@@ -24,6 +24,7 @@ public class WorldTests
     [Theory]
     [InlineData(1)]
     [InlineData(20)]
+    [Trait("Tier", "Full")]
     public void Simulated_runs_of_three_replicas_break_no_invariant_and_reach_every_goal(ulong seed) =>
         AssertNoBugAndAllGoals(SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(), seed, runs: 2_500));
 
@@ -69,6 +70,7 @@ public class WorldTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void An_ensemble_elects_a_leader_and_commits_under_Coyote()
     {
         ulong reached = 0;

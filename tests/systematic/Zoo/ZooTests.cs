@@ -10,6 +10,7 @@ public class ZooTests
     public static TheoryData<string> Ids => [.. ZooBugs.All.Select(a => a.Id)];
 
     [Theory, MemberData(nameof(Ids))]
+    [Trait("Tier", "Full")]
     public void The_checks_find_a_bug_by_the_invariant_that_it_breaks(string id)
     {
         var bug = ZooBugs.All.Single(a => a.Id == id);
@@ -30,6 +31,7 @@ public class ZooTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void The_checks_report_no_equivalent_mutant()
     {
         foreach (var control in ZooBugs.HarmlessChanges)

@@ -3,7 +3,7 @@ using Reference.Integration.Clients.Groups;
 namespace Reference.Integration.Clients.Kafkajs;
 
 /// <summary>Tests this repository's brokers with kafkajs, a Kafka client for Node.js.</summary>
-[Collection(SharedCluster.Name)]
+[Collection(SharedCluster.Name), Trait("Tier", "Full")]
 public sealed class Kafkajs(LocalClusterFixture fixture)
 {
     [InlineData("None")]
