@@ -76,12 +76,18 @@ var footprint = new Command("footprint", "Measure how fast a cluster starts, and
 };
 footprint.SetAction((parsed, _) => Footprint.RunAsync(parsed.GetValue(dir), parsed.GetValue(program)!,
     parsed.GetValue(rounds), TimeSpan.FromSeconds(parsed.GetValue(seconds))));
+var zooKeeper = new Command("zookeeper", "Give our ensemble and Debian's Apache ZooKeeper the same loads in turns.")
+{
+    program, times, seconds,
+};
+zooKeeper.SetAction((parsed, _) => BesideZooKeeper.RunAsync(parsed.GetValue(dir), parsed.GetValue(program)!,
+    parsed.GetValue(times), TimeSpan.FromSeconds(parsed.GetValue(seconds))));
 var bugs = new Option<bool>("--bugs") { Description = "Measure instead how fast the browser finds each known bug." };
 var page = new Command("page", "Measure in Chromium how fast the page loads and reacts.") { times, bugs };
 page.SetAction((parsed, _) => PageBudgets.RunAsync(parsed.GetValue(times), parsed.GetValue(bugs)));
 var root = new RootCommand("Measures how fast a cluster writes, and how fast it recovers from failures.")
 {
-    paths, pairs, footprint, takeovers, groups, disks, starts, page,
+    paths, pairs, zooKeeper, footprint, takeovers, groups, disks, starts, page,
 };
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();
