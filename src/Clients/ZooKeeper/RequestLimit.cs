@@ -14,8 +14,9 @@ internal sealed class RequestLimit
 
     private const int LossesBelowUsualLimit = 3, LapseMs = 60_000;
 
-    /// <summary>The size of the largest unanswered request on each of the last lost connections.</summary>
-    private readonly List<int> _lost = [];
+    /// <summary>The size of the largest unanswered request on the last lost connection, and how many connections in a
+    /// row were lost with this very size. Requests of other sizes aren't retries, so they prove less.</summary>
+    private (int Bytes, int Times) _lost;
     private (int Bytes, long UntilMs) _refused;
 
     /// <summary>Returns whether a request is known to be too large.</summary>
@@ -25,8 +26,7 @@ internal sealed class RequestLimit
     /// <summary>Notes a response, which proves that requests of this size aren't too large.</summary>
     public void OnAnswered(Call call)
     {
-        for (var i = _lost.Count - 1; i >= 0; i--)
-            if (_lost[i] <= call.Size) _lost.RemoveAt(i);
+        if (_lost.Times > 0 && call.Size >= _lost.Bytes) _lost = default;
     }
 
     /// <summary>Notes the requests that were unanswered when a server closed the connection. Returns the size from
@@ -35,10 +35,9 @@ internal sealed class RequestLimit
     {
         var largest = unanswered.Select(call => call.Size).DefaultIfEmpty().Max();
         if (largest <= AlwaysAccepted) return null;
-        _lost.Add(largest);
-        if (largest <= UsualLimit && _lost.Count < LossesBelowUsualLimit) return null;
-        _refused = (_lost.Max(), nowMs + LapseMs);
-        _lost.Clear();
-        return _refused.Bytes;
+        _lost = (largest, largest == _lost.Bytes ? _lost.Times + 1 : 1);
+        if (largest <= UsualLimit && _lost.Times < LossesBelowUsualLimit) return null;
+        (_refused, _lost) = ((largest, nowMs + LapseMs), default);
+        return largest;
     }
 }

@@ -76,6 +76,9 @@ public sealed class FourLetterWords
     private static void Line(StringBuilder text, FormattableString line) =>
         text.Append(line.ToString(CultureInfo.InvariantCulture)).Append('\n');
 
+    /// <summary>A client can watch any text, and not only a valid path, which has no control characters.</summary>
+    private static string Shown(string path) => Paths.IsValid(path) ? path : Properties.Shown(path);
+
     private int Outstanding() => _port.Connections.Sum(c => c.Outstanding);
 
     private void Srvr(StringBuilder text, ServerStatus status)
@@ -204,7 +207,7 @@ public sealed class FourLetterWords
         foreach (var (connection, paths) in status.Watches)
         {
             Line(text, $"{Hex(sessions.GetValueOrDefault(connection))}");
-            foreach (var path in paths) Line(text, $"\t{path}");
+            foreach (var path in paths) Line(text, $"\t{Shown(path)}");
         }
 
         text.Append('\n');
@@ -217,7 +220,7 @@ public sealed class FourLetterWords
             .ToLookup(w => w.path, w => w.Key);
         foreach (var watchers in byPath.OrderBy(w => w.Key, StringComparer.Ordinal))
         {
-            Line(text, $"{watchers.Key}");
+            Line(text, $"{Shown(watchers.Key)}");
             foreach (var connection in watchers) Line(text, $"\t{Hex(sessions.GetValueOrDefault(connection))}");
         }
 

@@ -110,6 +110,9 @@ internal static class ZooCfg
     {
         const string MinKey = "minSessionTimeout", MaxKey = "maxSessionTimeout";
         var (min, max) = (Read(MinKey, 2 * tick), Read(MaxKey, 20 * tick));
+
+        // Older releases took 2000 ms for a missing tickTime, and their files must still start.
+        if (p.Find("tickTime") is null && p.Find(MinKey) is null && max >= 4000) min = Math.Min(min, max);
         if (min > max)
             p.Report(p.Find(MaxKey) is null ? MinKey : MaxKey, $"{MinKey} ({min}) is above {MaxKey} ({max}): "
                 + "lower the first or raise the second. Their defaults are 2 and 20 times tickTime");

@@ -48,7 +48,8 @@ public static class Recovery
         var durable = DurableOf(disk, accepted, current?.Epoch, history);
         disk.FlushFolder(StorageNames.Folder);
 
-        if (!durable.HasVote)
+        var isAlone = ForeignFiles.TextOf(disk, StorageNames.Members) is [_, ..] members && !members.Contains(',');
+        if (!durable.HasVote && !isAlone)
             log.LogWarning("{Folder} may lack data, so this server has no vote yet. If the ensemble is new, start all "
                 + "its servers. Otherwise this server gets its vote after it has copied everything from its leader",
                 disk.Root);

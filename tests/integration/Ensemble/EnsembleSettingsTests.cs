@@ -72,6 +72,10 @@ public sealed class EnsembleSettingsTests : IDisposable
     }
 
     [Fact]
+    public void A_file_that_relies_on_a_shorter_default_tick_still_starts() =>
+        Assert.Equal(5000, Read(null, "clientPort=2181 maxSessionTimeout=5000").MinSessionTimeout);
+
+    [Fact]
     public void Observers_are_left_out_and_keys_without_meaning_are_named_in_one_warning()
     {
         var settings = Read("1", "clientPort=2181 server.1=a:1:2 server.2=[::2]:1:2|b:1:2 server.3=c:1:2:observer "

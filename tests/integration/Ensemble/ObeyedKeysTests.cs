@@ -23,7 +23,11 @@ public sealed class ObeyedKeysTests : IDisposable
     {
         if (myId is not null) WithId(_folder.Path, myId);
         await using (var first = new ConfiguredServer(_folder.Path))
-        await using (var writer = await first.ConnectAsync()) await writer.CreateAsync("/kept", Blob.None);
+        await using (var writer = await first.ConnectAsync())
+        {
+            await writer.CreateAsync("/kept", Blob.None);
+            Assert.Empty(first.Warnings);
+        }
 
         await using var second = new ConfiguredServer(_folder.Path);
         await using var reader = await second.ConnectAsync();
@@ -196,6 +200,17 @@ public sealed class ObeyedKeysTests : IDisposable
 
         var header = await watcher.ReceiveHeaderAsync();
         Assert.Equal((SpecialXid.WatchEvent, stat.Mzxid), (header.Xid, header.Zxid));
+    }
+
+    [Theory, InlineData("wchc"), InlineData("wchp")]
+    public async Task A_watched_path_can_not_control_the_operators_terminal(string word)
+    {
+        await using var server = new ConfiguredServer(_folder.Path, $"4lw.commands.whitelist={word}");
+        await using var client = await server.ConnectAsync();
+
+        await client.ExistsAsync("/\u001b[2J", _ => Assert.Fail("nothing changes"));
+
+        Assert.Contains(@"/\u001b[2J", await FourLetters.AskAsync(server.Address.Port, word), StringComparison.Ordinal);
     }
 
     public void Dispose() => _folder.Dispose();
