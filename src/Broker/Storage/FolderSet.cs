@@ -16,6 +16,10 @@ internal sealed record FolderSet(string Own, string All, string Registration)
 
     public string[] Members => All.Split(',');
 
+    /// <summary>Returns whether another directory was in use together with this one, and later without it.</summary>
+    public bool IsForgottenBy(FolderSet? other) =>
+        other is not null && Members.Contains(other.Own) && !other.Members.Contains(Own);
+
     /// <summary>Returns null if the file doesn't exist.</summary>
     /// <exception cref="UserError">A later release wrote the file.</exception>
     /// <exception cref="CorruptFileException">The file has another format.</exception>

@@ -7,13 +7,18 @@ namespace Reference.Broker.Storage;
 /// stays as it was.</summary>
 internal sealed class FolderSurvey
 {
+    private readonly long _ledgerModifiedMs;
+
     /// <exception cref="UserError">The directory holds something that the broker must not open.</exception>
     public FolderSurvey(IDisk disk)
     {
         Disk = disk;
         foreach (var name in OffsetCheckpoint.All) FormatVersion.RefuseNewer(disk, name, known: 0);
         using (var ledger = LogLedger.Read(disk))
-            (HasLedger, Listed) = (ledger is not null, [.. ledger?.Entries.Keys ?? []]);
+        {
+            (HasLedger, _ledgerModifiedMs) = (ledger is not null, ledger?.ModifiedMs ?? 0);
+            Listed = [.. ledger?.Entries.Keys ?? []];
+        }
         foreach (var name in disk.List("").Where(name => !disk.Exists(name))) Sort(name);
     }
 
@@ -55,7 +60,7 @@ internal sealed class FolderSurvey
         if (!isListed && !names.Any(LogFiles.IsOfLog))
             throw Foreign(folder, $"is named like partition {partition.Partition} of a topic {partition.Topic}");
         FormatVersion.RefuseNewer(Disk, $"{folder}/{LeaderEpochFile.Name}", known: 0);
-        KafkaLogs.RefuseUnsupported(Disk, folder, names, readsHeaders: !isListed);
+        KafkaLogs.RefuseUnsupported(Disk, folder, names, ownUntilMs: isListed ? _ledgerModifiedMs : long.MinValue);
         Partitions.Add(partition);
     }
 

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
 using Reference.Hosting;
 using Reference.Wire.Batches;
 
@@ -14,23 +16,23 @@ internal static class KafkaLogs
 
     /// <summary>Looks at a partition's folder without changing it.</summary>
     /// <param name="names">The names in the folder.</param>
-    /// <param name="readsHeaders">Whether to read the header of every batch. Only this finds transactions that were
-    /// committed or are still open.</param>
+    /// <param name="ownUntilMs">The last time at which this broker is known to have written the log. In files that have
+    /// changed since, every batch header is read, because only this finds open and committed transactions.</param>
     /// <exception cref="UserError">The broker can't serve the log.</exception>
     [Rule("LOG-DIR-5")]
-    public static void RefuseUnsupported(IDisk disk, string folder, IReadOnlyList<string> names, bool readsHeaders)
+    public static void RefuseUnsupported(IDisk disk, string folder, IReadOnlyList<string> names, long ownUntilMs)
     {
         foreach (var name in names)
         {
             var suffix = LogFiles.OfSegment(name)?.Suffix;
-            if (!(suffix is ".txnindex" or ".log.swap" || (suffix is Segment.LogSuffix && readsHeaders))) continue;
+            if (suffix is not (Segment.LogSuffix or ".txnindex" or ".log.swap")) continue;
             using var file = disk.Open($"{folder}/{name}", create: false);
             var path = Path.Combine(disk.Root, folder, name);
-            if (suffix is Segment.LogSuffix) ReadHeaders(file, path);
-            else if (suffix is ".log.swap")
+            if (suffix is Segment.LogSuffix && file.ModifiedMs > ownUntilMs) ReadHeaders(file, path);
+            if (suffix is ".log.swap")
                 throw new UserError($"{path}: Kafka stopped in the middle of a compaction, so the other files may "
                     + "lack records. Start Kafka on this folder once, and stop it cleanly");
-            else if (file.Length > 0) throw Transactions($"{path} lists aborted transactions");
+            if (suffix is ".txnindex" && file.Length > 0) throw Transactions($"{path} lists aborted transactions");
         }
     }
 
@@ -50,17 +52,26 @@ internal static class KafkaLogs
         {
             var batch = new RecordBatch(header);
             if (batch.Size < MinMessageBytes || batch.Size > end - at) return;
-            if (batch.Magic is 0 or 1 && at == 0)
+            if (batch.Magic is 0 or 1 && IsIntactMessage(Read(file, at, batch.Size)))
                 throw new UserError($"{path} has messages of format {batch.Magic}, which Kafka wrote before version "
                     + $"0.11. This broker reads only format 2. {Remedy}");
             if (batch.Magic != RecordBatch.CurrentMagic || batch.Size < RecordBatch.HeaderSize) return;
-            if (batch.IsTransactional || batch.IsControl)
-            {
-                var whole = new byte[batch.Size];
-                file.Read(at, whole);
-                if (BatchFraming.Check(whole) == BatchFault.None) throw TransactionAt(path, batch.BaseOffset);
-            }
+            var isOfTransaction = batch.IsTransactional || batch.IsControl;
+            if (isOfTransaction && BatchFraming.Check(Read(file, at, batch.Size)) == BatchFault.None)
+                throw TransactionAt(path, batch.BaseOffset);
             at += batch.Size;
         }
+    }
+
+    /// <summary>In the formats 0 and 1, the length is followed by a CRC-32 of the rest.</summary>
+    private static bool IsIntactMessage(ReadOnlySpan<byte> message) =>
+        BinaryPrimitives.ReadUInt32BigEndian(message[RecordBatch.LengthEnd..])
+            == Crc32.HashToUInt32(message[RecordBatch.MagicAt..]);
+
+    private static byte[] Read(IFile file, long position, int length)
+    {
+        var bytes = new byte[length];
+        file.Read(position, bytes);
+        return bytes;
     }
 }

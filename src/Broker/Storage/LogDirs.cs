@@ -46,9 +46,9 @@ internal sealed class LogDirs : IDisposable
     /// <exception cref="UserError">A directory holds something that the broker must not open.</exception>
     public IReadOnlyList<FolderSurvey> Surveys => field ??=
     [
-        .. _disks.Select((disk, at) => new FolderSurvey(disk)
+        .. _disks.Zip(Stored, (disk, own) => new FolderSurvey(disk)
         {
-            HasBeenAway = Stored.Any(set => set is not null && !set.Members.Contains(Ids[at])),
+            HasBeenAway = Stored.Any(other => own?.IsForgottenBy(other) == true),
         }),
     ];
 
@@ -121,7 +121,8 @@ internal sealed class LogDirs : IDisposable
         if (ReadMeta() is { ClusterId: { } cluster } meta) Join(meta.BrokerId, cluster);
         if (Stored is [null]) return;
         var all = string.Join(',', Ids.Order(StringComparer.Ordinal));
-        for (var at = 0; at < _disks.Length; at++)
+        // New directories come last. Otherwise, after a crash, the others would seem to have forgotten them.
+        foreach (var at in Enumerable.Range(0, _disks.Length).OrderBy(at => Stored[at]?.Own != Ids[at]))
             if (new FolderSet(Ids[at], all, RegistrationName) is var set && set != Stored[at]) set.Write(_disks[at]);
     }
 

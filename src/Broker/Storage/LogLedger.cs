@@ -35,6 +35,9 @@ public sealed class LogLedger : IDisposable
     /// <summary>The entries of all partitions.</summary>
     public IReadOnlyDictionary<PartitionId, LedgerEntry> Entries => _entries;
 
+    /// <inheritdoc cref="IFile.ModifiedMs"/>
+    internal long ModifiedMs => _file.ModifiedMs;
+
     /// <summary>Returns whether the file <c>log-ledger</c> exists and is undamaged. Without this file, the broker must
     /// read its list of partitions from ZooKeeper.</summary>
     public static bool IsIntact(IDisk disk)

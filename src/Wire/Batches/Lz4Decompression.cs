@@ -9,9 +9,9 @@ namespace Reference.Wire.Batches;
 /// <remarks>All numbers are little-endian. The frame begins with a magic number (int32), the flags (one byte) and the
 /// largest size of a block (one byte). If the flags say so, the size of the content follows (int64). The header ends
 /// with a checksum of one byte. Each block begins with its length (int32), and the flags tell whether a checksum
-/// follows the block. The highest bit of the length marks a block that isn't compressed. The length 0 marks the end. The
-/// flags also tell whether a checksum of the content follows it, and whether a block may refer to the 64 KiB before it.
-/// </remarks>
+/// follows the block. The highest bit of the length marks a block that isn't compressed. The length 0 marks the end.
+/// The flags also tell whether a checksum of the content follows it, and whether a block may refer to the 64 KiB before
+/// it.</remarks>
 public sealed class Lz4Decompression : Decompression
 {
     private const uint Magic = 0x184D2204;

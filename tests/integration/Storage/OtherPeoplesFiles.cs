@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
 using Reference.Broker.Storage;
 using Reference.Hosting;
 using Reference.Replication;
@@ -120,11 +122,13 @@ public sealed class OtherPeoplesFiles : LogOnDisk
         folder.Abandon();
     }
 
-    [Theory, Trait("Rule", "LOG-DIR-5"), InlineData(Transactional), InlineData(Transactional | Control)]
-    public async Task A_transaction_is_found_even_where_recovery_does_not_look(byte attributes)
+    [Theory, Trait("Rule", "LOG-DIR-5")]
+    [InlineData(Transactional, false), InlineData(Transactional | Control, false), InlineData(Transactional, true)]
+    public async Task A_transaction_is_found_even_where_recovery_does_not_look(byte attributes, bool wasOurs)
     {
         await WriteLogAsync(batches: 100);
-        File.Delete(FullPath("log-ledger"));        // Kafka has no such file.
+        if (wasOurs) File.SetLastWriteTimeUtc(FullPath("log-ledger"), DateTime.UtcNow.AddHours(-1));
+        else File.Delete(FullPath("log-ledger"));
         using (var file = Disk.Open(FirstLog, create: false)) file.Write(Batch(0, 0).Length, Batch(1, attributes));
         Assert.Contains($"{FullPath(FirstLog)} has a batch of a transaction at offset 1", AssertRefusedUntouched(),
             StringComparison.Ordinal);
@@ -144,6 +148,7 @@ public sealed class OtherPeoplesFiles : LogOnDisk
     public async Task A_transaction_in_a_known_log_is_never_served()
     {
         await WriteLogAsync(batches: 100, transactionAt: 1);
+        File.SetLastWriteTimeUtc(FullPath(FirstLog), DateTime.UtcNow.AddHours(-1));
         var folder = OpenFolder();
         Assert.Contains("transaction at offset 1", Assert.Throws<UserError>(() => ReadAll(folder.Logs[T], 0)).Message,
             StringComparison.Ordinal);
@@ -155,6 +160,7 @@ public sealed class OtherPeoplesFiles : LogOnDisk
     {
         var message = new byte[40];
         (message[11], message[16]) = (28, 1);
+        BinaryPrimitives.WriteUInt32BigEndian(message.AsSpan(12), Crc32.HashToUInt32(message.AsSpan(16)));
         Put(FirstLog, message);
         Assert.Contains("messages of format 1", AssertRefusedUntouched(), StringComparison.Ordinal);
     }

@@ -158,9 +158,20 @@ public sealed class SeveralFolders : LogOnDisk
         await RunAsync("a,b", Fill);
         Disk.RenameFolder("a", "unmounted");
         await RunAsync("a,b", Fill);
+        await RunAsync("a,b,c", folders => folders.Create(new("t", 4), Small, isNew: true));
         Disk.DeleteFolder("a");
         Disk.RenameFolder("unmounted", "a");
-        Assert.Equal<int[]>([0, 2], await RunAsync("a,b"));
+        Assert.Equal<int[]>([0, 2], await RunAsync("a,b,c"));
+    }
+
+    [Fact, Trait("Rule", "LOG-DIR-2")]
+    public async Task The_advice_for_a_damaged_list_of_folders_loses_nothing()
+    {
+        await RunAsync("a,b", Fill);
+        File.WriteAllText(FullPath("a/log-folders"), "version=1\n");
+        var error = await Assert.ThrowsAsync<CorruptFileException>(() => RunAsync("a,b"));
+        File.Delete(error.File);
+        for (var start = 0; start < 2; start++) Assert.Empty(await RunAsync("a,b", AssertWhole));
     }
 
     [Fact, Trait("Rule", "LOG-DIR-2")]
