@@ -86,6 +86,9 @@ public sealed partial class Properties
                 case { Treatment: Treatment.Obeyed, MayBeEmpty: false } when entry.Value.Length == 0:
                     Warn(key, $"{Shown(key)} has no value, so its default applies");
                     break;
+                case { Treatment: Treatment.Obeyed } when Secrets.IsAssignedIn(entry.Value) && !Secrets.IsSecret(key):
+                    Report(key, $@"{NameOf(key)} runs on into the line of a secret: remove the \ at the line's end");
+                    break;
                 case { Treatment: not Treatment.Obeyed } setting when IsHarmless(key, setting):
                     if (setting.Treatment == Treatment.Meaningless) ignored.Add((key, setting.Note));
                     break;

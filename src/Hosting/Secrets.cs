@@ -19,6 +19,9 @@ internal static class Secrets
     /// an address can have the form <c>user:password@host</c>.</summary>
     public static bool MayContain(string value) => HasWord(value) || value.Contains('@');
 
+    /// <summary>Returns whether a value contains something like <c>password=</c>.</summary>
+    public static bool IsAssignedIn(string value) => value.LastIndexOf('=') is > 0 and var at && HasWord(value[..at]);
+
     private static bool HasWord(string text) =>
         Words.Any(word => text.Contains(word, StringComparison.OrdinalIgnoreCase));
 }

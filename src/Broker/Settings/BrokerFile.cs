@@ -7,6 +7,9 @@ namespace Reference.Broker.Settings;
 /// <summary>Reads <c>server.properties</c>, and checks the settings against each other.</summary>
 internal static class BrokerFile
 {
+    /// <summary>So many characters always fit into a string of Kafka's protocol.</summary>
+    private const int MaxDescribedLength = short.MaxValue / 3;
+
     /// <summary>Reports a setting that Kafka refuses, but with which older releases ran.</summary>
     public delegate void Objection(string key, string fault);
 
@@ -44,7 +47,7 @@ internal static class BrokerFile
     private static string? ValueToShow(Properties p, string key) =>
         Secrets.IsSecret(key) || BrokerKeys.Table.Find(key)!.IsPattern || Secrets.MayContain(p.Text(key, ""))
             ? null
-            : p.Text(key, "");
+            : string.Concat(p.Text(key, "").Take(MaxDescribedLength));
 
     private static BrokerSettings ReadFolders(Properties p, BrokerSettings settings)
     {

@@ -43,5 +43,6 @@ internal static class BrokerKeys
 
     private static Setting ClientCertificates(string name) =>
         Setting.Protection(name, "authentication with TLS (security)",
-            value => value.ToLowerInvariant() is not ("none" or "requested")) with { Default = "none" };
+            value => value.ToLowerInvariant() is not ("none" or "requested")) with
+        { Default = "none" };
 }

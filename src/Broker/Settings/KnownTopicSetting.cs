@@ -34,7 +34,7 @@ public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed
         Obeyed("delete.retention.ms", "log.cleaner.delete.retention.ms", s => Spell(s.DeleteRetentionMs),
             "How long a compacted log keeps a tombstone."),
         Obeyed("file.delete.delay.ms", "log.segment.delete.delay.ms", s => Spell(s.FileDeleteDelayMs),
-            "How long the files of a deleted segment stay on the disk."),
+            "How long the files of a segment stay after retention or DeleteRecords has removed it."),
         Obeyed("flush.messages", "log.flush.interval.messages", s => Spell(s.FlushMessages),
             "After how many records a replica flushes. With 0 or 1, it acknowledges only what is on its disk."),
         Obeyed("flush.ms", "log.flush.interval.ms", s => Spell(s.FlushMs), "How long a record may stay unflushed."),

@@ -9,6 +9,7 @@ namespace Reference.Broker.Settings;
 internal static class ObeyedKeys
 {
     private const long Minute = 60_000, Hour = 60 * Minute;
+    private const int MaxNameLength = 1000;
 
     /// <summary>The settings of a broker whose file says nothing.</summary>
     public static readonly BrokerSettings Defaults = new()
@@ -40,7 +41,7 @@ internal static class ObeyedKeys
         Number("reserved.broker.max.id", Int(0), s => s.ReservedBrokerMaxId,
             (s, n) => s with { ReservedBrokerMaxId = (int)n }, "Generated ids are larger than this."),
         new(Setting.Obeyed("broker.rack", null, "The rack. Clients learn it, and replicas are spread over racks.")
-            with { Form = Text, MayBeEmpty = true }, s => s.Rack, (s, v) => s with { Rack = v is "" ? null : v }),
+            with { Form = Name(), MayBeEmpty = true }, s => s.Rack, (s, v) => s with { Rack = v is "" ? null : v }),
         Joint("zookeeper.connect", s => s.ZooKeeperConnect, "The ensemble, as `host:port,host:port/chroot`. Required."),
         Number("zookeeper.session.timeout.ms", Int(100), s => s.ZooKeeperSessionTimeoutMs,
             (s, n) => s with { ZooKeeperSessionTimeoutMs = (int)n },
@@ -248,9 +249,14 @@ internal static class ObeyedKeys
         var topic = KnownTopicSetting.All.First(setting => setting.Name == name);
         form ??= topic.Row.Form!;
         var row = Setting.Obeyed(topic.BrokerName, null, $"The default of `{name}`.")
-            with { Form = form, MayBeEmpty = form.Read("") is not null };
+            with
+        { Form = form, MayBeEmpty = form.Read("") is not null };
         return new(row, s => topic.Of(TopicSettings.Of(s)), with) { IsDynamic = true };
     }
+
+    /// <summary>Every Metadata response contains the name, so one that doesn't fit would harm all clients.</summary>
+    private static SettingForm Name() =>
+        new($"a name of at most {MaxNameLength} characters", value => value.Length <= MaxNameLength ? value : null);
 
     private static long Parse(string number) => long.Parse(number, CultureInfo.InvariantCulture);
 

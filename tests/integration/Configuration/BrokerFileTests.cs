@@ -61,9 +61,14 @@ public sealed class BrokerFileTests : IDisposable
     [InlineData("zookeeper.connect=h:port", "host:port")]
     [InlineData("admin.serverAddress=a b", "host name")]
     [InlineData("max.connections.per.ip.overrides=h", "host:number")]
+    [InlineData("log.dirs=/data\\\nssl.key.password=x", "runs on into the line of a secret")]
     [InlineData("config.providers=env\nbroker.rack=${env:RACK}", "doesn't replace")]
     public void A_wrong_file_is_refused_with_advice(string lines, string advice) =>
         Assert.Contains(advice, Assert.Throws<UserError>(() => With(lines)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void A_rack_must_fit_into_a_response() =>
+        Assert.Throws<UserError>(() => With($"broker.rack={new string('r', 40_000)}"));
 
     [Fact]
     public void A_broker_that_has_data_starts_with_settings_that_only_older_releases_allowed()

@@ -4,7 +4,7 @@ using Reference.Integration.ZooKeeper.Servers;
 
 namespace Reference.Integration.Configuration;
 
-/// <summary>Tests what the command <c>broker</c> makes of a file and its arguments.</summary>
+/// <summary>Tests what the servers' commands make of a file and their arguments.</summary>
 [Trait("Tier", "Full")]
 public sealed class StartMessages : ConfiguredCluster
 {
@@ -23,6 +23,20 @@ public sealed class StartMessages : ConfiguredCluster
         Assert.DoesNotContain("hunter2", process.Output, StringComparison.Ordinal);
         using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync($"http://127.0.0.2:{port}/metrics")).StatusCode);
+    }
+
+    [Fact]
+    public async Task An_ensemble_server_warns_of_a_misspelt_key_and_opens_its_admin_port()
+    {
+        var (port, admin) = (Ports.Free(), Ports.Free());
+        await using var process = ServerProcess.Start("ensemble", Folder,
+            [.. ServerProcess.EnsembleConfig(Folder.At("data"), port), "tickTme=200", $"admin.serverPort={admin}"]);
+
+        await FourLetters.WaitUntilServingAsync(port);
+
+        await process.WaitForOutputAsync("tickTme: did you mean tickTime?");
+        using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
+        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync($"http://127.0.0.1:{admin}/metrics")).StatusCode);
     }
 
     [Fact, Trait("Setting", "admin.enableServer")]
