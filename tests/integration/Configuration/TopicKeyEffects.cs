@@ -7,6 +7,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Integration.Configuration;
 
 /// <summary>Tests that a topic with a setting behaves differently from one without it.</summary>
+[Trait("Tier", "Full")]
 public sealed class TopicKeyEffects : ConfiguredCluster
 {
     private const string Compact = "cleanup.policy=compact", OneBatchEach = "segment.ms=1";
