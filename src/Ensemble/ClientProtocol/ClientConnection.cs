@@ -74,7 +74,9 @@ public sealed class ClientConnection : IDisposable
     /// <summary>Returns the first four bytes that the client sends, or null if the client disconnects
     /// earlier.</summary>
     public async ValueTask<ReadOnlyMemory<byte>?> FirstBytesAsync() =>
-        await _reader.FillAsync(sizeof(int)).ConfigureAwait(false) ? _reader.Buffered[..sizeof(int)] : null;
+        await _reader.FillAsync(sizeof(int)).ConfigureAwait(false)
+            ? _reader.Buffered[..sizeof(int)]
+            : default(ReadOnlyMemory<byte>?);       // A bare null would turn into an empty memory.
 
     /// <summary>Sends a response in plain text to the client, and closes the connection.</summary>
     public async Task AnswerTextAsync(byte[] text)

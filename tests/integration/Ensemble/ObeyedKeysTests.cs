@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
 using Reference.Ensemble.ClientProtocol;
@@ -211,6 +212,20 @@ public sealed class ObeyedKeysTests : IDisposable
         await client.ExistsAsync("/\u001b[2J", _ => Assert.Fail("nothing changes"));
 
         Assert.Contains(@"/\u001b[2J", await FourLetters.AskAsync(server.Address.Port, word), StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(0), InlineData(3)]
+    public async Task A_probe_that_connects_and_leaves_is_no_error(int bytes)
+    {
+        await using var server = new ConfiguredServer(_folder.Path);
+        using var probe = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await probe.ConnectAsync(server.Address);
+        await probe.SendAsync(new byte[bytes]);
+
+        probe.Shutdown(SocketShutdown.Send);
+
+        Assert.Equal(0, await probe.ReceiveAsync(new byte[1]));
+        Assert.Empty(server.Warnings);
     }
 
     public void Dispose() => _folder.Dispose();
