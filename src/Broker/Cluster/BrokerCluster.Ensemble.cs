@@ -181,6 +181,14 @@ public sealed partial class BrokerCluster
         }
     }
 
+    /// <summary>Returns a set of watches that is guarded until the broker closes.</summary>
+    internal GuardedWatches NewWatches()
+    {
+        var watches = new GuardedWatches(_clock);
+        Background.Run(watches.RunAsync(_closing));
+        return watches;
+    }
+
     /// <summary>Notifies the controller of a partition's new ISR by creating a znode. Retries until ZooKeeper has
     /// created the znode.</summary>
     /// <remarks>If this notification got lost, the metadata would show the old ISR until the partition's next

@@ -14,7 +14,7 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
     public const string Path = "/config/changes";
 
     private readonly object _gate = new();
-    private Action<WatchedEvent>? _watcher;     // always the same object, so that the client keeps only one watch
+    private GuardedWatches? _watches;
     private bool _isReading, _isDue;
 
     /// <inheritdoc/>
@@ -58,7 +58,7 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
 
     private async Task ReadWhileDueAsync()
     {
-        _watcher ??= _ => Reload();
+        _watches ??= cluster.NewWatches();
         while (TakeDue())
         {
             await cluster.Insist("watch for changes of settings", WatchAsync).ConfigureAwait(false);
@@ -75,6 +75,9 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
         }
     }
 
-    private Task<ImmutableArray<string>> WatchAsync(ZooKeeperClient client) =>
-        EnsembleFolders.WatchAsync(client, Path, _watcher!);
+    private async Task<bool> WatchAsync(ZooKeeperClient client)
+    {
+        await _watches!.SetAsync(client, Path, isFolder: true, Reload).ConfigureAwait(false);
+        return true;
+    }
 }

@@ -39,25 +39,6 @@ public static class EnsembleFolders
             await CreateIfMissing(client, path += $"/{name}").ConfigureAwait(false);
     }
 
-    /// <summary>Lists and watches the children of one of the znodes that every broker needs. If someone has removed
-    /// that znode, it is created again, because a missing znode can't be watched for children.</summary>
-    internal static async Task<ImmutableArray<string>> WatchAsync(ZooKeeperClient client, string path,
-        Action<WatchedEvent> watcher)
-    {
-        try
-        {
-            return await client.GetChildrenAsync(path, watcher).ConfigureAwait(false);
-        }
-        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
-        {
-            await CreateAsync(client).ConfigureAwait(false);
-            var names = await client.GetChildrenAsync(path, watcher).ConfigureAwait(false);
-            // A later read of the caller may have overtaken this watch.
-            watcher(new(WatchedEventType.ChildrenChanged, path));
-            return names;
-        }
-    }
-
     private static async Task CreateIfMissing(ZooKeeperClient client, string path)
     {
         try

@@ -16,7 +16,7 @@ public sealed partial class MetadataZnodes
         .Add(Replication.Controllers.TopicConfigs.MinInsyncReplicas, "1")
         .Add(Replication.Controllers.TopicConfigs.UncleanLeaderElection, "false"));
 
-    private readonly Dictionary<MetadataKey, Action<WatchedEvent>> _watchers = [];
+    private readonly GuardedWatches _watches = new(clock);
 
     /// <summary>Fires for a znode that couldn't be read, so that the state machine reads it again.</summary>
     private readonly Alarms<MetadataKey> _rereads = new(clock, changed);
@@ -33,11 +33,9 @@ public sealed partial class MetadataZnodes
 
     private async Task Watch(ZooKeeperClient client, MetadataKey key)
     {
-        if (!_watchers.TryGetValue(key, out var watcher)) _watchers[key] = watcher = _ => changed(key);
         try
         {
-            if (key.IsFolder) await EnsembleFolders.WatchAsync(client, key.Path, watcher).ConfigureAwait(false);
-            else await client.ExistsAsync(key.Path, watcher).ConfigureAwait(false);
+            await _watches.SetAsync(client, key.Path, key.IsFolder, () => changed(key)).ConfigureAwait(false);
         }
         catch (ZooKeeperException e) when (IsDenial(e) && IsDispensable(key))
         {

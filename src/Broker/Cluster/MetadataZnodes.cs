@@ -31,11 +31,14 @@ public sealed partial class MetadataZnodes(
     internal string Purpose { get; set; } = "use the ensemble";
 
     /// <summary>Keeps sending the queued requests to ZooKeeper until <see cref="Close"/> is called. The task fails as
-    /// soon as sending or answering fails.</summary>
+    /// soon as one of its parts fails.</summary>
     public async Task RunAsync()
     {
+        using var ended = new CancellationTokenSource();
         Task[] both = [SendAllAsync(), AnswerAllAsync()];
-        await (await Task.WhenAny(both).ConfigureAwait(false)).ConfigureAwait(false);
+        var first = await Task.WhenAny([.. both, _watches.RunAsync(ended.Token)]).ConfigureAwait(false);
+        await ended.CancelAsync().ConfigureAwait(false);
+        await first.ConfigureAwait(false);
         await Task.WhenAll(both).ConfigureAwait(false);
     }
 
@@ -127,7 +130,9 @@ public sealed partial class MetadataZnodes(
     {
         try
         {
-            var transaction = Transact(client, sent.Operations);
+            var transaction = write.Operations is [CheckVersion, RemoveEntry { Key.Kind: MetadataKind.IsrChange }, ..]
+                ? RemoveNotifications(client, sent.Operations)
+                : Transact(client, sent.Operations);
             await Task.WhenAll([.. parents]).ConfigureAwait(false);
             return new Wrote(await transaction.ConfigureAwait(false));
         }
@@ -154,6 +159,23 @@ public sealed partial class MetadataZnodes(
         return results.FirstOrDefault(r => r.Stat is not null)?.Stat?.Mzxid
             ?? (await stat.ConfigureAwait(false))?.Czxid
             ?? 0;
+    }
+
+    /// <summary>Deletes notifications, after the check that comes first in <paramref name="operations"/>. They needn't
+    /// go together, so an ensemble with a low <c>jute.maxbuffer</c> gets them one by one.</summary>
+    [Rule("CTRL-STORE-3")]
+    private static async Task<long> RemoveNotifications(ZooKeeperClient client, ImmutableArray<Operation> operations)
+    {
+        try
+        {
+            await client.MultiWithinLimitAsync(operations).ConfigureAwait(false);
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.TooLarge)
+        {
+            await Task.WhenAll([.. operations.Skip(1).Select(removal => client.MultiAsync(operations[0], removal))])
+                .ConfigureAwait(false);
+        }
+        return 0;
     }
 
     private static MetadataError? ErrorOf(ZooKeeperError error) => error switch

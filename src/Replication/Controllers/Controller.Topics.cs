@@ -96,8 +96,8 @@ public partial class Controller
                 call = call.WithResult(refused ?? new(name, ErrorCode.None));
                 continue;
             }
-            var values = TopicOverrides.None.Values
-                .AddRange(asked[0].Settings.Select(v => KeyValuePair.Create(v.Key, TopicConfigs.Plain(v.Key, v.Value!))));
+            var values = TopicOverrides.None.Values.AddRange(
+                asked[0].Settings.Select(v => KeyValuePair.Create(v.Key, TopicConfigs.Plain(v.Key, v.Value!))));
             call = call.Await(name, assignment.Partitions.Length);
             step = step.Then(s => Create(s, new(m.Call, name, assignment, new(values)), settingsExist: false));
         }

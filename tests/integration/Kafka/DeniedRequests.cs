@@ -64,6 +64,22 @@ public sealed class DeniedRequests : IAsyncLifetime, IDisposable
         await Operator.Until(() => Task.FromResult(_broker.Broker.Monitored.WhyNotHealthy is null));
     }
 
+    [Fact, Trait("Rule", "CTRL-STORE-4")]
+    public async Task Changes_whose_events_the_ensemble_has_dropped_are_noticed()
+    {
+        await _broker.CreateAsync("u", [1]);
+        string[] folders = ["/admin/delete_topics", "/config/changes"];
+        foreach (var folder in folders) await Deny(Permissions.Read, folder);
+        await ZooKeeper.MultiAsync(
+            new CreateOperation("/admin/delete_topics/u", Blob.None),
+            new SetDataOperation("/config/topics/t", Settings("retention.ms", "77")),
+            new CreateOperation("/config/changes/config_change_1", Blob.None));
+        foreach (var folder in folders) await Allow(folder);
+
+        await Operator.Until(async () => await ZooKeeper.ExistsAsync("/brokers/topics/u") is null);
+        await Operator.Until(async () => await _broker.SettingAsync("t", "retention.ms") == "77");
+    }
+
     [Fact]
     public async Task A_broker_that_may_not_read_some_settings_stays_the_controller_and_catches_up_once_it_may()
     {
@@ -138,6 +154,22 @@ public sealed class DeniedRequests : IAsyncLifetime, IDisposable
 
         await Operator.Until(async () => (await ZooKeeper.ExistsAsync(folder))?.NumChildren == 0);
         Assert.Equal(ErrorCode.None, (await _broker.CreateAsync("u", [2])).Error);
+    }
+
+    [Fact, Trait("Rule", "CTRL-STORE-3")]
+    public async Task The_controller_deletes_notifications_one_by_one_if_the_ensemble_takes_only_small_writes()
+    {
+        const string folder = "/isr_change_notification";
+        await using var ensemble = TestEnsemble.Start(juteMaxBuffer: 4096);
+        await using var zooKeeper = await OperatorOf(ensemble);
+        await zooKeeper.Client.CreateAsync(folder, Blob.None);
+        var note = ClientSession.Bytes("""{"partitions":[]}""");
+        await Task.WhenAll(
+            Enumerable.Range(0, 500).Select(i => zooKeeper.Client.CreateAsync($"{folder}/isr_change_{i:d10}", note)));
+
+        await using var broker = await TestBroker.StartAsync(1, ensemble.Connect, Patient, log: _warnings.Factory);
+
+        await Operator.Until(async () => (await zooKeeper.Client.ExistsAsync(folder))?.NumChildren == 0);
     }
 
     [Fact, Trait("Rule", "CTRL-STORE-3")]

@@ -21,7 +21,8 @@ internal sealed class TestEnsemble : IAsyncDisposable
     public IReadOnlyList<EnsembleServer> Servers => [.. _servers.Select(s => s.Server)];
 
     /// <param name="networkOf">Returns the network of the server with the given id.</param>
-    public static TestEnsemble Start(Func<int, INetwork>? networkOf = null)
+    /// <param name="juteMaxBuffer">The size of the largest request that the servers take.</param>
+    public static TestEnsemble Start(Func<int, INetwork>? networkOf = null, int juteMaxBuffer = 0xfffff)
     {
         var ensemble = new TestEnsemble();
         var peers = Enumerable.Range(1, Size).ToImmutableSortedDictionary(id => id, _ => ("127.0.0.1", Ports.Free()));
@@ -35,6 +36,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
                 ClientAddress = new(IPAddress.Loopback, 0),
                 TickTime = 200,
                 MinSessionTimeout = 400,
+                JuteMaxBuffer = juteMaxBuffer,
             };
             var disk = new FileDisk(settings.DataDir);
             var network = networkOf?.Invoke(id) ?? TcpNetwork.Instance;
