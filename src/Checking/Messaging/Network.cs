@@ -4,7 +4,7 @@ namespace Reference.Checking.Messaging;
 /// <remarks>The simulation never drops a message, because nodes can't tell a lost message from a delayed one. All
 /// states of one simulation share a mutable dictionary, so only one thread may use these states.</remarks>
 internal sealed class Network<TState, TMessage>
-    : IWorld<Network<TState, TMessage>>, INarrator<Network<TState, TMessage>>
+    : IWorld<Network<TState, TMessage>>, INarrator<Network<TState, TMessage>>, INetwork
     where TState : notnull where TMessage : notnull
 {
     private readonly Protocol<TState, TMessage> _protocol;
@@ -54,6 +54,12 @@ internal sealed class Network<TState, TMessage>
 
     public ImmutableArray<string> Facts => [.. _nodes.Select((state, index) => $"node {index + 1} is {state}")];
 
+    Dictionary<object, int> INetwork.Numbers => _numbers;
+
+    int INetwork.InFlight => _inFlight.Count;
+
+    IEnumerable<object> INetwork.Messages => _inFlight.Select(envelope => (object)envelope.Message);
+
     public void Moves(List<Move> moves) => moves.AddRange(_inFlight.Select(envelope => envelope.Arrival));
 
     public Network<TState, TMessage>? After(Move move) =>
@@ -78,7 +84,7 @@ internal sealed class Network<TState, TMessage>
             if (to < 1 || to > _nodes.Length)
                 throw new InvalidOperationException($"node {node} sends {message} to node {to}, which doesn't exist");
             var arrival = new Move(0, to - 1, node - 1, _sent[node - 1, to - 1]++);
-            _inFlight.Add(new(arrival, node, to, message, NumberOf((node, to, message))));
+            _inFlight.Add(new(arrival, node, to, message, NumberOf(new Addressed(node, to, message))));
         }
         _inFlight.Sort((a, b) => a.Number - b.Number);
     }

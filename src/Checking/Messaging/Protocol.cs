@@ -6,12 +6,19 @@ namespace Reference.Checking.Messaging;
 /// <typeparam name="TMessage">An immutable message. Diagrams show the result of its <c>ToString</c>.</typeparam>
 /// <param name="nodes">The number of nodes. Nodes are counted from 1.</param>
 /// <remarks>States and messages are compared with <c>Equals</c>, so records of numbers and strings work well. Most
-/// collections are compared by reference, which makes the explorer visit equal states again and again. To simulate a
-/// timer, let a node send a message to itself.</remarks>
+/// collections are compared by reference, which makes the explorer visit equal states again and again. For timers
+/// and crashes, derive from <see cref="TimedProtocol{TState, TMessage}"/>.</remarks>
 public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnull where TMessage : notnull
 {
     /// <summary>Asks the network to carry a message to a node.</summary>
-    public sealed record Send(int To, TMessage Message);
+    public sealed record Send(int To, TMessage Message)
+    {
+        /// <summary>Whether this effect sets or cancels one of the node's own timers, and sends nothing.</summary>
+        internal bool IsForTimer { get; init; }
+
+        /// <summary>The time to which the timer is set, or null to cancel it.</summary>
+        internal TimeSpan? Duration { get; init; }
+    }
 
     public int Nodes => nodes;
 
@@ -27,10 +34,12 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
 
     /// <summary>Visits every state of the protocol, and prints the result. If an invariant is broken or a node throws
     /// an exception, the method draws a shortest run that ends in this failure.</summary>
+    /// <remarks>A long search prints its progress every five seconds. It also says what keeps growing, as does a search
+    /// that a bound has stopped.</remarks>
     public Exploration Explore(TextWriter output, Bounds? bounds = null)
     {
         var world = ToWorld(GetType().Name);
-        var explored = world.Explore(new(Seed: 0, Reduced: true, bounds ?? new()));
+        var explored = Search(world.Name, new(Seed: 0, Reduced: true, bounds ?? new()), output);
         if (explored.Violation is { } violation) world.Tell(violation, output);
         else output.WriteLine($"{world.Name}: {explored}");
         return explored;
@@ -38,15 +47,20 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
 
     /// <summary>Returns a simulation of this protocol for the commands <c>explore</c>, <c>walk</c> and <c>replay</c>.
     /// Users select the simulation by the given name.</summary>
-    public ExploredWorld ToWorld(string name) => new(name, $"{GetType().Name} with {nodes} nodes", Search,
-        _ => new Stage<Network<TState, TMessage>>(() => new(this)) { World = name, Nodes = nodes });
-
-    private Exploration Search(ExplorationRequest request)
+    /// <remarks>A search of this simulation prints its progress and what keeps growing to standard error.</remarks>
+    public ExploredWorld ToWorld(string name) => new(name, $"{GetType().Name} with {nodes} nodes",
+        request => Search(name, request, Console.Error), _ => MakeStage(name))
     {
-        var start = new Guarded<Network<TState, TMessage>>(new(this));
-        var model = new WorldModel<Guarded<Network<TState, TMessage>>>(() => start, request.Seed, s => s.Broken);
-        return Explorer.Run(model, request.Bounds with { Workers = 1 });
-    }
+        MakeUnreduced = HasReductions ? _ => MakeStage(name) : null,
+    };
+
+    private protected virtual bool HasReductions => false;
+
+    private protected virtual Stage MakeStage(string name) =>
+        new Stage<Network<TState, TMessage>>(() => new(this)) { World = name, Nodes = nodes };
+
+    private protected virtual Exploration Search(string name, ExplorationRequest request, TextWriter progress) =>
+        NetworkSearch.Run(name, new Network<TState, TMessage>(this), request, progress);
 
     /// <summary>Addresses a message to every node, including its sender.</summary>
     protected ImmutableArray<Send> ToAll(TMessage message) =>

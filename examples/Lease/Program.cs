@@ -1,0 +1,4 @@
+using Examples.Leases;
+
+new Lease().Explore(Console.Out);
+new CarelessLease().Explore(Console.Out);
