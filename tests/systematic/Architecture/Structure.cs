@@ -13,6 +13,7 @@ public partial class Structure
     [
         "Kernel", "Zab", "Coordination", "Replication", "Checking", "Checking.Tools", "Worlds", "Specifications",
         "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos", "Deterministic", "Simulation", "Reference",
+        "Coyote",
     ];
 
     private static readonly string[] Cores = ["Zab", "Coordination", "Replication"];

@@ -1,0 +1,81 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote;
+using Microsoft.Coyote.Rewriting;
+using Microsoft.Coyote.Runtime;
+using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>What the replacements need from Coyote's runtime.</summary>
+internal static class Control
+{
+    private const string Runtime = "Microsoft.Coyote.Runtime.CoyoteRuntime, Microsoft.Coyote";
+
+    /// <summary>Whether Coyote schedules the caller. Only then can it pause one.</summary>
+    public static bool IsOn => !Operation.PauseUntilAsync(static () => false).GetAwaiter().IsCompleted;
+
+    public static bool SwitchesAtLocks => SwitchesAtLocksIn(ConfigurationOf(RuntimeProvider.Current));
+
+    /// <summary>Tells Coyote that only code under its control completes the task.</summary>
+    public static TTask Adopt<TTask>(TTask task) where TTask : Task
+    {
+        Register(RuntimeProvider.Current, task);
+        return task;
+    }
+
+    /// <summary>Calls back when the task completes, and never on the thread pool.</summary>
+    public static void WhenDone(Task task, Action action, CancellationToken cancellation = default) =>
+        task.ContinueWith(_ => action(), cancellation,
+            TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.HideScheduler,
+            CoyoteTask.Factory.Scheduler!);
+
+    /// <summary>Whether .NET would tell a combinator such as <c>WhenAll</c> on the thread pool that the task has
+    /// completed. Coyote doesn't see that coming, and reports a deadlock.</summary>
+    public static bool NotifiesOnPool(Task? task) => task is { IsCompleted: false }
+        && task.CreationOptions.HasFlag(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Returns a task with the same outcome, for which <see cref="NotifiesOnPool"/> is false.</summary>
+    public static Task OffPool(Task task)
+    {
+        if (!NotifiesOnPool(task)) return task;
+        var copy = new TaskCompletionSource();
+        WhenDone(task, () => copy.SetFromTask(task));
+        return copy.Task;
+    }
+
+    public static Task<T> OffPool<T>(Task<T> task)
+    {
+        if (!NotifiesOnPool(task)) return task;
+        var copy = new TaskCompletionSource<T>();
+        WhenDone(task, () => copy.SetFromTask(task));
+        return copy.Task;
+    }
+
+    /// <summary>Reports a call whose <c>ValueTask</c> waits for code that isn't rewritten, such as a socket's. Coyote
+    /// checks only those that wrap a <c>Task</c>.</summary>
+    public static void CheckValueTask(object valueTask, string call)
+    {
+        if (!IsOn) return;
+        var type = valueTask.GetType();
+        var source = type.GetField("_obj", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(valueTask);
+        if (source is null or Task) return;
+        var assembly = source.GetType().Assembly;
+        if (assembly == typeof(Control).Assembly || RewritingEngine.IsAssemblyRewritten(assembly)) return;
+        if (type.GetProperty(nameof(ValueTask.IsCompleted))!.GetValue(valueTask) is false)
+            ExceptionProvider.ThrowUncontrolledInvocationException(call);
+    }
+
+    public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
+
+    public static void ReportData(string call) => ExceptionProvider.ThrowUncontrolledDataInvocationException(call);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "RegisterKnownControlledTask")]
+    private static extern void Register([UnsafeAccessorType(Runtime)] object runtime, Task task);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "Configuration")]
+    private static extern ref Configuration ConfigurationOf([UnsafeAccessorType(Runtime)] object runtime);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsLockAccessRaceCheckingEnabled")]
+    private static extern ref bool SwitchesAtLocksIn(Configuration configuration);
+}

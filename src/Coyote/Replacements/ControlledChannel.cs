@@ -1,0 +1,147 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Microsoft.Coyote.Runtime;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Lets Coyote switch tasks before each call to a real channel, which still decides every result.</summary>
+/// <remarks>The real channel would resume its waiters on the thread pool. So nobody awaits it: after each call, we look
+/// which waits are over, and complete a task of our own for each.</remarks>
+internal sealed class ControlledChannel<T> : Channel<T>
+{
+    private readonly List<Wait> _waits = [];
+
+    public ControlledChannel(Channel<T> real) =>
+        (Reader, Writer) = (new ControlledReader(this, real.Reader), new ControlledWriter(this, real.Writer));
+
+    private TResult Step<TResult>(Func<TResult> call)
+    {
+        Operation.ScheduleNext();
+
+        // The real channel takes a real lock. A switch while it is held would block the next task for good.
+        SchedulingPoint.Suppress();
+        try
+        {
+            return call();
+        }
+        finally
+        {
+            SchedulingPoint.Resume();
+            Wake();
+        }
+    }
+
+    private ValueTask<TResult> StepAsync<TResult>(Func<ValueTask<TResult>> call, CancellationToken cancellation) =>
+        Step(() =>
+        {
+            var waking = WakeOn(cancellation);
+            var real = call();
+            var result = new TaskCompletionSource<TResult>();
+            Add(new(() => real.IsCompleted, () => result.SetFromTask(real.AsTask()), waking));
+            return new ValueTask<TResult>(Control.Adopt(result.Task));
+        });
+
+    private ValueTask StepAsync(Func<ValueTask> call, CancellationToken cancellation) => Step(() =>
+    {
+        var waking = WakeOn(cancellation);
+        var real = call();
+        var result = new TaskCompletionSource();
+        Add(new(() => real.IsCompleted, () => result.SetFromTask(real.AsTask()), waking));
+        return new ValueTask(Control.Adopt(result.Task));
+    });
+
+    /// <summary>A token calls back in reverse order. So this must precede the real call, to see what that does.
+    /// </summary>
+    private CancellationTokenRegistration WakeOn(CancellationToken cancellation) =>
+        cancellation.UnsafeRegister(_ => Wake(), null);
+
+    private void Add(Wait wait)
+    {
+        if (wait.IsOver()) wait.End();
+        else lock (_waits) _waits.Add(wait);
+    }
+
+    private void Wake()
+    {
+        // A continuation that finds its own context runs at once, which those of a real channel don't.
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            while (TakeOne() is { } wait) wait.End();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
+
+    private Wait? TakeOne()
+    {
+        lock (_waits)
+        {
+            var over = _waits.Find(wait => wait.IsOver());
+            if (over is not null) _waits.Remove(over);
+            return over;
+        }
+    }
+
+    private sealed record Wait(Func<bool> IsOver, Action Complete, CancellationTokenRegistration Waking)
+    {
+        public void End()
+        {
+            Waking.Unregister();
+            Complete();
+        }
+    }
+
+    private sealed class ControlledReader(ControlledChannel<T> channel, ChannelReader<T> real) : ChannelReader<T>
+    {
+        public override bool CanCount => real.CanCount;
+
+        public override bool CanPeek => real.CanPeek;
+
+        public override int Count => channel.Step(() => real.Count);
+
+        public override Task Completion => Control.Adopt(real.Completion);
+
+        public override bool TryRead([MaybeNullWhen(false)] out T item)
+        {
+            (var found, item) = channel.Step(() => (real.TryRead(out var read), read));
+            return found;
+        }
+
+        public override bool TryPeek([MaybeNullWhen(false)] out T item)
+        {
+            (var found, item) = channel.Step(() => (real.TryPeek(out var seen), seen));
+            return found;
+        }
+
+        public override ValueTask<T> ReadAsync(CancellationToken cancellation) =>
+            channel.StepAsync(() => real.ReadAsync(cancellation), cancellation);
+
+        public override ValueTask<bool> WaitToReadAsync(CancellationToken cancellation) =>
+            channel.StepAsync(() => real.WaitToReadAsync(cancellation), cancellation);
+
+        /// <summary>Unlike the original, this resumes in the caller's context, which is Coyote's.</summary>
+        public override async IAsyncEnumerable<T> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellation)
+        {
+            while (await WaitToReadAsync(cancellation))
+                while (TryRead(out var item)) yield return item;
+        }
+    }
+
+    private sealed class ControlledWriter(ControlledChannel<T> channel, ChannelWriter<T> real) : ChannelWriter<T>
+    {
+        public override bool TryWrite(T item) => channel.Step(() => real.TryWrite(item));
+
+        public override bool TryComplete(Exception? error) => channel.Step(() => real.TryComplete(error));
+
+        public override ValueTask WriteAsync(T item, CancellationToken cancellation) =>
+            channel.StepAsync(() => real.WriteAsync(item, cancellation), cancellation);
+
+        public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellation) =>
+            channel.StepAsync(() => real.WaitToWriteAsync(cancellation), cancellation);
+    }
+}

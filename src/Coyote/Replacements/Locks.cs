@@ -1,0 +1,98 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Runtime;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Under Coyote a <see cref="Lock"/> is never really taken. Each run notes for itself who holds it, so a run
+/// that ends in a deadlock leaves no static lock held for the next.</summary>
+[Replaces(typeof(Lock))]
+internal static class Locks
+{
+    private static readonly ConditionalWeakTable<ICoyoteRuntime, ConditionalWeakTable<Lock, Holding>> Runs = [];
+
+    public static void Enter(this Lock self)
+    {
+        if (Control.IsOn) HoldingOf(self).TryEnter(Timeout.Infinite);
+        else self.Enter();
+    }
+
+    public static bool TryEnter(this Lock self) => TryEnter(self, 0);
+
+    public static bool TryEnter(this Lock self, int millisecondsTimeout) => Control.IsOn && millisecondsTimeout >= -1
+        ? HoldingOf(self).TryEnter(millisecondsTimeout)
+        : self.TryEnter(millisecondsTimeout);
+
+    public static bool TryEnter(this Lock self, TimeSpan timeout) =>
+        (long)timeout.TotalMilliseconds is >= -1 and <= int.MaxValue and var milliseconds
+            ? TryEnter(self, (int)milliseconds)
+            : self.TryEnter(timeout);
+
+    public static void Exit(this Lock self)
+    {
+        if (Control.IsOn) HoldingOf(self).Exit();
+        else self.Exit();
+    }
+
+    public static bool get_IsHeldByCurrentThread(this Lock self) =>
+        Control.IsOn ? HoldingOf(self).IsMine : self.IsHeldByCurrentThread;
+
+    public static Lock.Scope EnterScope(this Lock self)
+    {
+        if (!Control.IsOn) return self.EnterScope();
+        Enter(self);
+        var scope = default(Lock.Scope);
+        LockOf(ref scope) = self;
+        return scope;
+    }
+
+    public static void Dispose(this ref Lock.Scope self)
+    {
+        if (Control.IsOn && LockOf(ref self) is { } held)
+        {
+            LockOf(ref self) = null;
+            Exit(held);
+        }
+        else self.Dispose();
+    }
+
+    private static Holding HoldingOf(Lock self) =>
+        Runs.GetOrCreateValue(RuntimeProvider.Current).GetOrCreateValue(self);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_lockObj")]
+    private static extern ref Lock? LockOf(ref Lock.Scope scope);
+
+    private sealed class Holding
+    {
+        private Thread? _holder;
+        private int _depth;
+
+        public bool IsMine => _holder == Thread.CurrentThread;
+
+        private bool IsAvailable => _holder is null || IsMine;
+
+        public bool TryEnter(int timeoutMs)
+        {
+            if (Control.SwitchesAtLocks) Operation.ScheduleNext();
+            if (timeoutMs == Timeout.Infinite) Operation.PauseUntil(IsAvailableTo(Thread.CurrentThread));
+            else if (timeoutMs > 0 && !IsAvailable) SchedulingPoint.Yield();
+
+            // Coyote ends every pause when the run is over.
+            if (!IsAvailable) return timeoutMs == Timeout.Infinite ? throw new ThreadInterruptedException() : false;
+            _holder = Thread.CurrentThread;
+            _depth++;
+            return true;
+        }
+
+        public void Exit()
+        {
+            if (!IsMine) throw new SynchronizationLockException("The calling thread does not hold the lock.");
+
+            // Without a switch while the lock is held, no TryEnter would ever fail.
+            if (Control.SwitchesAtLocks) Operation.ScheduleNext();
+            if (--_depth == 0) _holder = null;
+        }
+
+        /// <summary>Coyote evaluates the condition on other threads.</summary>
+        private Func<bool> IsAvailableTo(Thread thread) => () => _holder is null || _holder == thread;
+    }
+}

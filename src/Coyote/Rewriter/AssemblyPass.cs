@@ -1,0 +1,61 @@
+using Microsoft.Coyote.Rewriting;
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Prepares an assembly for Coyote's rewriter, which knows .NET only up to version 8.</summary>
+internal static class AssemblyPass
+{
+    public static void Rewrite(string path, ReplacementTable replacements)
+    {
+        var symbols = Path.ChangeExtension(path, "pdb");
+        var hasSymbols = File.Exists(symbols);
+        using var resolver = new DefaultAssemblyResolver();
+        using var module = ModuleDefinition.ReadModule(path, new ReaderParameters
+        {
+            AssemblyResolver = resolver,
+            InMemory = true,
+            ReadSymbols = hasSymbols,
+            SymbolStream = hasSymbols ? new MemoryStream(File.ReadAllBytes(symbols)) : null,
+        });
+        if (module.Assembly.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RewritingSignatureAttribute)))
+            return;
+
+        var changed = false;
+        foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
+            changed |= new MethodPass(method.Body, replacements).Run();
+        if (!changed) return;
+        AllowAccessToReplacements(module);
+        module.Write(path, new WriterParameters { WriteSymbols = hasSymbols });
+    }
+
+    /// <summary>The replacements are internal. The runtime lets an assembly call them if it has this attribute, which
+    /// each assembly must declare for itself.</summary>
+    private static void AllowAccessToReplacements(ModuleDefinition module)
+    {
+        const string Namespace = "System.Runtime.CompilerServices", Name = "IgnoresAccessChecksToAttribute";
+        var type = module.GetType(Namespace, Name) ?? Declare(module, Namespace, Name);
+        module.Assembly.CustomAttributes.Add(new(type.Methods.First(method => method.IsConstructor))
+        {
+            ConstructorArguments = { new(module.TypeSystem.String, typeof(AssemblyPass).Assembly.GetName().Name) },
+        });
+    }
+
+    private static TypeDefinition Declare(ModuleDefinition module, string space, string name)
+    {
+        var attribute = new TypeReference("System", nameof(Attribute), module, module.TypeSystem.CoreLibrary);
+        var constructor = new MethodDefinition(".ctor",
+            MethodAttributes.Public | MethodAttributes.SpecialName | MethodAttributes.RTSpecialName,
+            module.TypeSystem.Void);
+        constructor.Parameters.Add(new(module.TypeSystem.String));
+        var code = constructor.Body.GetILProcessor();
+        code.Emit(OpCodes.Ldarg_0);
+        code.Emit(OpCodes.Call, new MethodReference(".ctor", module.TypeSystem.Void, attribute) { HasThis = true });
+        code.Emit(OpCodes.Ret);
+
+        var type = new TypeDefinition(space, name, TypeAttributes.Sealed, attribute) { Methods = { constructor } };
+        module.Types.Add(type);
+        return type;
+    }
+}

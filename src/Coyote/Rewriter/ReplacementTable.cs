@@ -1,0 +1,69 @@
+using System.Runtime.CompilerServices;
+using Mono.Cecil;
+using Reference.Coyote.Replacements;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Finds the method that replaces a call, by the rules of <see cref="ReplacesAttribute"/>.</summary>
+internal sealed class ReplacementTable : IDisposable
+{
+    private readonly ModuleDefinition _module = ModuleDefinition.ReadModule(typeof(Control).Assembly.Location);
+    private readonly Dictionary<string, MethodDefinition> _bySignature = [];
+
+    public ReplacementTable()
+    {
+        foreach (var type in _module.Types)
+        {
+            if (Find(type, nameof(ReplacesAttribute)) is not { } replaces) continue;
+            foreach (var method in type.Methods.Where(method => method.IsPublic))
+            {
+                var parameters = method.Parameters.Select(parameter => parameter.ParameterType).ToList();
+                var (owner, own) = Find(method, nameof(ExtensionAttribute)) is null
+                    ? ((TypeReference)replaces.ConstructorArguments[0].Value, parameters)
+                    : (parameters[0], parameters[1..]);
+                _bySignature.Add(Signature(owner, method.Name, method.GenericParameters.Count, own), method);
+            }
+        }
+    }
+
+    public MethodDefinition OfControl(string name) =>
+        _module.GetType(typeof(Control).FullName).Methods.Single(method => method.Name == name);
+
+    /// <summary>Returns the replacement as <paramref name="caller"/> must name it, or null if there is none.</summary>
+    public MethodReference? For(MethodReference call, ModuleDefinition caller)
+    {
+        if (!call.DeclaringType.FullName.StartsWith("System.", StringComparison.Ordinal)) return null;
+        TypeReference[] arguments =
+        [
+            .. (call.DeclaringType as GenericInstanceType)?.GenericArguments ?? [],
+            .. (call as GenericInstanceMethod)?.GenericArguments ?? [],
+        ];
+        var signature = Signature(call.DeclaringType, call.Name, arguments.Length,
+            call.Parameters.Select(parameter => parameter.ParameterType));
+        if (!_bySignature.TryGetValue(signature, out var replacement)) return null;
+
+        var imported = caller.ImportReference(replacement);
+        if (arguments.Length == 0) return imported;
+        var instance = new GenericInstanceMethod(imported);
+        foreach (var argument in arguments) instance.GenericArguments.Add(argument);
+        return instance;
+    }
+
+    public void Dispose() => _module.Dispose();
+
+    private static CustomAttribute? Find(ICustomAttributeProvider member, string name) =>
+        member.CustomAttributes.FirstOrDefault(attribute => attribute.AttributeType.Name == name);
+
+    private static string Signature(TypeReference owner, string name, int arity, IEnumerable<TypeReference> types) =>
+        $"{owner.GetElementType().FullName}.{name}`{arity}({string.Join(',', types.Select(NameOf))})";
+
+    private static string NameOf(TypeReference type) => type switch
+    {
+        GenericParameter parameter => $"!{parameter.Position}",
+        GenericInstanceType generic =>
+            $"{generic.ElementType.FullName}<{string.Join(',', generic.GenericArguments.Select(NameOf))}>",
+        ArrayType array => $"{NameOf(array.ElementType)}[]",
+        ByReferenceType reference => $"{NameOf(reference.ElementType)}&",
+        _ => type.FullName,
+    };
+}

@@ -1,0 +1,46 @@
+using Mono.Cecil;
+using Reference.Coyote.Replacements;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>The calls that Coyote neither controls nor reliably reports, and for which we have no replacement.
+/// </summary>
+internal static class UncontrolledCalls
+{
+    /// <summary>Returns the method of <see cref="Control"/> that reports the call, or null if none must.</summary>
+    public static string? ReporterOf(MethodReference call) =>
+        IsConcurrency(call) ? nameof(Control.ReportConcurrency) : IsData(call) ? nameof(Control.ReportData) : null;
+
+    /// <summary>Returns the name as Coyote prints it: with the namespace, and without type arguments.</summary>
+    public static string NameOf(MethodReference call) => $"{TypeOf(call)}.{call.Name}";
+
+    private static bool IsConcurrency(MethodReference call) => (TypeOf(call), call.Name) switch
+    {
+        ("System.Threading.CancellationTokenSource", ".ctor") => call.HasParameters,
+        ("System.Threading.CancellationTokenSource", "CancelAfter") => true,
+        ("System.Threading.PeriodicTimer", "WaitForNextTickAsync") => true,
+        ("System.Threading.Barrier", "SignalAndWait") => true,
+        ("System.Threading.CountdownEvent", "Wait") => true,
+        // Coyote's version waits for the lock, so it never returns false.
+        ("System.Threading.Monitor", "TryEnter") => true,
+        ("System.Threading.Tasks.Task", "Start") => !call.HasParameters,
+        ("System.Threading.Tasks.Parallel", "ForAsync" or "ForEachAsync") => true,
+        ("System.Collections.Concurrent.BlockingCollection", ".ctor") => true,
+        ("System.Linq.ParallelEnumerable", "AsParallel") => true,
+        (_, ".ctor") => call.DeclaringType.Namespace == "System.Threading.Tasks.Dataflow",
+        _ => false,
+    };
+
+    private static bool IsData(MethodReference call) => (TypeOf(call), call.Name) switch
+    {
+        ("System.DateTimeOffset", "get_Now" or "get_UtcNow") => true,
+        ("System.Environment", "get_TickCount" or "get_TickCount64") => true,
+        ("System.Diagnostics.Stopwatch", "Start" or "StartNew" or "Restart" or "GetTimestamp") => true,
+        ("System.Guid", "CreateVersion7") => true,
+        ("System.Random", "get_Shared") => true,
+        ("System.Random", ".ctor") => !call.HasParameters,
+        _ => false,
+    };
+
+    private static string TypeOf(MethodReference call) => call.DeclaringType.GetElementType().FullName.Split('`')[0];
+}
