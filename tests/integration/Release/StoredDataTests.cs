@@ -25,7 +25,7 @@ public sealed class StoredDataTests
         await Restart(cluster, ClusterProcess.OwnProgram);
 
         Assert.Equal(written, await ClusterContent.Read(cluster));
-        Assert.Equal("", Complaints(cluster, wasClean));
+        AssertNoComplaint(cluster, wasClean);
     }
 
     /// <summary>A format that changes needs a new version, by which older servers refuse it.</summary>
@@ -43,14 +43,14 @@ public sealed class StoredDataTests
         await Restart(cluster, release.Program);
 
         Assert.Equal(written, await ClusterContent.Read(cluster));
-        Assert.Equal("", Complaints(cluster, wasClean));
+        AssertNoComplaint(cluster, wasClean);
     }
 
     /// <summary>A server that can't read its data copies it from the others, so only its log shows the fault.</summary>
-    private static string Complaints(LocalCluster cluster, bool wasClean) => string.Join('\n', cluster.Processes
-        .SelectMany(process => process.LastLines(int.MaxValue))
-        .Where(line => line.Contains(" fail: ") || line.Contains("no vote")
-            || wasClean && line.Contains(" warn: log")));
+    private static void AssertNoComplaint(LocalCluster cluster, bool wasClean) => Assert.All(
+        cluster.Processes.SelectMany(process => process.LastLines(int.MaxValue)),
+        line => Assert.False(
+            line.Contains(" fail: ") || line.Contains("no vote") || wasClean && line.Contains(" warn: log"), line));
 
     private static async Task<bool> End(LocalCluster cluster, bool kill)
     {
