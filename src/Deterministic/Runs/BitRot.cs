@@ -1,5 +1,6 @@
 using Reference.Deterministic.Machines;
 using Reference.Ensemble.Storage;
+using Reference.Hosting;
 using Reference.Wire.Batches;
 
 namespace Reference.Deterministic.Runs;

@@ -1,4 +1,4 @@
-namespace Reference.Deterministic.Machines;
+namespace Reference.Hosting;
 
 /// <summary>Contains the bytes of a simulated file, and can undo the changes that weren't flushed. Zeros at the end of
 /// the file take no memory.</summary>

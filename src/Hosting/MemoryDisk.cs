@@ -1,0 +1,162 @@
+using System.Runtime.CompilerServices;
+using Names = System.Collections.Immutable.ImmutableSortedDictionary<string, Reference.Hosting.StoredFile?>;
+
+[assembly: InternalsVisibleTo("Reference.Deterministic")]
+[assembly: InternalsVisibleTo("Reference.Testing")]
+
+namespace Reference.Hosting;
+
+/// <summary>Simulates a disk. A loss of power undoes some of the unflushed changes of each file.</summary>
+/// <remarks>Creations, renames and deletions of files become durable in the order in which they happened, as in ext4.
+/// Flushing one folder therefore also makes such changes in all other folders durable. Only one thread at a time
+/// may use the disk.</remarks>
+internal class MemoryDisk(IClock clock) : IDisk
+{
+    private const int NoSpace = 28;
+    private static readonly Names Nothing = Names.Empty.WithComparers(StringComparer.Ordinal);
+
+    // Snapshots of the directory tree, from the last flushed snapshot to the current one.
+    // Each snapshot maps a file's path to the file, and a folder's path to null.
+    private List<Names> _versions = [Nothing];
+
+    public string Root => "data";
+
+    /// <summary>Whether every change is durable at once, so that the disk needs no memory to undo it.</summary>
+    public bool WritesThrough { get; init; }
+
+    /// <summary>The paths of all files.</summary>
+    public IEnumerable<string> Files => Current.Keys.Where(Exists);
+
+    private Names Current => _versions[^1];
+
+    public void LosePower(Random random)
+    {
+        _versions = [_versions[random.Next(_versions.Count)]];
+        foreach (var file in Current.Values) file?.LosePower(random);
+    }
+
+    public void Erase() => _versions = [Nothing];
+
+    public StoredFile Find(string path) => Current.GetValueOrDefault(path) ?? throw new FileNotFoundException(path);
+
+    public bool Exists(string path) => Current.GetValueOrDefault(path) is not null;
+
+    public IReadOnlyList<string> List(string folder) =>
+        [.. Current.Keys.Where(path => FolderOf(path) == folder).Select(path => Path.GetFileName(path))];
+
+    public void CreateFolder(string folder)
+    {
+        if (HasFolder(folder)) return;
+        CreateFolder(FolderOf(folder));
+        Change(Current.Add(folder, null));
+    }
+
+    public IFile Open(string path, bool create)
+    {
+        if (!HasFolder(FolderOf(path))) throw new DirectoryNotFoundException(path);
+        if (create && !Exists(path)) Change(Current.Add(path, new() { ModifiedMs = clock.WallMs }));
+        return new OpenFile(this, path, Find(path));
+    }
+
+    public void Rename(string from, string to) => Change(Current.Remove(from).SetItem(to, Find(from)));
+
+    public void RenameFolder(string from, string to) => Change(Current.RemoveRange(Below(from))
+        .AddRange(Below(from).Select(path => KeyValuePair.Create(to + path[from.Length..], Current[path]))));
+
+    public void Delete(string path) => Change(Current.Remove(path));
+
+    public void DeleteFolder(string folder) => Change(Current.RemoveRange(Below(folder)));
+
+    public void FlushFolder(string folder) => _versions = [Current];
+
+    /// <summary>Pretends to lock a file. Locking always succeeds, because a simulated machine runs one process at a
+    /// time.</summary>
+    public IDisposable TryLock(string path) => Open(path, create: true);
+
+    public int? LockedBy(string path) => null;
+
+    /// <summary>Returns whether the caller may change the disk. Otherwise its change is dropped.</summary>
+    protected virtual bool MayChange() => true;
+
+    /// <summary>Returns how many bytes fit of a write that makes a file longer.</summary>
+    protected virtual int RoomFor(int bytes) => bytes;
+
+    /// <summary>Waits as long as an asynchronous flush takes.</summary>
+    protected virtual Task WaitForFlush() => Task.CompletedTask;
+
+    private static string FolderOf(string path) => path[..Math.Max(0, path.LastIndexOf('/'))];
+
+    private bool HasFolder(string folder) => folder == "" || Current.ContainsKey(folder);
+
+    /// <summary>Returns the paths of a folder and of everything in it.</summary>
+    private IEnumerable<string> Below(string folder) =>
+        Current.Keys.Where(path => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal));
+
+    private void Change(Names names)
+    {
+        if (!MayChange()) return;
+        if (WritesThrough) _versions.Clear();
+        _versions.Add(names);
+    }
+
+    private void Write(string path, StoredFile file, int at, ReadOnlySpan<byte> bytes)
+    {
+        if (!MayChange()) return;
+        var fits = at + bytes.Length > file.Length ? RoomFor(bytes.Length) : bytes.Length;
+        file.Write(at, bytes[..fits]);
+        file.ModifiedMs = clock.WallMs;
+        if (WritesThrough) file.Flush(file.Changes);
+        if (fits < bytes.Length) throw DiskException.Of(path, new IOException("no space", NoSpace));
+    }
+
+    private async Task FlushAsync(StoredFile file)
+    {
+        var changes = file.Changes;
+        await WaitForFlush();
+        file.Flush(changes);
+    }
+
+    private sealed class OpenFile(MemoryDisk disk, string path, StoredFile file) : IFile
+    {
+        private bool _isClosed;
+
+        public string Path => path;
+
+        public long Length => File.Length;
+
+        public long ModifiedMs => File.ModifiedMs;
+
+        private StoredFile File => _isClosed ? throw new ObjectDisposedException(path) : file;
+
+        public int Read(long offset, Span<byte> buffer) => File.Read(offset, buffer);
+
+        public void Write(long offset, ReadOnlySpan<byte> bytes) => disk.Write(path, File, (int)offset, bytes);
+
+        public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> parts)
+        {
+            foreach (var part in parts)
+            {
+                Write(offset, part.Span);
+                offset += part.Length;
+            }
+        }
+
+        public void SetLength(long length)
+        {
+            File.SetLength((int)length);
+            if (disk.WritesThrough) Flush();
+        }
+
+        public void Preallocate(long length)
+        {
+            if (Length < length) SetLength(length);
+            Flush();
+        }
+
+        public void Flush() => File.Flush(file.Changes);
+
+        public Task FlushAsync() => disk.FlushAsync(File);
+
+        public void Dispose() => _isClosed = true;
+    }
+}
