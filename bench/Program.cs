@@ -85,9 +85,16 @@ zooKeeper.SetAction((parsed, _) => BesideZooKeeper.RunAsync(parsed.GetValue(dir)
 var bugs = new Option<bool>("--bugs") { Description = "Measure instead how fast the browser finds each known bug." };
 var page = new Command("page", "Measure in Chromium how fast the page loads and reacts.") { times, bugs };
 page.SetAction((parsed, _) => PageBudgets.RunAsync(parsed.GetValue(times), parsed.GetValue(bugs)));
+var once = new Option<bool>("--once") { Description = "Start one cluster, and print its milliseconds to a record." };
+var testCluster = new Command("testcluster", "Measure the start and the memory of clusters inside a test.")
+{
+    times, once,
+};
+testCluster.SetAction((parsed, _) =>
+    parsed.GetValue(once) ? TestClusters.RunOnceAsync() : TestClusters.RunAsync(parsed.GetValue(times)));
 var root = new RootCommand("Measures how fast a cluster writes, and how fast it recovers from failures.")
 {
-    paths, pairs, zooKeeper, footprint, takeovers, groups, disks, starts, page,
+    paths, pairs, zooKeeper, footprint, takeovers, groups, disks, starts, page, testCluster,
 };
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
@@ -13,6 +14,8 @@ using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+
+[assembly: InternalsVisibleTo("Reference.Testing")]
 
 namespace Reference.Broker;
 
@@ -92,6 +95,15 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
     /// object reports only how far the startup has come.</summary>
     public IMonitored Monitored { get; private set; } =
         new StartingBroker(settings.BrokerId, "connecting to the ensemble");
+
+    /// <summary>The clock of the group coordinators, if a test moves it without the broker's other timeouts.</summary>
+    internal IClock? GroupClock { get; init; }
+
+    /// <summary>Lets a test stand between the connections and the handler of their requests.</summary>
+    internal Func<IRequestHandler, IRequestHandler> Intercept { get; init; } = handler => handler;
+
+    /// <summary>The parts that a test looks into. They exist once the broker has started.</summary>
+    internal BrokerParts Parts => new(_cluster!, _session!, _controller!, _partitions!, _groups!);
 
     private LogDirs Dirs => _dirs ??= new(disk, settings, OtherDisks);
 
@@ -191,7 +203,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
             Dirs, clock, topic => LogSettings.Of(_cluster.ConfigOf(topic)), BootId.Read(), log, assigned);
         _partitions = new(settings, _folders, _cluster, clock, logs.CreateLogger("partitions"), observers.Replicas,
             observers.AfterBatch);
-        _groups = new(settings, _partitions, clock, logs.CreateLogger("groups"), observers.Groups);
+        _groups = new(settings, _partitions, GroupClock ?? clock, logs.CreateLogger("groups"), observers.Groups);
         var controller = ControllerSettingsOf(settings) with { FoldersIgnoreCase = Dirs.IgnoresCase };
         _controller = new(
             controller,
@@ -212,8 +224,9 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
             new(settings, _cluster!, _groups!, topics), new(_cluster!), _log);
         var log = logs.CreateLogger("port");
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
+        var handler = Intercept(dispatch);
         _server =
-            new(network, dispatch, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
+            new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {
                 Limits = new(settings, clock, log),
             };

@@ -303,6 +303,18 @@ public sealed partial class HostedPartitions : IPartitions
         foreach (var partition in wanted) partition.Take(new AlarmFired((ReplicaAlarm)alarm, Clock.NowMs));
     }
 
+    /// <summary>Applies retention ahead of its next check. Any thread can call this method.</summary>
+    internal Task ApplyRetentionAsync()
+    {
+        var (work, done) = Work.WithResult(() =>
+        {
+            OnAlarm(HostAlarm.Retention);
+            return true;
+        });
+        Post(work);
+        return done;
+    }
+
     /// <summary>Compacts each log in the queue that needs compaction, one after the other. When the queue is empty,
     /// this method sets a timer for the next check of all logs.</summary>
     private void Compact(Queue<HostedPartition> round)

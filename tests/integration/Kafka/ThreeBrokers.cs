@@ -1,5 +1,7 @@
+using System.Net;
 using System.Text;
 using Reference.Clients.Kafka;
+using Reference.Testing;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -8,24 +10,23 @@ namespace Reference.Integration.Kafka;
 /// <summary>Tests a cluster that consists of three brokers and three ensemble servers.</summary>
 public sealed class ThreeBrokers : IAsyncLifetime
 {
-    private TestEnsemble? _ensemble;
-    private readonly List<TestBroker> _brokers = [];
+    private TestCluster? _cluster;
     private ClusterClient? _client;
 
     public async Task InitializeAsync()
     {
-        _ensemble = TestEnsemble.Start();
-        _brokers.AddRange(await Task.WhenAll(Enumerable.Range(1, 3).Select(id => TestBroker.StartAsync(
-            id, _ensemble.Connect,
-            s => s with { DefaultReplicationFactor = 3, NumPartitions = 3, MinInsyncReplicas = 2 }))));
-        _client = TestBroker.Client(_brokers.Select(b => b.Port));
+        _cluster = await TestCluster.StartAsync(new()
+        {
+            EnsembleServers = 3,
+            BrokerSettings = { ["num.partitions"] = "3", ["min.insync.replicas"] = "2" },
+        });
+        _client = TestBroker.Client(_cluster.Brokers.Select(b => IPEndPoint.Parse(b.Address).Port));
     }
 
     public async Task DisposeAsync()
     {
         _client?.Dispose();
-        foreach (var broker in _brokers) await broker.DisposeAsync();
-        if (_ensemble is not null) await _ensemble.DisposeAsync();
+        if (_cluster is not null) await _cluster.DisposeAsync();
     }
 
     [Fact]
@@ -47,7 +48,7 @@ public sealed class ThreeBrokers : IAsyncLifetime
                 Assert.Equal(ErrorCode.None, delivery.Error);
                 lock (acknowledged) acknowledged.Add((delivery.Partition, delivery.Offset, value));
             }).ToArray();
-            if (round < 1) await _brokers[0].StopAsync();
+            if (round < 1) await _cluster!.Broker(1).StopAsync();
             await Task.WhenAll(sent);
         }
 

@@ -12,8 +12,8 @@ public partial class Structure
     private static readonly string[] Projects =
     [
         "Kernel", "Zab", "Coordination", "Replication", "Checking", "Checking.Tools", "Worlds", "Specifications",
-        "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos", "Deterministic", "Simulation", "Reference",
-        "Coyote",
+        "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Testing", "Chaos", "Deterministic", "Simulation",
+        "Reference", "Coyote",
     ];
 
     private static readonly string[] Cores = ["Zab", "Coordination", "Replication"];

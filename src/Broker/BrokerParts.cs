@@ -1,0 +1,9 @@
+using Reference.Broker.Cluster;
+using Reference.Broker.Groups;
+using Reference.Broker.Partitions;
+
+namespace Reference.Broker;
+
+/// <summary>The parts of a broker that has started.</summary>
+internal sealed record BrokerParts(BrokerCluster Cluster, EnsembleSession Session, ControllerHost Controller,
+    HostedPartitions Partitions, GroupHost Groups);

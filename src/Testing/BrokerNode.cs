@@ -1,0 +1,65 @@
+using Reference.Broker;
+using Reference.Broker.Cluster;
+using Reference.Broker.Settings;
+using Reference.Replication;
+using Reference.Testing.Machines;
+
+namespace Reference.Testing;
+
+/// <summary>A broker of a test cluster.</summary>
+internal sealed class BrokerNode(Surroundings cluster, int id) : TestServer(cluster, "broker", id)
+{
+    private volatile Started? _started;
+    private ClusterView _lastView = ClusterView.Unknown;
+
+    public BrokerSettings Settings { get; set; } = null!;
+
+    /// <summary>The broker's parts, or null while it is down or starting.</summary>
+    public BrokerParts? Parts => _started?.Parts;
+
+    /// <summary>What the broker knows about the cluster, or knew when it ended.</summary>
+    public ClusterView View => Parts?.Cluster.View ?? _lastView;
+
+    /// <summary>Whether all running brokers tell their clients about this broker's current registration.</summary>
+    public bool IsKnown => Parts?.Cluster.SelfEpoch is { } epoch && epoch != BrokerEpoch.Unknown
+        && Cluster.RunningBrokers.All(other => other.Parts is null
+            || (other.View.Brokers.TryGetValue(Id, out var seen) && seen.Epoch == epoch && seen.Listeners is not null));
+
+    private protected override bool HasJoined => IsKnown;
+
+    private protected override string? Role =>
+        Parts is null ? "hasn't registered yet" : View.Controller == Id ? "is the controller" : null;
+
+    public PartitionView? Partition(string topic, int index) =>
+        View.Topics.GetValueOrDefault(topic)?.GetValueOrDefault(index);
+
+    /// <summary>Does what skipped time has made due.</summary>
+    public async Task CatchUpAsync()
+    {
+        if (_started is not var (process, _, parts)) return;
+        process.SkippingClock.CatchUp();
+        if (State == ServerState.Paused) return;
+        var done = Task.WhenAll(parts.Partitions.ApplyRetentionAsync(), parts.Groups.GroupsAsync());
+        await Task.WhenAny(done, process.Ended).ConfigureAwait(false);
+    }
+
+    private protected override async Task BootAsync(ServerProcess process)
+    {
+        var settings = Settings with { LogDir = process.Disk.Root };
+        var broker =
+            new KafkaBroker(settings, process.Network, process.Disk, process.Clock, process.Log, BrokerObservers.None)
+            {
+                GroupClock = process.SkippingClock,
+                Intercept = handler => Cluster.Faults.Around(handler, Log),
+            };
+        await broker.StartAsync().ConfigureAwait(false);
+        broker.Parts.Cluster.ViewChanged += (_, _, _) => Cluster.Notify();
+        Adopt(process, broker.Failed, () => _started = new(process, broker, broker.Parts));
+    }
+
+    private protected override Task ShutDownAsync() => _started?.Broker.StopAsync() ?? Task.CompletedTask;
+
+    private protected override void OnEnded() => (_lastView, _started) = (View, null);
+
+    private sealed record Started(ServerProcess Process, KafkaBroker Broker, BrokerParts Parts);
+}

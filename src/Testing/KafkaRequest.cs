@@ -1,0 +1,47 @@
+namespace Reference.Testing;
+
+/// <summary>The requests of clients that a test can disturb. The numbers are Kafka's API keys.</summary>
+public enum KafkaRequest
+{
+    /// <summary>Appends records. With acks=0 it has no response, and is never disturbed.</summary>
+    Produce = 0,
+
+    /// <summary>Reads records.</summary>
+    Fetch = 1,
+
+    /// <summary>Asks for the start or the end of a partition, or for the offset at a time.</summary>
+    ListOffsets = 2,
+
+    /// <summary>Asks for leaders. Only a request that names topics can get an error.</summary>
+    Metadata = 3,
+
+    /// <summary>Commits a group's offsets.</summary>
+    OffsetCommit = 8,
+
+    /// <summary>Reads a group's offsets.</summary>
+    OffsetFetch = 9,
+
+    /// <summary>Asks which broker coordinates a group.</summary>
+    FindCoordinator = 10,
+
+    /// <summary>Joins a group.</summary>
+    JoinGroup = 11,
+
+    /// <summary>Keeps a member's session alive.</summary>
+    Heartbeat = 12,
+
+    /// <summary>Leaves a group.</summary>
+    LeaveGroup = 13,
+
+    /// <summary>Gets a member's partitions.</summary>
+    SyncGroup = 14,
+
+    /// <summary>Creates topics.</summary>
+    CreateTopics = 19,
+
+    /// <summary>Deletes topics.</summary>
+    DeleteTopics = 20,
+
+    /// <summary>Gets the id of an idempotent producer.</summary>
+    InitProducerId = 22,
+}

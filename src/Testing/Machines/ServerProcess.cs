@@ -1,0 +1,59 @@
+using Microsoft.Extensions.Logging;
+using Reference.Hosting;
+
+namespace Reference.Testing.Machines;
+
+/// <summary>Stands for the process of a server, from its start to its end. It is the server's only way to the outside.
+/// </summary>
+/// <remarks>A killed server isn't told to stop. It loses its sockets, files and timers, so nothing runs its code or
+/// refers to it any more, and the garbage collector takes it.</remarks>
+internal sealed class ServerProcess
+{
+    private readonly Gate _awake = new(), _connected = new();
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public ServerProcess(IDisk disk, ClusterTime time, Action<LogLevel, string>? log)
+    {
+        (Disk, Network, Log) = (new(disk), new(_connected), new(log));
+        (Clock, SkippingClock) = (new(time, _awake, skips: false), new(time, _awake, skips: true));
+    }
+
+    public ProcessDisk Disk { get; }
+
+    public ProcessNetwork Network { get; }
+
+    public ProcessLog Log { get; }
+
+    /// <summary>The clock for timeouts among the servers, which skipped time mustn't end.</summary>
+    public ProcessClock Clock { get; }
+
+    /// <summary>The clock for the timeouts of clients.</summary>
+    public ProcessClock SkippingClock { get; }
+
+    public Task Ended => _ended.Task;
+
+    public void CutOff()
+    {
+        _connected.Close();
+        _awake.Open();
+    }
+
+    public void Pause()
+    {
+        _connected.Close();
+        _awake.Close();
+    }
+
+    public void Resume()
+    {
+        _connected.Open();
+        _awake.Open();
+    }
+
+    public void Kill()
+    {
+        Pause();
+        foreach (var part in (IDisposable[])[Log, Clock, SkippingClock, Disk, Network]) part.Dispose();
+        _ended.TrySetResult();
+    }
+}

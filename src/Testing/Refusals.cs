@@ -1,0 +1,71 @@
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Testing;
+
+/// <summary>Builds responses that have an error wherever a broker would put it.</summary>
+internal static class Refusals
+{
+    /// <summary>Returns the response, or null if it has no place for the error.</summary>
+    public static Message? Of(Message request, ErrorCode error) => request switch
+    {
+        ProduceRequest r => new ProduceResponse { Topics = [.. r.Topics.Select(t => Of(t, error))] },
+        FetchRequest { Topics.Length: > 0 } r =>
+            new FetchResponse { Topics = [.. r.Topics.Select(t => Of(t, error))] },
+        ListOffsetsRequest r => new ListOffsetsResponse { Topics = [.. r.Topics.Select(t => Of(t, error))] },
+        MetadataRequest { Topics: [_, ..] topics } => new MetadataResponse
+        {
+            Topics = [.. topics.Select(t => new MetadataTopic { Name = t.Name, Error = error })],
+        },
+        OffsetCommitRequest r => new OffsetCommitResponse { Topics = [.. r.Topics.Select(t => Of(t, error))] },
+        OffsetFetchRequest r =>
+            new OffsetFetchResponse { Error = error, Topics = [.. (r.Topics ?? []).Select(t => Of(t, error))] },
+        FindCoordinatorRequest => new FindCoordinatorResponse { Error = error },
+        JoinGroupRequest r => new JoinGroupResponse { Error = error, MemberId = r.MemberId },
+        HeartbeatRequest => new HeartbeatResponse { Error = error },
+        LeaveGroupRequest => new LeaveGroupResponse { Error = error },
+        SyncGroupRequest => new SyncGroupResponse { Error = error },
+        CreateTopicsRequest r => new CreateTopicsResponse
+        {
+            Topics = [.. r.Topics.Select(t => new CreatableTopicResult { Name = t.Name, Error = error })],
+        },
+        DeleteTopicsRequest r => new DeleteTopicsResponse
+        {
+            Topics = [.. r.Names.Select(name => new DeletableTopicResult { Name = name, Error = error })],
+        },
+        InitProducerIdRequest => new InitProducerIdResponse { Error = error },
+        _ => null,
+    };
+
+    private static ProduceTopicResult Of(ProduceTopic topic, ErrorCode error) => new()
+    {
+        Name = topic.Name,
+        Partitions = [.. topic.Partitions.Select(p => new ProducePartitionResult { Index = p.Index, Error = error })],
+    };
+
+    private static FetchTopicResult Of(FetchTopic topic, ErrorCode error) => new()
+    {
+        Name = topic.Name,
+        Partitions = [.. topic.Partitions.Select(p => new FetchPartitionResult { Index = p.Index, Error = error })],
+    };
+
+    private static ListOffsetsTopicResult Of(ListOffsetsTopic topic, ErrorCode error) => new()
+    {
+        Name = topic.Name,
+        Partitions =
+            [.. topic.Partitions.Select(p => new ListOffsetsPartitionResult { Index = p.Index, Error = error })],
+    };
+
+    private static OffsetCommitTopicResult Of(OffsetCommitTopic topic, ErrorCode error) => new()
+    {
+        Name = topic.Name,
+        Partitions =
+            [.. topic.Partitions.Select(p => new OffsetCommitPartitionResult { Index = p.Index, Error = error })],
+    };
+
+    private static OffsetFetchTopicResult Of(OffsetFetchTopic topic, ErrorCode error) => new()
+    {
+        Name = topic.Name,
+        Partitions = [.. topic.Partitions.Select(p => new OffsetFetchPartitionResult { Index = p, Error = error })],
+    };
+}

@@ -1,0 +1,91 @@
+using Reference.Broker.Settings;
+using Reference.Ensemble.Settings;
+using Reference.Hosting;
+
+namespace Reference.Testing;
+
+/// <summary>Makes each server's settings from the cluster's choices and the test's. A server only warns about a key
+/// without effect, but nobody reads the log of a test that passes, so here such a key is an error.</summary>
+internal static class ServerSettings
+{
+    public const string ClientListener = "PLAINTEXT";
+
+    private const string PeerListener = "REPLICATION";
+    private const int MaxDefaultReplicas = 3;
+
+    private static readonly string[] ChosenByCluster =
+    [
+        "broker.id", "node.id", "broker.id.generation.enable", "listeners", "advertised.listeners", "log.dir",
+        "log.dirs", "listener.security.protocol.map", "inter.broker.listener.name", "control.plane.listener.name",
+        "zookeeper.connect", "dataDir", "dataLogDir", "clientPort", "clientPortAddress", "server.*",
+        "dynamicConfigFile", "quorumListenOnAllIPs", "admin.enableServer", "admin.serverAddress", "admin.serverPort",
+    ];
+
+    public static BrokerSettings Of(BrokerNode broker, string ensemble, TestClusterOptions options)
+    {
+        var replicas = Math.Min(options.Brokers, MaxDefaultReplicas);
+        var listeners = $"{PeerListener}://{broker.PeerPort},{ClientListener}://{broker.ClientPort}";
+        string[] lines =
+        [
+            $"broker.id={broker.Id}", $"zookeeper.connect={ensemble}", "log.dirs=test-cluster",
+            $"listeners={listeners}", $"advertised.listeners={listeners}", $"inter.broker.listener.name={PeerListener}",
+            $"listener.security.protocol.map={PeerListener}:PLAINTEXT,{ClientListener}:PLAINTEXT",
+            $"default.replication.factor={replicas}", $"offsets.topic.replication.factor={replicas}",
+            "offsets.topic.num.partitions=3", "group.initial.rebalance.delay.ms=0", "log.cleaner.backoff.ms=500",
+            "admin.enableServer=false",
+        ];
+        return Read(nameof(options.BrokerSettings), lines, options.BrokerSettings, BrokerKeys.Table,
+            BrokerSettings.From);
+    }
+
+    public static EnsembleSettings Of(EnsembleNode server, IEnumerable<EnsembleNode> all, TestClusterOptions options)
+    {
+        string[] lines =
+        [
+            "dataDir=test-cluster", "clientPortAddress=127.0.0.1", $"clientPort={server.ClientPort.Endpoint.Port}",
+            // The servers don't use the port for elections, but the line must name one.
+            .. all.Select(other => $"server.{other.Id}={other.PeerPort}:{other.Id}"),
+            "tickTime=500", "maxSessionTimeout=60000", "maxClientCnxns=0", "4lw.commands.whitelist=*",
+            "admin.enableServer=false",
+        ];
+        return Read(nameof(options.EnsembleSettings), lines, options.EnsembleSettings, ZooKeeperKeys.Table,
+            file => EnsembleSettings.From(file, server.Id));
+    }
+
+    /// <summary>Says that a key is unknown, and lists those that exist.</summary>
+    public static string Unknown(string key, IReadOnlyList<string> known) =>
+        $"There is no setting {Properties.Shown(key)}. "
+        + (SettingTable.Nearest(key, known) is (var nearest, true) ? $"Did you mean {nearest}? " : "")
+        + $"The settings are: {string.Join(", ", known.Order(StringComparer.Ordinal))}.";
+
+    private static T Read<T>(string option, string[] lines, IDictionary<string, string> given, SettingTable table,
+        Func<Properties, T> read)
+    {
+        ArgumentNullException.ThrowIfNull(given, option);
+        var file = Properties.Parse(option, lines);
+        foreach (var (key, value) in given)
+        {
+            if (Objection(key, value, table) is { } objection) throw new ArgumentException(objection, option);
+            file.Override($"{key}={value}");
+        }
+        try
+        {
+            return read(file);
+        }
+        catch (UserError e)
+        {
+            throw new ArgumentException(e.Message.Replace(" (--override)", "", StringComparison.Ordinal), option);
+        }
+    }
+
+    private static string? Objection(string key, string? value, SettingTable table) => table.Find(key) switch
+    {
+        null => Unknown(key,
+            [.. table.Rows.Where(r => r.Treatment == Treatment.Obeyed).Select(r => r.Name).Except(ChosenByCluster)]),
+        var row when ChosenByCluster.Contains(row.Name) => $"Remove {Properties.Shown(key)}: the cluster chooses ids, "
+            + "addresses and folders itself, and opens no admin ports.",
+        { Treatment: Treatment.Meaningless } row => $"Remove {Properties.Shown(key)}, which has no effect: {row.Note}.",
+        { MayBeEmpty: false } when string.IsNullOrWhiteSpace(value) => $"{Properties.Shown(key)} has no value.",
+        _ => null,
+    };
+}

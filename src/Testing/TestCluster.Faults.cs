@@ -1,0 +1,129 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
+using Reference.Broker.Groups;
+using Reference.Broker.Settings;
+using Reference.Hosting;
+using Reference.Replication.Groups;
+using Reference.Wire.Protocol;
+
+namespace Reference.Testing;
+
+public sealed partial class TestCluster
+{
+    private const string Visitor = "test-cluster";
+    private static readonly TimeSpan MaxSkipped = TimeSpan.FromDays(365_000);
+
+    /// <summary>The time on the servers' clocks: the machine's time, plus all of <see cref="AdvanceClockAsync"/>.
+    /// </summary>
+    public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_cluster.Time.WallMs);
+
+    /// <summary>Makes a broker carry out the next such request of any client, and then close the connection instead of
+    /// responding. The client can't know whether the request has taken effect.</summary>
+    public RequestFault LoseNextResponse(KafkaRequest request) => AddFault(request, error: null, times: 1);
+
+    /// <summary>Makes the brokers answer the next such requests of any client with an error, without carrying them
+    /// out.</summary>
+    /// <param name="request">The kind of request.</param>
+    /// <param name="error">Kafka's number of the error, such as 19 for NOT_ENOUGH_REPLICAS.</param>
+    /// <param name="times">How many requests fail.</param>
+    public RequestFault FailNextRequest(KafkaRequest request, int error, int times = 1)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(times, 1);
+        return error is -1 or (> 0 and <= short.MaxValue)
+            ? AddFault(request, (ErrorCode)error, times)
+            : throw new ArgumentOutOfRangeException(nameof(error), $"Brokers can't send the error {error}. Kafka's "
+                + $"errors are -1, and 1 to {short.MaxValue}. Other negative numbers are a client's own errors.");
+    }
+
+    /// <inheritdoc cref="FailNextRequest(KafkaRequest, int, int)"/>
+    /// <param name="request">The kind of request.</param>
+    /// <param name="error">A member of any enum with Kafka's numbers, such as <c>Confluent.Kafka.ErrorCode</c>.</param>
+    /// <param name="times">How many requests fail.</param>
+    public RequestFault FailNextRequest(KafkaRequest request, Enum error, int times = 1) =>
+        FailNextRequest(request, Convert.ToInt32(error, CultureInfo.InvariantCulture), times);
+
+    /// <summary>Makes a consumer group rebalance, as if a member had joined and left. The members hear of it with their
+    /// next heartbeats. The method doesn't wait for them, because they may need the test to poll.</summary>
+    /// <exception cref="ArgumentException">There is no such group with members.</exception>
+    /// <exception cref="InvalidOperationException">The group has reached <c>group.max.size</c>.</exception>
+    public Task StartRebalanceAsync(string group)
+    {
+        ArgumentNullException.ThrowIfNull(group);
+        return _cluster.Run($"the coordinator of the group {Properties.Shown(group)}", async () =>
+        {
+            while (!await TryRebalanceAsync(group).ConfigureAwait(false))
+                await Task.Delay(RetryMs).ConfigureAwait(false);
+        });
+    }
+
+    /// <summary>Lets time pass at once. Retention deletes what has become too old, and the sessions of consumers and
+    /// ZooKeeper clients end if their timeouts are shorter. Running servers keep their own sessions, leaders and
+    /// in-sync replicas.</summary>
+    /// <remarks>The clocks of clients don't move. So live clients lose their sessions too, and the timestamps of their
+    /// new records lie in the cluster's past, unless they come from <see cref="Now"/>.</remarks>
+    public Task AdvanceClockAsync(TimeSpan time)
+    {
+        _cluster.ThrowIfDisposed();
+        ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(
+            time, MaxSkipped - TimeSpan.FromMilliseconds(_cluster.Time.SkippedMs));
+        _cluster.Log("test", LogLevel.Information, $"the clock advances by {time}");
+        var silent = _sessions.Skip((long)time.TotalMilliseconds);
+        return _cluster.Run("the servers to catch up with the clock", async () =>
+        {
+            await Task.WhenAll(_cluster.Brokers.Select(broker => broker.CatchUpAsync())).ConfigureAwait(false);
+            await Task.WhenAll(silent.Select(_sessions.EndAsync)).ConfigureAwait(false);
+        });
+    }
+
+    private RequestFault AddFault(KafkaRequest request, ErrorCode? error, int times)
+    {
+        _cluster.ThrowIfDisposed();
+        return Enum.IsDefined(request)
+            ? _cluster.Faults.Add(new(_cluster, request, error, times))
+            : throw new ArgumentOutOfRangeException(nameof(request),
+                $"There is no request {request}. {Existing("requests", Enum.GetNames<KafkaRequest>())}");
+    }
+
+    /// <summary>Returns false if the group's coordinator isn't ready.</summary>
+    private async Task<bool> TryRebalanceAsync(string group)
+    {
+        _cluster.ThrowIfDisposed();
+        if (CountOf(InternalTopics.ConsumerOffsets) is not (> 0 and var count))
+            throw await NoGroupAsync(group).ConfigureAwait(false);
+        var partition = OffsetsTopic.PartitionOf(group, count);
+        if (LeaderOf(InternalTopics.ConsumerOffsets, partition)?.Parts?.Groups is not { } host) return false;
+        var answer = await host.Ask(partition, (token, nowMs) => new DescribeRequested(token, group, nowMs))
+            .ConfigureAwait(false);
+        if (answer.Error != GroupError.None) return false;
+        if (answer is not DescribeAnswer { Group: { Members.IsEmpty: false } found })
+            throw await NoGroupAsync(group).ConfigureAwait(false);
+        _cluster.Log("test", LogLevel.Information, $"the group {Properties.Shown(group)} must rebalance");
+        return await VisitAsync(host, partition, found).ConfigureAwait(false);
+    }
+
+    /// <summary>Joins a group as a copy of one of its members, and leaves before the rebalance can end.</summary>
+    private static async Task<bool> VisitAsync(GroupHost host, int partition, Group group)
+    {
+        var (like, id) = (group.Members.Values.First(), $"{Visitor}-{Guid.NewGuid()}");
+        var joining = host.Ask(partition, (token, nowMs) => new JoinRequested(token, group.Name, "", id, null, Visitor,
+            like.ClientHost, like.SessionTimeoutMs, like.RebalanceTimeoutMs, group.ProtocolType!, like.Protocols,
+            MustKnowId: false, nowMs));
+        var left = await host
+            .Ask(partition, (token, nowMs) => new LeaveRequested(token, group.Name, [(id, null)], nowMs))
+            .ConfigureAwait(false);
+        if ((await joining.ConfigureAwait(false)).Error == GroupError.GroupMaxSizeReached)
+            throw new InvalidOperationException("A rebalance needs room for one more member. Raise group.max.size.");
+        return left is LeaveAnswer { Error: GroupError.None, Members: [GroupError.None] };
+    }
+
+    private async Task<ArgumentException> NoGroupAsync(string group)
+    {
+        var hosts = _cluster.RunningBrokers.Select(broker => broker.Parts?.Groups).OfType<GroupHost>();
+        var groups = await Task.WhenAll(hosts.Select(host => host.GroupsAsync())).ConfigureAwait(false);
+        var names = groups.SelectMany(some => some).Where(g => !g.Members.IsEmpty).Select(g => g.Name);
+        return new($"There is no group {Properties.Shown(group)} with members. "
+            + Existing("groups with members", names.Order(StringComparer.Ordinal)), nameof(group));
+    }
+}

@@ -1,0 +1,30 @@
+namespace Reference.Testing;
+
+/// <summary>Describes a <see cref="TestCluster"/>. The cluster reads the options once, when it starts.</summary>
+public sealed class TestClusterOptions
+{
+    /// <summary>The number of brokers. With 0, only the ensemble runs.</summary>
+    public int Brokers { get; init; } = 3;
+
+    /// <summary>The number of ZooKeeper servers.</summary>
+    public int EnsembleServers { get; init; } = 1;
+
+    /// <summary>Settings for all brokers, by their keys in <c>server.properties</c>. The cluster chooses ids, addresses
+    /// and folders itself.</summary>
+    public IDictionary<string, string> BrokerSettings { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Settings for all ensemble servers, by their keys in <c>zoo.cfg</c>.</summary>
+    public IDictionary<string, string> EnsembleSettings { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>A folder for the servers' files, or null to keep them in memory. The cluster makes a subfolder of its
+    /// own there, and deletes it when it is disposed.</summary>
+    public string? Folder { get; init; }
+
+    /// <summary>Receives the servers' logs and the test's faults, one line at a time, or is null for no log. Exceptions
+    /// that it throws are ignored.</summary>
+    public Action<string>? Log { get; init; }
+
+    /// <summary>How long each of the cluster's methods waits before it throws a <see cref="TimeoutException"/>. The
+    /// default is 30 seconds.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
+}

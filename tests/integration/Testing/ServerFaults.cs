@@ -1,0 +1,149 @@
+using Confluent.Kafka;
+using Reference.Testing;
+using Xunit.Abstractions;
+
+namespace Reference.Integration.Testing;
+
+/// <summary>Tests what a <see cref="TestCluster"/> can do to its servers.</summary>
+public sealed class ServerFaults(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Records_survive_a_killed_leader_which_comes_back_at_its_address()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Log = output.WriteLine });
+        await cluster.CreateTopicAsync("orders", partitions: 3);
+        using var producer = cluster.Producer(new() { EnableIdempotence = true });
+        await producer.SendAsync("before");
+
+        var killed = await cluster.KillLeaderAsync("orders", partition: 0);
+        Assert.Equal(ServerState.Down, killed.State);
+        Assert.NotSame(killed, await cluster.LeaderAsync("orders"));
+        await producer.SendAsync("after");
+
+        await killed.RestartAsync();
+        await cluster.WaitUntilStableAsync();
+        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = killed.Address }).Build();
+        var metadata = await Users.OnOwnThread(() => admin.GetMetadata("orders", Users.Patience));
+        Assert.Equal(cluster.BootstrapServers, string.Join(',', metadata.Brokers.Select(b => $"{b.Host}:{b.Port}")));
+        Assert.All(metadata.Topics[0].Partitions, p => Assert.Equal(3, p.InSyncReplicas.Length));
+        Assert.Equal(["before", "after"], await cluster.ReadAsync());
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_emptied_broker_copies_the_records_again(bool inFolder)
+    {
+        var folder = Directory.CreateTempSubdirectory();
+        await using (var cluster = await TestCluster.StartAsync(
+            new() { Brokers = 2, Folder = inFolder ? folder.FullName : null, Log = output.WriteLine }))
+        {
+            await cluster.CreateTopicAsync("orders");
+            await cluster.SendAsync("kept");
+            Assert.Equal(inFolder ? 2 : 0, folder.GetDirectories("orders-0", SearchOption.AllDirectories).Length);
+
+            cluster.Broker(1).EmptyDisk();
+            Assert.Equal(inFolder ? 1 : 0, folder.GetDirectories("orders-0", SearchOption.AllDirectories).Length);
+            await cluster.Broker(1).RestartAsync();
+            await cluster.WaitUntilStableAsync();
+            await cluster.Broker(2).StopAsync();
+
+            Assert.Same(cluster.Broker(1), await cluster.LeaderAsync("orders"));
+            Assert.Equal(["kept"], await cluster.ReadAsync());
+        }
+        Assert.Empty(folder.GetFileSystemInfos());
+        folder.Delete();
+    }
+
+    [Fact]
+    public async Task A_restart_keeps_the_disk_unless_it_was_emptied()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1, Log = output.WriteLine });
+        await cluster.CreateTopicAsync("orders");
+        await cluster.SendAsync("kept");
+
+        await (await cluster.KillLeaderAsync("orders")).RestartAsync();
+        await cluster.EnsembleServer(1).RestartAsync();
+        await cluster.WaitUntilStableAsync();
+        Assert.Equal(["kept"], await cluster.ReadAsync());
+
+        cluster.Broker(1).Kill();
+        cluster.EnsembleServer(1).EmptyDisk();
+        await cluster.EnsembleServer(1).RestartAsync();
+        await using var client = await cluster.ConnectAsync();
+        Assert.Null(await client.ExistsAsync("/brokers"));
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(cluster.Broker(1).RestartAsync);
+        Assert.Contains("broker 1 is down after an error", refusal.Message);
+    }
+
+    [Theory, InlineData(ServerState.Paused), InlineData(ServerState.CutOff)]
+    public async Task A_silent_leader_is_replaced_and_follows_when_it_resumes(ServerState state)
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Log = output.WriteLine });
+        await cluster.CreateTopicAsync("orders");
+        await cluster.SendAsync("before");
+        var silent = await cluster.LeaderAsync("orders");
+
+        if (state == ServerState.Paused) silent.Pause();
+        else silent.CutOff();
+        Assert.Equal(state, silent.State);
+        await cluster.AdvanceClockAsync(TimeSpan.FromSeconds(10));
+        await cluster.WaitUntilStableAsync();
+        Assert.NotSame(silent, await cluster.LeaderAsync("orders"));
+
+        silent.Resume();
+        await cluster.WaitUntilStableAsync();
+        await cluster.SendAsync("after");
+        Assert.Equal(["before", "after"], await cluster.ReadAsync());
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_broker_that_is_cut_off_notices_timeouts_and_a_paused_one_does_not()
+    {
+        TaskCompletionSource cutOffNotices = new(), pausedNotices = new();
+        await using var cluster = await TestCluster.StartAsync(new()
+        {
+            BrokerSettings = { ["zookeeper.session.timeout.ms"] = "3000" },
+            Log = line =>
+            {
+                if (!line.Contains("which was silent")) return;
+                if (line.Contains("broker 1:")) pausedNotices.TrySetResult();
+                if (line.Contains("broker 2:")) cutOffNotices.TrySetResult();
+            },
+        });
+
+        cluster.Broker(1).Pause();
+        cluster.Broker(2).CutOff();
+        await cluster.WaitUntilStableAsync();
+
+        await cutOffNotices.Task.WaitAsync(Users.Patience);
+        Assert.False(pausedNotices.Task.IsCompleted);
+        Assert.Same(cluster.Broker(3), await cluster.ControllerAsync());
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task The_ensemble_outlives_a_killed_an_emptied_and_a_silent_leader()
+    {
+        await using var cluster = await TestCluster.StartAsync(new()
+        {
+            Brokers = 1,
+            EnsembleServers = 3,
+            EnsembleSettings = { ["tickTime"] = "200" },
+            Log = output.WriteLine,
+        });
+        await cluster.CreateTopicAsync("orders");
+
+        Action<TestServer>[] faults = [s => s.Kill(), s => s.EmptyDisk(), s => s.Pause(), s => s.CutOff()];
+        foreach (var fault in faults)
+        {
+            var leader = await cluster.EnsembleLeaderAsync();
+            fault(leader);
+            Assert.NotSame(leader, await cluster.EnsembleLeaderAsync());
+            if (leader.State == ServerState.Down) await leader.RestartAsync();
+            else leader.Resume();
+            await cluster.WaitUntilStableAsync();
+        }
+
+        await cluster.CreateTopicAsync("more");
+        await cluster.SendAsync("alive");
+        Assert.Equal(["alive"], await cluster.ReadAsync());
+    }
+}
