@@ -1,18 +1,23 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
 using Confluent.Kafka;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
 using Reference.Testing;
 
 namespace Reference.Bench;
 
-/// <summary>Measures what a <see cref="TestCluster"/> costs a test that uses Confluent.Kafka.</summary>
+/// <summary>Measures what a <see cref="TestCluster"/> costs a test.</summary>
+/// <remarks>Confluent.Kafka often waits 50 ms between two new connections, so our own producer is measured
+/// too.</remarks>
 internal static class TestClusters
 {
     private const int SideBySide = 20, WarmUps = 3;
 
     public static async Task<int> RunAsync(int times)
     {
-        List<double> cold = [], warm = [];
+        List<double> cold = [], warm = [], own = [];
         for (var i = 0; i < times; i++) cold.Add(await InNewProcessAsync());
 
         var clusters = await Task.WhenAll(Enumerable.Range(0, SideBySide).Select(_ => FirstRecordAsync()));
@@ -25,10 +30,14 @@ internal static class TestClusters
         {
             var (cluster, ms) = await FirstRecordAsync();
             await cluster.DisposeAsync();
-            if (i >= 0) warm.Add(ms);
+            var ownMs = await FirstRecordOfOwnProducerAsync();
+            if (i < 0) continue;
+            warm.Add(ms);
+            own.Add(ownMs);
         }
-        Print("warm process", warm);
-        Print("cold process, from its start", cold);
+        Print("warm process, our producer", own);
+        Print("warm process, Confluent.Kafka", warm);
+        Print("cold process from its start, Confluent.Kafka", cold);
         return 0;
     }
 
@@ -50,6 +59,21 @@ internal static class TestClusters
         using var producer = new ProducerBuilder<Null, string>(config).Build();
         await producer.ProduceAsync("orders", new() { Value = "first" });
         return (cluster, watch.Elapsed.TotalMilliseconds);
+    }
+
+    private static async Task<double> FirstRecordOfOwnProducerAsync()
+    {
+        var watch = Stopwatch.StartNew();
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.CreateTopicAsync("orders", partitions: 3);
+        var broker = IPEndPoint.Parse(cluster.Broker(1).Address);
+        using var client =
+            new ClusterClient(TcpNetwork.Instance, SystemClock.Instance, [($"{broker.Address}", broker.Port)], "bench");
+        using var producer = new Producer(client, new());
+        var delivery = await producer.SendAsync("orders", null, "first"u8.ToArray());
+        return delivery.Error == Wire.Protocol.ErrorCode.None
+            ? watch.Elapsed.TotalMilliseconds
+            : throw new IOException($"the record was refused: {delivery.Error}");
     }
 
     private static async Task<double> InNewProcessAsync()

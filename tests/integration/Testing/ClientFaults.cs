@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Reference.Clients.ZooKeeper;
 using Reference.Testing;
 using Xunit.Abstractions;
@@ -82,6 +83,30 @@ public sealed class ClientFaults(ITestOutputHelper output) : IAsyncLifetime
         _cluster.FailNextRequest(KafkaRequest.OffsetCommit, ErrorCode.OffsetMetadataTooLarge);
         var e = Assert.ThrowsAny<KafkaException>(() => consumer.Commit([new TopicPartitionOffset("orders", 0, 1)]));
         Assert.Equal(ErrorCode.OffsetMetadataTooLarge, e.Error.Code);
+    }
+
+    [Fact]
+    public async Task Administrators_and_idempotent_producers_get_their_errors_too()
+    {
+        var config = new AdminClientConfig { BootstrapServers = _cluster.BootstrapServers };
+        using var admin = new AdminClientBuilder(config).Build();
+        _cluster.FailNextRequest(KafkaRequest.CreateTopics, ErrorCode.PolicyViolation);
+        _cluster.FailNextRequest(KafkaRequest.DeleteTopics, 73);
+        var noId = _cluster.FailNextRequest(KafkaRequest.InitProducerId, ErrorCode.GroupLoadInProgress);
+
+        var create = await Assert.ThrowsAsync<CreateTopicsException>(
+            () => admin.CreateTopicsAsync([new() { Name = "new" }]));
+        var delete = await Assert.ThrowsAsync<DeleteTopicsException>(() => admin.DeleteTopicsAsync(["orders"]));
+        using var producer = _cluster.Producer(new() { EnableIdempotence = true });
+        await producer.SendAsync("sent");
+        // The clients also ask for metadata on their own.
+        _cluster.FailNextRequest(KafkaRequest.Metadata, ErrorCode.TopicAuthorizationFailed, times: int.MaxValue);
+        var metadata = await Users.OnOwnThread(() => admin.GetMetadata("orders", Users.Patience));
+
+        Assert.Equal((ErrorCode.TopicAuthorizationFailed, 3), (metadata.Topics[0].Error.Code, metadata.Brokers.Count));
+        Assert.Equal(ErrorCode.PolicyViolation, create.Results[0].Error.Code);
+        Assert.Equal(ErrorCode.TopicDeletionDisabled, delete.Results[0].Error.Code);
+        Assert.True(noId.HasHappened);
     }
 
     [Fact]

@@ -42,6 +42,26 @@ public sealed class TestClusterTests
         await Assert.ThrowsAsync<ObjectDisposedException>(servers[0].RestartAsync);
     }
 
+    [Fact]
+    public async Task No_thread_timer_or_socket_keeps_a_disposed_cluster_alive()
+    {
+        var broker = await Task.Run(UseAndDisposeAsync);
+
+        using var patience = new CancellationTokenSource(Users.Patience);
+        while (broker.IsAlive)
+        {
+            await Task.Delay(100, patience.Token);
+            GC.Collect();
+        }
+
+        static async Task<WeakReference> UseAndDisposeAsync()
+        {
+            await using var cluster = await TestCluster.StartAsync();
+            await cluster.CreateTopicAsync("orders");
+            return new(await cluster.KillLeaderAsync("orders"));
+        }
+    }
+
     [Theory]
     [InlineData("num.partitons", "3", "Did you mean num.partitions? The settings are: ")]
     [InlineData("num.partitions", "many", "num.partitions=many")]
