@@ -1,25 +1,17 @@
 using System.Buffers;
 using MessagePack;
 using Microsoft.Extensions.Logging;
-using Reference.Ensemble.Settings;
+using Reference.Ensemble.Broadcasting;
 using Reference.Wire.Peers;
 using Reference.Zab;
 using Service = Reference.Coordination;
 
 namespace Reference.Ensemble;
 
-/// <summary>This part of the event loop carries out the effects of the server's state machines. For example, it sends
-/// messages and writes to disk.</summary>
-public sealed partial class EnsembleLoop
+/// <summary>This part of the event loop gives the coordination service what ZAB delivers, and carries out the
+/// service's effects.</summary>
+public sealed partial class EnsembleLoop : IReplicatedService
 {
-    /// <summary>The number of transactions that a server keeps in memory after taking a snapshot. They let a briefly
-    /// disconnected follower catch up without receiving the whole snapshot.</summary>
-    private const int RetainedTransactions = 1000;
-
-    /// <summary>When the log reaches this size in bytes, the server writes a snapshot, even if the log has few
-    /// transactions.</summary>
-    private const long MaxLogBytes = 32L << 20;
-
     /// <summary>A transaction that changes nothing. It stands for the empty transactions that ZAB sometimes adds to the
     /// log.</summary>
     private static readonly Service.Transaction EmptyTransaction =
@@ -27,18 +19,42 @@ public sealed partial class EnsembleLoop
 
     private readonly ArrayBufferWriter<byte> _encoding = new();
     private readonly Queue<(Payload Payload, Service.Transaction Transaction, long ProposedUs)> _ownProposals = [];
-    private readonly int _snapshotInterval;
-    private int _sinceSnapshot;
-    private bool _isTakingSnapshot;
-    private long _snapshotBytes;
 
-    private void Take(Input input)
+    Zxid IReplicatedService.Applied => new(_service.State.Committed.LastZxid);
+
+    object IReplicatedService.Summary => _service.State.Committed;
+
+    void IReplicatedService.Deliver(Zxid zxid, Payload transaction) =>
+        Take(new Service.Delivered(zxid.Value, TransactionOf(transaction)));
+
+    IEnumerable<ReadOnlyMemory<byte>> IReplicatedService.Snapshot() => SnapshotCodec.Parts(_service.State.Committed);
+
+    void IReplicatedService.Restore(Zxid zxid, ReadOnlyMemory<byte> snapshot) =>
+        Take(new Service.Restored(SnapshotCodec.Read(snapshot)));
+
+    void IReplicatedService.Activate(int epoch, NodeId leader)
     {
-        var step = _broadcast.Take(input);
-        if (step.Ignored is { } why && _logger.IsEnabled(LogLevel.Debug))
-            _logger.LogDebug("{Input} ignored: {Why}", input, why);
-        foreach (var effect in step.Effects) Run(effect);
+        Interlocked.Increment(ref _epochsEntered);
+        Take(new Service.Activated(epoch, new(leader.Value), Now()));
     }
+
+    void IReplicatedService.Depose(string why)
+    {
+        _ownProposals.Clear();
+        Take(new Service.Deposed());
+    }
+
+    void IReplicatedService.Take(object input) => Take((Service.Input)input);
+
+    void IReplicatedService.Receive(NodeId from, object message) =>
+        Take(new Service.Received(new(from.Value), (Service.Message)message, Now()));
+
+    object IReplicatedService.InputFor(object alarm) => new Service.AlarmFired((Service.Alarm)alarm, Now());
+
+    void IReplicatedService.Publish() => Volatile.Write(
+        ref _published, new(Broadcast.State, _service.State, Broadcast.SnapshotBytes, Broadcast.Storage.LogSize));
+
+    void IReplicatedService.Flush() => _clients.Flush();
 
     private void Take(Service.Input input)
     {
@@ -52,68 +68,6 @@ public sealed partial class EnsembleLoop
         }
     }
 
-    private void Run(Effect effect)
-    {
-        switch (effect)
-        {
-            case Send e:
-                if (_links.TryGetValue(e.To, out var link)) link.Send(e.Message);
-                break;
-            case Persist e:
-                _storage.Add(e.Write);
-                break;
-            case Deliver e:
-                _sinceSnapshot++;
-                Take(new Service.Delivered(e.Zxid.Value, TransactionOf(e.Txn)));
-                break;
-            case SetAlarm e:
-                if (e.Alarm == Alarm.ElectionResend) LogWhyThereIsNoLeader();
-                _alarms.Set(Boxed(e.Alarm), _settings.Alarms.Of(e.Alarm));
-                break;
-            default:
-                RunRare(effect);
-                break;
-        }
-    }
-
-    private void RunRare(Effect effect)
-    {
-        switch (effect)
-        {
-            case SendSnapshot e:
-                var service = _service.State.Committed;
-                if (_links.TryGetValue(e.To, out var learner))
-                    learner.SendSnapshot(new(service.LastZxid), SnapshotCodec.Parts(service));
-                break;
-            case Disconnect e:
-                _logger.LogInformation("closing the link to server {Peer}: {Why}", e.Peer, e.Why);
-                if (_links.Remove(e.Peer, out var closing)) closing.Close(e.Why);
-                break;
-            case Restore e:
-                _logger.LogInformation("the service now has the state of the leader's snapshot of {Zxid}, {Content}",
-                    e.Zxid, e.Content);
-                Take(new Service.Restored(SnapshotCodec.Read(e.Content.Bytes)));
-                break;
-            case TakeSnapshot e:
-                _ = TakeSnapshotAsync(e.Zxid, _service.State.Committed);
-                break;
-            case Activate e:
-                _nextWarningMs = null;
-                Interlocked.Increment(ref _epochsEntered);
-                _logger.LogInformation("epoch {Epoch} is established, led by server {Leader}", e.Epoch, e.Leader);
-                Take(new Service.Activated(e.Epoch, new(e.Leader.Value), Now()));
-                break;
-            case Depose e:
-                _logger.LogInformation("left the epoch: {Why}", e.Why);
-                _ownProposals.Clear();
-                _proposals.Clear();
-                Take(new Service.Deposed());
-                break;
-            default:
-                throw new InvalidOperationException($"there is no code for the effect {effect}");
-        }
-    }
-
     private void Run(Service.Effect effect)
     {
         switch (effect)
@@ -122,10 +76,10 @@ public sealed partial class EnsembleLoop
                 Propose(e.Transaction);
                 break;
             case Service.SendServer e:
-                if (_links.TryGetValue(new(e.To.Value), out var link)) link.Send(e.Message);
+                Broadcast.Send(new(e.To.Value), e.Message);
                 break;
             case Service.SetAlarm e:
-                _alarms.Set(e.Alarm, e.InMs);
+                Broadcast.SetAlarm(e.Alarm, e.InMs);
                 break;
             default:
                 if (!_clients.Run(effect))
@@ -142,7 +96,7 @@ public sealed partial class EnsembleLoop
         TransactionCodec.Write(ref writer, transaction);
         writer.Flush();
         var payload = new Payload(_encoding.WrittenSpan.ToArray());
-        _proposals.Enqueue(payload);
+        Broadcast.Propose(payload);
         _ownProposals.Enqueue((payload, transaction, _clock.NowUs));
     }
 
@@ -160,38 +114,4 @@ public sealed partial class EnsembleLoop
         var reader = new MessagePackReader(payload.Bytes);
         return TransactionCodec.Read(ref reader);
     }
-
-    private void RequestSnapshot()
-    {
-        if (_isTakingSnapshot) return;
-        if (_service.State.Committed.LastZxid <= _broadcast.State.Durable.History.Base.Value) return;
-        Take(new SnapshotWanted());
-    }
-
-    private async Task TakeSnapshotAsync(Zxid zxid, Service.ServiceState service)
-    {
-        (_isTakingSnapshot, _sinceSnapshot) = (true, 0);
-        _logger.LogInformation("writing a snapshot: {Service}", service);
-        try
-        {
-            var bytes = await _storage.TakeSnapshotAsync(zxid, SnapshotCodec.Parts(service)).ConfigureAwait(false);
-            _loop.Inbox.Post(new(null, new SnapshotWritten(zxid, bytes)));
-        }
-        catch (Exception e)
-        {
-            _fault.TrySetException(e);
-        }
-    }
-
-    /// <summary>Returns how many transactions this server logs before it writes another snapshot. The number differs
-    /// from server to server, so that the servers don't all write snapshots at once.</summary>
-    private static int SnapshotIntervalOf(EnsembleSettings settings)
-    {
-        var rank = settings.Servers.Keys.TakeWhile(id => id != settings.MyId).Count();
-        return (int)(settings.SnapCount * (0.5 + 0.5 * (rank + 1) / settings.Servers.Count));
-    }
-
-    private static readonly object[] BoxedAlarms = [.. Enum.GetValues<Alarm>().Cast<object>()];
-
-    private static object Boxed(Alarm alarm) => BoxedAlarms[(int)alarm];
 }

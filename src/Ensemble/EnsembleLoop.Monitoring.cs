@@ -24,12 +24,7 @@ public sealed partial class EnsembleLoop : IMonitored
     };
 
     /// <inheritdoc/>
-    public Task PingAsync()
-    {
-        var ping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!_loop.Inbox.Post(new(null, ping))) ping.SetCanceled();
-        return ping.Task;
-    }
+    public Task PingAsync() => Broadcast.PingAsync();
 
     /// <inheritdoc/>
     public Task<IEnumerable<Metric>> MetricsAsync() => Task.FromResult(Metrics());
@@ -60,7 +55,7 @@ public sealed partial class EnsembleLoop : IMonitored
             new("outstanding_proposals", "The number of this leader's transactions that aren't committed yet.",
                 published.Service.Leadership?.Outstanding.Count ?? 0),
             .. _commits.Summarize(_clock.NowUs).ToMetrics("quorum_ack_latency", "commits of proposals", Median),
-            .. _storage.Syncs.Summarize(_clock.NowUs).ToMetrics("fsynctime", "syncs of the log", Median),
+            .. Broadcast.Storage.Syncs.Summarize(_clock.NowUs).ToMetrics("fsynctime", "syncs of the log", Median),
             .. status.Mode == ServerMode.Leader ? OfLeader(status) : [],
             .. OfService(status),
             .. _clients.Metrics(),

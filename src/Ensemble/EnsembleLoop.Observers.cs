@@ -1,6 +1,5 @@
 using Reference.Hosting;
 using Reference.Wire.Traces;
-using Reference.Zab;
 using Service = Reference.Coordination;
 
 namespace Reference.Ensemble;
@@ -9,18 +8,6 @@ namespace Reference.Ensemble;
 /// settings turn these observers on.</summary>
 public sealed partial class EnsembleLoop
 {
-    private List<IStepObserver<NodeState, Input, Effect>> ObserversOf(PeerSettings settings, Durable durable,
-        IStepObserver<NodeState, Input, Effect>? observer)
-    {
-        List<IStepObserver<NodeState, Input, Effect>> observers = [];
-        if (observer is not null) observers.Add(observer);
-        if (_trace is not null)
-            observers.Add(_trace.ObserverFor(TracedCores.Broadcast, settings.Self.ToString(), settings, durable));
-        if (_settings.CheckInvariants)
-            observers.Add(new InvariantCheck<NodeState, Input, Effect>("broadcast", [], NodeState.StepInvariants));
-        return observers;
-    }
-
     private List<IStepObserver<Service.ServerState, Service.Input, Service.Effect>> ObserversOf(
         Service.Settings settings, Service.ServiceState service)
     {

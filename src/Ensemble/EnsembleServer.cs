@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Broadcasting;
 using Reference.Ensemble.ClientProtocol;
-using Reference.Ensemble.Peers;
 using Reference.Ensemble.Settings;
 using Reference.Ensemble.Storage;
 using Reference.Hosting;
@@ -14,8 +14,7 @@ namespace Reference.Ensemble;
 public sealed class EnsembleServer : IDisposable
 {
     private readonly ServerFolders _folders;
-    private readonly EnsembleStorage _storage;
-    private readonly PeerPort _peers;
+    private readonly BroadcastHost _host;
     private readonly ClientPort _clients;
     private readonly EnsembleLoop _loop;
     private readonly TraceWriter? _trace;
@@ -27,24 +26,21 @@ public sealed class EnsembleServer : IDisposable
         var recovered = folders.Recover(loggers.CreateLogger("storage"));
         _trace = settings.Trace is { } path ? TraceWriter.Create(path) : null;
         _loop = new EnsembleLoop(settings, recovered, clock, _trace, hooks?.Steps, loggers.CreateLogger("ensemble"));
-        _storage = new EnsembleStorage(folders.Disk, recovered, settings.SnapRetainCount, _loop.OnPersisted, clock,
-            loggers.CreateLogger("storage"));
-        _peers = OpenPort(settings.Servers[settings.MyId].Port,
-            () => new PeerPort(settings, network, clock, _loop, _loop.OnOpened, loggers.CreateLogger("peers")));
+        _host = new(_loop.Broadcast, settings, folders.Disk, recovered, network, clock, loggers);
         try
         {
             var portSettings =
                 new ClientPortSettings { Ensemble = settings, ConnectTimeoutMs = settings.SessionlessCnxnTimeout };
             var nextRandom = hooks?.NextRandom ?? SecureRandom.Next;
-            _clients = OpenPort(settings.ClientAddress.Port,
+            _clients = BroadcastHost.OpenPort(settings.ClientAddress.Port,
                 () => new ClientPort(portSettings, network, clock, _loop, nextRandom, loggers.CreateLogger("clients")));
         }
         catch (UserError)
         {
-            _peers.Dispose();
+            _host.Dispose();
             throw;
         }
-        _loop.Attach(_storage, _clients);
+        _loop.Attach(_loop.Broadcast.Storage, _clients);
         loggers.CreateLogger("clients").LogInformation("listening for clients on {Address}", _clients.Local);
     }
 
@@ -85,21 +81,7 @@ public sealed class EnsembleServer : IDisposable
 
     /// <summary>Runs the server until <see cref="Stop"/> is called. If an error forces the server to stop, this method
     /// throws the error's exception.</summary>
-    public async Task RunAsync()
-    {
-        var storage = _storage.RunAsync();
-        var loop = _loop.RunAsync();
-        var ports = Tasks.AllOrFirstFailureAsync([_peers.RunAsync(), _clients.RunAsync()]);
-        var first = await Task.WhenAny((Task[])[storage, loop, ports, _loop.Fault]).ConfigureAwait(false);
-        _peers.Dispose();
-        _clients.Dispose();
-        _loop.Stop();
-        await first.ConfigureAwait(false);
-        await loop.ConfigureAwait(false);
-        _storage.Close();
-        await storage.ConfigureAwait(false);
-        await ports.ConfigureAwait(false);
-    }
+    public Task RunAsync() => _host.RunAsync(_clients.RunAsync, _clients.Dispose);
 
     /// <summary>Stops the server cleanly. The server completes its writes and closes its connections.</summary>
     public void Stop() => _loop.Stop();
@@ -107,24 +89,11 @@ public sealed class EnsembleServer : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _peers.Dispose();
+        _host.ClosePort();
         _clients.Dispose();
-        _storage.Dispose();
-        _loop.Dispose();
+        _host.Dispose();
         _trace?.Dispose();
         _folders.Dispose();
-    }
-
-    private static T OpenPort<T>(int port, Func<T> listen)
-    {
-        try
-        {
-            return listen();
-        }
-        catch (AddressInUseException e)
-        {
-            throw new UserError($"port {port} is in use: {e.Message}; stop that process, or configure another port");
-        }
     }
 }
 

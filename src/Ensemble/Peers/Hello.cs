@@ -16,7 +16,7 @@ namespace Reference.Ensemble.Peers;
 /// <param name="Members">The members of the ensemble, according to the sender's configuration.</param>
 public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSortedSet<NodeId> Members)
 {
-    private const string Magic = "reference-peer";
+    private const string Magic = "reference-peer", MachineMagic = "reference-machine";
 
     /// <summary>The versions of the protocol between servers that this release speaks.</summary>
     internal static readonly (int Lowest, int Highest) Own = (2, 2);
@@ -29,13 +29,18 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     /// <summary>The versions that the sender speaks.</summary>
     internal (int Lowest, int Highest) Versions { get; init; } = Own;
 
+    /// <summary>Whether the sender replicates a user's state machine. Its fixed text then differs.</summary>
+    internal bool HostsMachine { get; init; }
+
+    private string ServerList => HostsMachine ? "lists of servers" : "server.N lines";
+
     /// <summary>The highest version that both the sender and this server speak. The link uses it.</summary>
     internal int CommonVersion => Math.Min(Versions.Highest, Own.Highest);
 
     public void Write(IBufferWriter<byte> buffer)
     {
         var writer = new MessagePackWriter(buffer);
-        writer.Write(Magic);
+        writer.Write(HostsMachine ? MachineMagic : Magic);
         writer.Write(Versions.Lowest);
         writer.Write(From.Value);
         writer.Write(To.Value);
@@ -54,7 +59,8 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
         try
         {
             var reader = new MessagePackReader(frame);
-            if (reader.ReadString() != Magic)
+            var magic = reader.ReadString();
+            if (magic is not (Magic or MachineMagic))
                 throw new MalformedFrameException("the other side isn't an ensemble server");
             var lowest = reader.ReadInt32();
             if (lowest > Own.Highest) throw Mismatch($"no version below {lowest}");
@@ -63,7 +69,11 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
             for (var i = 0; i < members.Length; i++) members[i] = new(reader.ReadInt32());
             var highest = reader.End ? lowest : reader.ReadInt32();
             if (highest < Own.Lowest) throw Mismatch($"no version above {highest}");
-            return new(new(from), new(to), incarnation, [.. members]) { Versions = (lowest, highest) };
+            return new(new(from), new(to), incarnation, [.. members])
+            {
+                Versions = (lowest, highest),
+                HostsMachine = magic == MachineMagic,
+            };
         }
         catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or OverflowException)
         {
@@ -77,11 +87,11 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     {
         if (!Members.SetEquals(members))
             return $"the other server has the members {string.Join(", ", Members)}, but this server has the members "
-                + $"{string.Join(", ", members)}: make their server.N lines alike";
+                + $"{string.Join(", ", members)}: make their {ServerList} alike";
         if (From == self) return $"the other server also has the id {self}: give each server an id of its own";
         if (!members.Contains(From))
             return $"the other server has the id {From}, which isn't a member of this ensemble";
-        return To == self ? null : $"the other server expected server {To} here: make the server.N lines alike on both";
+        return To == self ? null : $"the other server expected server {To} here: make the {ServerList} alike on both";
     }
 
     private static MalformedFrameException Mismatch(string theirs) => new(

@@ -54,6 +54,10 @@ public sealed class PeerLink(
     /// <summary>The version of the protocol that the two servers have agreed on.</summary>
     internal int Version { get; init; } = Hello.Own.Lowest;
 
+    /// <summary>Whether the service is a user's state machine. Its only message is a transaction for the leader to
+    /// propose, as a <see cref="Payload"/>.</summary>
+    internal bool HostsMachine { get; init; }
+
     private FrameWriter Writer => _writer ??= new(connection, e => Close(e.Message));
 
     /// <summary>Queues a message for the server at the other end of this link. The method <see cref="Flush"/> sends the
@@ -148,7 +152,7 @@ public sealed class PeerLink(
                 events.Received(this, ZabCodec.Read(ref content));
                 break;
             case Service:
-                events.Received(this, ServiceMessageCodec.Read(ref content));
+                events.Received(this, HostsMachine ? content.ReadPayload() : ServiceMessageCodec.Read(ref content));
                 break;
             case SnapshotChunk:
                 if (_snapshot.WrittenCount + frame.Length > MaxSnapshotBytes)
@@ -170,6 +174,7 @@ public sealed class PeerLink(
         Writer.WriteRaw([message is Message ? Broadcast : Service]);
         var content = new MessagePackWriter(Writer);
         if (message is Message broadcast) ZabCodec.Write(ref content, broadcast);
+        else if (message is Payload transaction) content.Write(transaction);
         else ServiceMessageCodec.Write(ref content, (Coordination.Message)message);
         content.Flush();
         Writer.End();

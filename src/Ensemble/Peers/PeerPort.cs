@@ -64,7 +64,8 @@ public sealed class PeerPort : IDisposable
 
     private IListener Listen()
     {
-        const string OrAll = "To listen on all addresses instead, set quorumListenOnAllIPs=true";
+        var orAll = "To listen on all addresses instead, set "
+            + (_settings.HostsMachine ? "ListenOnAllAddresses" : "quorumListenOnAllIPs=true");
         var (host, port) = _settings.Servers[_self.Value];
         try
         {
@@ -72,12 +73,12 @@ public sealed class PeerPort : IDisposable
             if (IPAddress.IsLoopback(address) && !IPAddress.TryParse(host, out _)
                 && _settings.Servers.Values.Any(other => other.Host != host))
                 _logger.LogWarning("{Host} is {Address} here, so only servers on this machine can connect. {Advice}",
-                    host, address, OrAll);
+                    host, address, orAll);
             return _network.Listen(new(address, port));
         }
         catch (UserError e)
         {
-            throw new UserError($"server.{_settings.ConfiguredIdOf(_self.Value)}: {e.Message}. {OrAll}");
+            throw new UserError($"server.{_settings.ConfiguredIdOf(_self.Value)}: {e.Message}. {orAll}");
         }
     }
 
@@ -149,9 +150,9 @@ public sealed class PeerPort : IDisposable
             throw new MalformedFrameException("the other server refused the link: its log says why. If that is the "
                 + $"version of the protocol, the server is too old. {Hello.FullRestart}");
         var hello = Hello.Read(frame);
-        if (hello.Refusal(_self, _members) is { } why) throw new MalformedFrameException(why);
+        if (RefusalOf(hello) is { } why) throw new MalformedFrameException(why);
         if (hello.From != peer) throw new MalformedFrameException($"this address belongs to server {hello.From}");
-        return new(peer, connection, reader, _events, _logger) { Version = hello.CommonVersion };
+        return LinkTo(hello, connection, reader);
     }
 
     private async Task AnswerAsync(IConnection connection)
@@ -192,20 +193,31 @@ public sealed class PeerPort : IDisposable
         if (!await reader.ReadAsync().ConfigureAwait(false) || !reader.TryRead(out var frame))
             throw new IOException("it sent nothing");
         var hello = Hello.Read(frame);
-        if (hello.Refusal(_self, _members) is { } why) throw new MalformedFrameException(why);
+        if (RefusalOf(hello) is { } why) throw new MalformedFrameException(why);
         if (hello.From < _self)
             throw new MalformedFrameException($"server {hello.From} tries to connect to server {_self}, but only the "
                 + $"server with the higher id may connect");
         await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
-        return new(hello.From, connection, reader, _events, _logger) { Version = hello.CommonVersion };
+        return LinkTo(hello, connection, reader);
     }
+
+    private string? RefusalOf(Hello hello) => hello.HostsMachine == _settings.HostsMachine
+        ? hello.Refusal(_self, _members)
+        : "one of the two servers serves znodes, and the other a state machine of its own: correct the addresses";
+
+    private PeerLink LinkTo(Hello hello, IConnection connection, FrameReader reader) =>
+        new(hello.From, connection, reader, _events, _logger)
+        {
+            Version = hello.CommonVersion,
+            HostsMachine = hello.HostsMachine,
+        };
 
     private async Task SendHelloAsync(IConnection connection, NodeId to)
     {
         IOException? broken = null;
         var writer = new FrameWriter(connection, e => broken = e);
         writer.Begin();
-        new Hello(_self, to, _incarnation, _members).Write(writer);
+        new Hello(_self, to, _incarnation, _members) { HostsMachine = _settings.HostsMachine }.Write(writer);
         writer.End();
         writer.Flush();
         await writer.DrainedAsync().ConfigureAwait(false);

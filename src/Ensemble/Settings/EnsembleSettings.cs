@@ -107,6 +107,10 @@ public sealed record EnsembleSettings
     /// <summary>Whether the operator has given this server its id. A standalone server needs none.</summary>
     internal bool HasOwnId { get; init; } = true;
 
+    /// <summary>Whether the server replicates a user's state machine instead of znodes. The two kinds of server refuse
+    /// each other's folders and links, because neither can read the other's transactions.</summary>
+    internal bool HostsMachine { get; init; }
+
     /// <summary>For the keys of <see cref="Servers"/>, the ids in the configuration, which may have 63 bits.</summary>
     internal ImmutableDictionary<int, long> ConfiguredIds { get; init; } = [];
 

@@ -32,6 +32,12 @@ internal sealed partial record ServerLine(
         return [.. lines.OrderBy(line => line.Id)];
     }
 
+    /// <summary>Reads a plain <c>host:port</c>, or returns null if the text has another form.</summary>
+    public static (string Host, int Port)? AddressIn(string text) =>
+        ClientPart().Match(text) is var address && IsValid(address, lowestPort: 1) && HostIn(address) is { } host
+            ? (host, PortIn(address))
+            : null;
+
     public static long? IdIn(string text) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id) && id >= 0
             ? id

@@ -8,6 +8,9 @@ namespace Reference.Ensemble.Storage;
 /// if the data belongs to another server.</summary>
 public static class DataFolder
 {
+    /// <summary>Follows the members' ids in the folder of a user's state machine.</summary>
+    private const string MachineMark = " (state machine)";
+
     /// <summary>Locks the data folder, so that no other process can use it. The caller unlocks the folder by disposing
     /// the returned object.</summary>
     /// <exception cref="UserError">Another process uses the folder, or its data belongs to another server or
@@ -15,6 +18,7 @@ public static class DataFolder
     public static IDisposable Lock(IDisk disk, int myId, IEnumerable<int> members)
     {
         ForeignFiles.Refuse(disk);
+        RefuseOtherKind(disk, hostsMachine: false);
         var folderLock = LockOnly(disk, "dataDir");
         try
         {
@@ -26,6 +30,16 @@ public static class DataFolder
             folderLock.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Refuses a folder with znodes for a state machine, and the reverse. This method only reads.</summary>
+    internal static void RefuseOtherKind(IDisk disk, bool hostsMachine)
+    {
+        var members = Read(disk, StorageNames.Members);
+        var isMachines = members.EndsWith(MachineMark, StringComparison.Ordinal);
+        if (isMachines == hostsMachine || (members.Length == 0 && Recovery.Zxids(disk, "log.").Count == 0)) return;
+        throw new UserError($"{disk.Root} holds {(isMachines ? "a ZabServer's state machine" : "an ensemble's znodes")}"
+            + ", which this server can't read. Nothing was changed: give this server a folder of its own");
     }
 
     /// <summary>Locks a folder, whose key in the configuration is <paramref name="key"/>.</summary>
@@ -50,6 +64,13 @@ public static class DataFolder
         // A standalone server without an id can use the data of any server that was alone.
         if (myId is null && Read(disk, StorageNames.Members) is [_, ..] found && !found.Contains(',')) return;
         Check(disk, StorageNames.Members, string.Join(",", members.Select(Text)), "the ensemble of servers", "dataDir");
+    }
+
+    /// <summary>Does the same as <see cref="Claim"/> for the server of a user's state machine.</summary>
+    internal static void ClaimForMachine(IDisk disk, long myId, long[] members)
+    {
+        Check(disk, StorageNames.MyId, Text(myId), "server", "folder");
+        Check(disk, StorageNames.Members, string.Join(",", members.Select(Text)) + MachineMark, "servers", "folder");
     }
 
     /// <summary>Writes the server's id into a new <c>dataLogDir</c>, or compares it with that of an old one.</summary>

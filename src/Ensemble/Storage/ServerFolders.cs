@@ -18,6 +18,7 @@ internal sealed class ServerFolders : IDisposable
         try
         {
             ForeignFiles.Refuse(data);
+            DataFolder.RefuseOtherKind(data, settings.HostsMachine);
             if (settings.DataLogDir is { } logDir)
             {
                 _logs = Hold(new FileDisk(logDir));
@@ -26,10 +27,11 @@ internal sealed class ServerFolders : IDisposable
                 Hold(DataFolder.LockOnly(_logs, "dataLogDir"));
                 Disk = new SplitDisk(data, _logs);
             }
-            Hold(DataFolder.LockOnly(data, "dataDir"));
+            Hold(DataFolder.LockOnly(data, settings.HostsMachine ? "folder" : "dataDir"));
             long[] members = [.. settings.Servers.Keys.Select(settings.ConfiguredIdOf)];
             var id = settings.ConfiguredIdOf(settings.MyId);
-            DataFolder.Claim(data, settings.HasOwnId ? id : null, members);
+            if (settings.HostsMachine) DataFolder.ClaimForMachine(data, id, members);
+            else DataFolder.Claim(data, settings.HasOwnId ? id : null, members);
             if (_logs != data && members.Length > 1) DataFolder.ClaimLogs(_logs, id);
             LogFolder.Settle(data, _logs, log);
         }

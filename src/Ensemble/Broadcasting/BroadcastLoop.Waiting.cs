@@ -3,10 +3,10 @@ using Microsoft.Extensions.Logging;
 using Reference.Ensemble.Storage;
 using Reference.Zab;
 
-namespace Reference.Ensemble;
+namespace Reference.Ensemble.Broadcasting;
 
 /// <summary>This part of the event loop tells the operator why the ensemble has no leader.</summary>
-public sealed partial class EnsembleLoop
+internal sealed partial class BroadcastLoop
 {
     private const int FirstWarningTicks = 5, NextWarningTicks = 30;
 

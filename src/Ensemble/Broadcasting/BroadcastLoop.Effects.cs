@@ -1,0 +1,129 @@
+using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Settings;
+using Reference.Zab;
+
+namespace Reference.Ensemble.Broadcasting;
+
+/// <summary>This part of the event loop carries out ZAB's effects. For example, it sends messages and writes to
+/// disk.</summary>
+internal sealed partial class BroadcastLoop
+{
+    /// <summary>The number of transactions that a server keeps in memory after taking a snapshot. They let a briefly
+    /// disconnected follower catch up without receiving the whole snapshot.</summary>
+    private const int RetainedTransactions = 1000;
+
+    /// <summary>When the log reaches this size in bytes, the server writes a snapshot, even if the log has few
+    /// transactions.</summary>
+    private const long MaxLogBytes = 32L << 20;
+
+    private readonly int _snapshotInterval;
+    private int _sinceSnapshot;
+    private bool _isTakingSnapshot;
+
+    /// <summary>The size of the last snapshot that this loop has written.</summary>
+    public long SnapshotBytes { get; private set; }
+
+    /// <summary>Ends when no snapshot is being written. A failure is reported by <see cref="Fault"/>.</summary>
+    public Task LastSnapshot { get; private set; } = Task.CompletedTask;
+
+    private void Take(Input input)
+    {
+        var step = _broadcast.Take(input);
+        if (step.Ignored is { } why && _logger.IsEnabled(LogLevel.Debug))
+            _logger.LogDebug("{Input} ignored: {Why}", input, why);
+        foreach (var effect in step.Effects) Run(effect);
+    }
+
+    private void Run(Effect effect)
+    {
+        switch (effect)
+        {
+            case Send e:
+                Send(e.To, e.Message);
+                break;
+            case Persist e:
+                Storage.Add(e.Write);
+                break;
+            case Deliver e:
+                _sinceSnapshot++;
+                _service.Deliver(e.Zxid, e.Txn);
+                break;
+            case SetAlarm e:
+                if (e.Alarm == Alarm.ElectionResend) LogWhyThereIsNoLeader();
+                _alarms.Set(Boxed(e.Alarm), _settings.Alarms.Of(e.Alarm));
+                break;
+            default:
+                RunRare(effect);
+                break;
+        }
+    }
+
+    private void RunRare(Effect effect)
+    {
+        switch (effect)
+        {
+            case SendSnapshot e:
+                if (_links.TryGetValue(e.To, out var learner))
+                    learner.SendSnapshot(_service.Applied, _service.Snapshot());
+                break;
+            case Disconnect e:
+                _logger.LogInformation("closing the link to server {Peer}: {Why}", e.Peer, e.Why);
+                if (_links.Remove(e.Peer, out var closing)) closing.Close(e.Why);
+                break;
+            case Restore e:
+                _logger.LogInformation("the service now has the state of the leader's snapshot of {Zxid}, {Content}",
+                    e.Zxid, e.Content);
+                _service.Restore(e.Zxid, e.Content.Bytes);
+                break;
+            case TakeSnapshot e:
+                LastSnapshot = TakeSnapshotAsync(e.Zxid, _service.Snapshot());
+                break;
+            case Activate e:
+                _nextWarningMs = null;
+                _logger.LogInformation("epoch {Epoch} is established, led by server {Leader}", e.Epoch, e.Leader);
+                _service.Activate(e.Epoch, e.Leader);
+                break;
+            case Depose e:
+                _logger.LogInformation("left the epoch: {Why}", e.Why);
+                _proposals.Clear();
+                _service.Depose(e.Why);
+                break;
+            default:
+                throw new InvalidOperationException($"there is no code for the effect {effect}");
+        }
+    }
+
+    private void RequestSnapshot()
+    {
+        if (_isTakingSnapshot) return;
+        if (_service.Applied <= _broadcast.State.Durable.History.Base) return;
+        Take(new SnapshotWanted());
+    }
+
+    private async Task TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
+    {
+        (_isTakingSnapshot, _sinceSnapshot) = (true, 0);
+        _logger.LogInformation("writing a snapshot: {Service}", _service.Summary);
+        try
+        {
+            var bytes = await Storage.TakeSnapshotAsync(zxid, parts).ConfigureAwait(false);
+            _loop.Inbox.Post(new(null, new SnapshotWritten(zxid, bytes)));
+        }
+        catch (Exception e)
+        {
+            _fault.TrySetException(e);
+        }
+    }
+
+    /// <summary>Returns how many transactions this server logs before it writes another snapshot. The number differs
+    /// from server to server, so that the servers don't all write snapshots at once.</summary>
+    private static int SnapshotIntervalOf(EnsembleSettings settings)
+    {
+        var rank = settings.Servers.Keys.TakeWhile(id => id != settings.MyId).Count();
+        return (int)(settings.SnapCount * (0.5 + 0.5 * (rank + 1) / settings.Servers.Count));
+    }
+
+    private static readonly object[] BoxedAlarms = [.. Enum.GetValues<Alarm>().Cast<object>()];
+
+    private static object Boxed(Alarm alarm) => BoxedAlarms[(int)alarm];
+}
