@@ -30,10 +30,9 @@ public sealed class RunReplay(Func<Counterexample, Stage> stageOf)
         var (broken, done) = stage.Replay(moves);
         if (broken is null)
         {
-            var same = done.AsSpan().CommonPrefixLength(moves.AsSpan());
             Console.Out.WriteLine($"{file}: the run no longer breaks {saved.Invariant}. "
-                + $"{done.Length} of {moves.Length} steps were possible"
-                + (same < moves.Length ? $"; the code differs at step {same + 1} ({saved.Moves[same]})" : ""));
+                + $"{done.Length} of {moves.Length} steps were possible, "
+                + $"and the code differs at step {FirstDifference(saved, stage, moves, done)}");
             return 0;
         }
         var again = Counterexample.Of(stage, new(saved.World, saved.Seed, done, broken), saved.Engine);
@@ -44,6 +43,21 @@ public sealed class RunReplay(Func<Counterexample, Stage> stageOf)
             ? $"{file}: the run still breaks {saved.Invariant}"
             : $"{file}: the run broke {saved.Invariant}, but now breaks {broken.Invariant}");
         return 1;
+    }
+
+    /// <summary>Returns the first step that is impossible, or in which other nodes exchange messages. Otherwise the
+    /// difference shows only in the last step, which breaks nothing. Texts don't count, because they get
+    /// reworded.</summary>
+    private static int FirstDifference(Counterexample saved, Stage stage, ImmutableArray<Move> moves,
+        ImmutableArray<Move> done)
+    {
+        var possible = done.AsSpan().CommonPrefixLength(moves.AsSpan());
+        var (then, today) = (MessagesOf(saved.Events), MessagesOf(stage.Narrate(done[..possible]).Events));
+        return Enumerable.Range(1, moves.Length)
+            .FirstOrDefault(step => step > possible || !then[step].SequenceEqual(today[step]), moves.Length);
+
+        static ILookup<int, (int, int)> MessagesOf(IEnumerable<RunEvent> events) =>
+            events.Where(e => e.Kind == RunEventKind.Message).ToLookup(e => e.Move, e => (e.From, e.Node));
     }
 
     private static void StepThrough(Counterexample run)

@@ -14,21 +14,24 @@ public sealed class ReplayCommandTests : IDisposable
     [Fact]
     public void A_saved_run_that_no_longer_breaks_anything_has_its_own_exit_code_and_names_the_step()
     {
-        Assert.Equal(ExitCodes.Success, Run("zoo A2 --folder .").ExitCode);
-        var broken = CounterexampleFile.Load(Path.Combine(_folder, "A2.json"));
+        Assert.Equal(ExitCodes.Success, Run("zoo D1 --folder .").ExitCode);
+        var broken = CounterexampleFile.Load(Path.Combine(_folder, "D1.json"));
         (broken with { Mutant = null }).Save(Path.Combine(_folder, "fixed.json"));
 
         var (exitCode, output) = Run("replay fixed.json");
 
         Assert.Equal(ExitCodes.NoLongerFails, exitCode);
         Assert.Matches(@"no longer breaks .* differs at step \d+", output);
-        Assert.Equal(ExitCodes.Failure, Run("replay fixed.json A2.json").ExitCode);
+        var impossible = broken with { Moves = broken.Moves.Insert(0, "deliver 0 1 0"), Mutant = null };
+        impossible.Save(Path.Combine(_folder, "impossible.json"));
+        Assert.EndsWith("differs at step 1\n", Run("replay impossible.json").Output);
+        Assert.Equal(ExitCodes.Failure, Run("replay fixed.json D1.json").ExitCode);
         Assert.Equal(ExitCodes.WrongUsage, Run("replay fixed.json missing.json").ExitCode);
     }
 
     [Theory]
     [InlineData("explore"), InlineData("zoo"), InlineData("walk"), InlineData("replay"), InlineData("break")]
-    [InlineData("calibrate"), InlineData("rules"), InlineData("coyote"), InlineData("spec"), InlineData("script")]
+    [InlineData("calibrate"), InlineData("rules"), InlineData("coyote"), InlineData("spec"), InlineData("scripts")]
     [InlineData("runs")]
     public void A_released_command_of_this_project_still_exists(string command) =>
         Assert.Matches($@"Usage:\s+\S+ {command} ", Run($"{command} --help").Output);
