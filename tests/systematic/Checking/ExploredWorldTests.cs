@@ -13,13 +13,13 @@ public class ExploredWorldTests
     private static readonly Dictionary<string, StateCount> Published = StateCounts.Read();
 
     public static TheoryData<string> Between(long above, long atMost) =>
-        [.. Published.Values.Where(count => count.States > above && count.States <= atMost).Select(c => c.World)];
+        [.. Published.Values.Where(count => SizeOf(count) > above && SizeOf(count) <= atMost).Select(c => c.World)];
 
     [Fact]
     public void Every_listed_world_has_a_published_count() =>
         Assert.Equal(StateCounts.Worlds.Select(world => world.Name).Order(), Published.Keys.Order());
 
-    [Theory, MemberData(nameof(Between), 0, Small)]
+    [Theory, MemberData(nameof(Between), 0L, Small)]
     public void A_small_world_has_its_published_number_of_states(string name)
     {
         var found = Explore(name, new());
@@ -53,6 +53,8 @@ public class ExploredWorldTests
         Assert.Single(Enumerable.Range(0, 10)
             .Select(run => world.Explore(new(5, true, new(Workers: 1 + run % 2))).Chain).Distinct());
     }
+
+    private static long SizeOf(StateCount count) => count.IsFixpoint ? count.States : long.MaxValue;
 
     private static Exploration Explore(string name, Bounds bounds)
     {
