@@ -134,7 +134,9 @@ public sealed class PeerPortTests : IDisposable
         clock.Advance(3 * TickMs);
 
         await ClosedAsync(leader);
-        Assert.Equal("Election", (string?)(await server.Server.Monitored.StateAsync())["broadcast"]!["phase"]);
+        // The server closes the link before it publishes its state.
+        await Operating.Operator.Until(async () =>
+            (string?)(await server.Server.Monitored.StateAsync())["broadcast"]!["phase"] == "Election");
 
         async Task ExchangeAsync<TAnswer>(params Zab.Message[] messages)
         {

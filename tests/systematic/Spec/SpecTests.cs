@@ -67,8 +67,8 @@ public class SpecTests
                 File.Copy(file, Path.Combine(root, "src", "Zab", Path.GetFileName(file)));
             File.Copy(Path.Combine(RuleIndex.Root(), "src", "Kernel", "Quorum.cs"),
                 Path.Combine(root, "src", "Kernel", "Quorum.cs"));
-            File.Copy(Path.Combine(RuleIndex.Root(), "src", "Ensemble", "Storage", "Recovery.cs"),
-                Path.Combine(root, "src", "Broker", "Recovery.cs"));
+            foreach (var (number, file) in Structure.Sources(RuleIndex.Root(), "src/Ensemble").Index())
+                File.Copy(file, Path.Combine(root, "src", "Broker", $"{number}.cs"));
             foreach (var file in (string[])["zab.md", "invariants.md", "kernel.md"])
                 File.Copy(Path.Combine(RuleIndex.Root(), "spec", file), Path.Combine(root, "spec", file));
             bool IsOfZab(string error) => error.Contains("ZAB-", StringComparison.Ordinal);

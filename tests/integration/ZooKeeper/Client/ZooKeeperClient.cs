@@ -387,10 +387,12 @@ public sealed class ZooKeeperClientTests(Targets targets)
     public async Task A_client_loses_its_connection_when_another_client_takes_over_its_session(string target)
     {
         await using var root = await NewRootAsync(target);
-        var first = await ConnectAsync(root, target);
+        // On another server, the first connection would stay open until it writes (COORD-MOVE-3).
+        var server = (await targets.GetAsync(target)).Connect.Split(',')[0];
+        var first = await ConnectAsync(root, target, s => s with { Connect = server });
         var (id, password) = (first.Client.SessionId, first.Client.Password.Span.ToArray());
         first.Network.RefuseNewConnections();
-        var second = await ConnectAsync(root, target, s => s with { Session = (id, password) });
+        var second = await ConnectAsync(root, target, s => s with { Connect = server, Session = (id, password) });
         await first.ExpectAsync(ClientState.Disconnected);
         first.Client.Abandon();
         second.Client.Abandon();
