@@ -6,7 +6,7 @@ public sealed partial class PartitionLog
 {
     /// <summary>Reads the headers of all batches, and returns the batches of idempotent producers in the order of the
     /// log.</summary>
-    /// <exception cref="CorruptFileException">A batch in the log can't be read.</exception>
+    /// <exception cref="Hosting.CorruptFileException">A batch in the log can't be read.</exception>
     [Rule("REPL-IDEM-6")]
     public IEnumerable<ProducerBatch> IdempotentBatches()
     {

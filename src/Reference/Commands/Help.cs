@@ -19,7 +19,8 @@ internal sealed class Help : SynchronousCommandLineAction
             return (Console.IsOutputRedirected ? new HelpAction { MaxWidth = WidthInPipe } : new()).Invoke(parseResult);
 
         var output = parseResult.InvocationConfiguration.Output;
-        output.WriteLine($"{About}\nUsage: {root.Name} COMMAND [options] | COMMAND --help | --version");
+        var program = root.HelpName ?? root.Name;
+        output.WriteLine($"{About}\nUsage: {program} COMMAND [options] | COMMAND --help | --version");
         foreach (var (title, commands) in CommandList.Groups)
         {
             output.WriteLine($"\n{title}:");

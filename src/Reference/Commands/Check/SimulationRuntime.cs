@@ -33,7 +33,7 @@ internal static class SimulationRuntime
     /// that tune .NET for simulations, unless the user has already set them.</summary>
     public static int Run(IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(ClusterProcess.OwnProgram, arguments);
+        var start = ProgramFile.StartInfo(ClusterProcess.OwnProgram, arguments);
         foreach (var (variable, value) in Settings) start.Environment.TryAdd(variable, $"{value:x}");
         using var child = Process.Start(start)!;
         child.WaitForExit();

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using System.Text;
 using Reference.Hosting;
 using Reference.Live;
@@ -219,12 +218,9 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     private Process? _process;
     private int _startCount;
 
-    /// <summary>The path of this program's executable file.</summary>
-    /// <remarks>A native executable is the running process itself. Otherwise, the running process may be <c>dotnet</c>
-    /// or a test, and the build has put the executable beside the assemblies.</remarks>
-    public static string OwnProgram { get; } = RuntimeFeature.IsDynamicCodeCompiled
-        ? Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "Reference.exe" : "Reference")
-        : Environment.ProcessPath!;
+    /// <summary>The path of this program's executable file, or of its assembly if it is installed as a .NET
+    /// tool.</summary>
+    public static string OwnProgram { get; } = ProgramFile.Own();
 
     /// <summary>The path of the executable file that <see cref="Start"/> runs.</summary>
     public string Program { get; set; } = OwnProgram;
@@ -280,13 +276,8 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     public void Start()
     {
         _startCount++;
-        var start = new ProcessStartInfo(Program)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
+        var start = ProgramFile.StartInfo(Program);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         start.ArgumentList.Add(Kind == ServerKind.Ensemble ? "ensemble" : "broker");
         start.ArgumentList.Add("--config");
         start.ArgumentList.Add(Configuration);

@@ -1,0 +1,66 @@
+using System.Text.RegularExpressions;
+using Reference.Integration.Clients;
+
+namespace Reference.Integration.Packages;
+
+/// <summary>A new project outside the checkout, which references one of our packages.</summary>
+internal sealed class Consumer
+{
+    public static readonly (string, string)[] Xunit =
+        [("Microsoft.NET.Test.Sdk", "18.11.0"), ("xunit", "2.9.3"), ("xunit.runner.visualstudio", "4.0.1")];
+
+    public static readonly (string, string)[] NUnit =
+        [("Microsoft.NET.Test.Sdk", "18.11.0"), ("NUnit", "4.6.1"), ("NUnit3TestAdapter", "6.4.0")];
+
+    private readonly PackageFeed _feed;
+    private readonly string _folder;
+
+    public Consumer(PackageFeed feed, string name, string package, params (string Id, string Version)[] others)
+    {
+        _feed = feed;
+        _folder = Directory.CreateDirectory(feed.At(name)).FullName;
+        var references = others.Prepend((Id: package, feed.Version))
+            .Select(p => $"""<PackageReference Include="{p.Id}" Version="{p.Version}" />""");
+        With($"{name}.csproj", $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+                <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
+              </PropertyGroup>
+              <ItemGroup>{string.Concat(references)}</ItemGroup>
+            </Project>
+            """);
+    }
+
+    /// <summary>Returns the C# blocks in a section of a page in <c>docs/</c>.</summary>
+    public static string[] Examples(string page, string heading)
+    {
+        var section = Regex.Split(File.ReadAllText(Installed.InRepository($"docs/{page}")), "(?m)^#+ ")
+            .Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
+        return [.. Regex.Matches(section, "(?s)```csharp\n(.*?)```").Select(block => block.Groups[1].Value)];
+    }
+
+    public Consumer With(string file, string text)
+    {
+        File.WriteAllText(Path.Combine(_folder, file), text);
+        return this;
+    }
+
+    public Consumer WithCopyOf(string file) =>
+        With(Path.GetFileName(file), File.ReadAllText(Installed.InRepository(file)));
+
+    /// <summary>Puts test methods into a class, below their <c>using</c> lines.</summary>
+    public Consumer WithTests(string framework, string methods)
+    {
+        var usings = Regex.Match(methods, @"^(using [\w.]+;\n)*").Value;
+        return With("Tests.cs", $"using {framework};\n{usings}public class Tests\n{{{methods[usings.Length..]}}}");
+    }
+
+    public Task<string> Run(params string[] arguments) =>
+        _feed.Run("dotnet", ["run", "--project", _folder, "--", .. arguments]);
+
+    public Task<string> Test() => _feed.Run("dotnet", "test", _folder);
+}

@@ -1,0 +1,84 @@
+using System.IO.Compression;
+using Reference.Commands;
+using Reference.Integration.Clients;
+using Reference.Integration.Operating;
+
+namespace Reference.Integration.Packages;
+
+/// <summary>Uses the packages as a stranger does, with the examples of the manual.</summary>
+[Collection(NativeBuild.Name), Trait("Tier", "Full")]
+public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
+{
+    [Fact]
+    public void Each_package_has_the_same_version_a_readme_symbols_and_documentation()
+    {
+        Assert.DoesNotContain("warning", feed.Log);
+        Assert.All(Directory.GetFiles(feed.Packages, "*.nupkg"), file =>
+        {
+            Assert.EndsWith($".{feed.Version}.nupkg", file);
+            var id = Path.GetFileName(file)[..^$".{feed.Version}.nupkg".Length];
+            using var package = ZipFile.OpenRead(file);
+            using var symbols = ZipFile.OpenRead(Path.ChangeExtension(file, "snupkg"));
+            Assert.NotNull(package.GetEntry("README.md"));
+            Assert.Contains(symbols.Entries, entry => entry.Name.EndsWith(".pdb"));
+            if (id != "Reference.Tool") Assert.NotNull(package.GetEntry($"lib/net10.0/{id}.xml"));
+        });
+    }
+
+    [Fact]
+    public async Task The_installed_tool_runs_its_commands_without_the_checkout()
+    {
+        await feed.Run("dotnet", "tool", "install", "Reference.Tool", "--prerelease", "--source", feed.Packages,
+            "--tool-path", "tools");
+        var tool = feed.At("tools/reference");
+        Assert.StartsWith(feed.Version, await feed.Run(tool, "--version"));
+        Assert.Contains("Usage: reference ", await feed.Run(tool, "--help"));
+
+        await feed.Run(tool, "zoo", "A1", "--folder", "found");
+        Assert.True(File.Exists(feed.At("found/A1.json")));
+
+        var mutate = await Installed.Run(tool, "", "mutate");
+        Assert.Matches(@"\A.*needs the source.*\n\z", mutate.StandardError);
+
+        await using var page = new BackgroundProcess(tool, "page", "--port", "0");
+        Assert.Contains("can be lost", await Operator.Http.GetStringAsync(await page.UntilItPrints(@"http://\S+")));
+
+        var layout = LocalCluster.OnFreePorts(feed.At("cluster"));
+        await using var cluster = new BackgroundProcess(tool, "cluster", "--dir", layout.Folder,
+            "--ports", $"{layout.Brokers.First().Port}", "--ensemble-ports", $"{layout.Ensemble.First().Port}");
+        await cluster.UntilItPrints("^bootstrap: ");
+        await layout.Run("produce --topic numbers", Operator.Lines(3));
+        Assert.Equal(Operator.Lines(3), await layout.Run("consume --topic numbers --from-beginning --max-messages 3"));
+    }
+
+    [Fact]
+    public async Task The_checker_finds_the_lost_increment_and_the_false_suspicion()
+    {
+        var timers = Consumer.Examples("timers.md", "Timers");
+        var program = Consumer.Examples("library.md", "Check a protocol").Single();
+
+        var output = await new Consumer(feed, "Checker", "Reference.Checking")
+            .With("Program.cs", program.Replace("new Increments()", timers[1] + "new Increments()") + timers[0]).Run();
+
+        Assert.Contains("BROKEN  COUNT", output);
+        Assert.Contains("BROKEN  ACCURACY", output);
+    }
+
+    [Fact]
+    public async Task A_protocol_gets_our_commands() => Assert.Contains("fixpoint",
+        await new Consumer(feed, "Commands", "Reference.Checking.Tools", ("Reference.Coyote", feed.Version))
+            .WithCopyOf("examples/Paxos/Paxos.cs").WithCopyOf("examples/PaxosTools/Program.cs")
+            .Run("explore", "paxos"));
+
+    [Fact]
+    public async Task A_core_sends_its_vote() => Assert.StartsWith("→2 ",
+        await new Consumer(feed, "Core", "Reference.Zab")
+            .With("Program.cs", Consumer.Examples("library.md", "Step a core").Single()).Run());
+
+    [Fact]
+    public async Task The_example_for_Coyote_passes() => Assert.Matches("Failed: +0, Passed: +1,",
+        await new Consumer(feed, "Races", "Reference.Coyote", Consumer.Xunit)
+            .WithTests("Xunit", Consumer.Examples("coyote.md", "Coyote on .NET 10").Single())
+            .With("Account.cs", "class Account { public int Balance; "
+                + "public void Deposit(int amount) => Interlocked.Add(ref Balance, amount); }").Test());
+}
