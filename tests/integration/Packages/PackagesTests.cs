@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text.RegularExpressions;
 using Reference.Commands;
 using Reference.Integration.Clients;
 using Reference.Integration.Operating;
@@ -52,6 +53,16 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
     }
 
     [Fact]
+    public async Task A_new_xunit_project_runs_a_cluster() =>
+        await AssertClusterTestsPass("WithXunit", "Xunit", Consumer.Xunit, ClusterTests);
+
+    [Fact]
+    public async Task A_new_NUnit_project_runs_a_cluster() =>
+        await AssertClusterTestsPass("WithNUnit", "NUnit.Framework", Consumer.NUnit, Regex.Replace(
+            ClusterTests.Replace("[Fact]", "[Test]").Replace("Theory, ", "").Replace("InlineData", "TestCase"),
+            @"Assert\.Equal\((\w+), (.+)\);", "Assert.That($2, Is.EqualTo($1));"));
+
+    [Fact]
     public async Task The_checker_finds_the_lost_increment_and_the_false_suspicion()
     {
         var timers = Consumer.Examples("timers.md", "Timers");
@@ -71,6 +82,16 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
             .Run("explore", "paxos"));
 
     [Fact]
+    public async Task A_replicated_counter_keeps_its_value_between_runs()
+    {
+        var counter = new Consumer(feed, "Replicated", "Reference.Ensemble")
+            .With("Program.cs", Consumer.Examples("library.md", "Replicate a state machine").Single());
+
+        Assert.Equal("5\n", await counter.Run());
+        Assert.Equal("10\n", await counter.Run());
+    }
+
+    [Fact]
     public async Task A_core_sends_its_vote() => Assert.StartsWith("→2 ",
         await new Consumer(feed, "Core", "Reference.Zab")
             .With("Program.cs", Consumer.Examples("library.md", "Step a core").Single()).Run());
@@ -81,4 +102,11 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
             .WithTests("Xunit", Consumer.Examples("coyote.md", "Coyote on .NET 10").Single())
             .With("Account.cs", "class Account { public int Balance; "
                 + "public void Deposit(int amount) => Interlocked.Add(ref Balance, amount); }").Test());
+
+    private static string ClusterTests => Consumer.Examples("library.md", "A cluster inside a test").Single();
+
+    private async Task AssertClusterTestsPass(string name, string space, (string, string)[] framework, string tests) =>
+        Assert.Matches("Failed: +0, Passed: +3,",
+            await new Consumer(feed, name, "Reference.Testing", [.. framework, ("Confluent.Kafka", "2.16.0")])
+                .WithTests(space, tests).WithCopyOf("tests/integration/Clients/NativeKafkaLibrary.cs").Test());
 }
