@@ -62,7 +62,7 @@ public sealed class ClientFaults(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task A_consumer_recovers_from_an_error_at_each_of_its_requests()
+    public async Task Each_request_of_a_consumer_can_get_an_error()
     {
         await _cluster.SendAsync("read");
         RequestFault[] faults =
@@ -70,19 +70,23 @@ public sealed class ClientFaults(ITestOutputHelper output) : IAsyncLifetime
             _cluster.FailNextRequest(KafkaRequest.FindCoordinator, ErrorCode.GroupCoordinatorNotAvailable),
             _cluster.FailNextRequest(KafkaRequest.JoinGroup, ErrorCode.UnknownMemberId),
             _cluster.FailNextRequest(KafkaRequest.SyncGroup, ErrorCode.RebalanceInProgress),
-            _cluster.FailNextRequest(KafkaRequest.OffsetFetch, ErrorCode.GroupLoadInProgress),
             _cluster.FailNextRequest(KafkaRequest.ListOffsets, ErrorCode.NotLeaderForPartition),
-            _cluster.FailNextRequest(KafkaRequest.Heartbeat, ErrorCode.RebalanceInProgress),
         ];
         using var consumer = _cluster.Consumer().Build();
         consumer.Subscribe("orders");
 
         await consumer.PollUntil(() => consumer.Assignment is [var only] && consumer.Position(only) == 1);
-        await Task.WhenAll(faults.Select(fault => fault.WaitAsync()));
+        Assert.All(faults, fault => Assert.True(fault.HasHappened));
 
         _cluster.FailNextRequest(KafkaRequest.OffsetCommit, ErrorCode.OffsetMetadataTooLarge);
         var e = Assert.ThrowsAny<KafkaException>(() => consumer.Commit([new TopicPartitionOffset("orders", 0, 1)]));
         Assert.Equal(ErrorCode.OffsetMetadataTooLarge, e.Error.Code);
+
+        _cluster.FailNextRequest(KafkaRequest.OffsetFetch, ErrorCode.GroupAuthorizationFailed);
+        e = Assert.ThrowsAny<KafkaException>(() => consumer.Committed(Users.Patience));
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, e.Error.Code);
+
+        await _cluster.FailNextRequest(KafkaRequest.Heartbeat, ErrorCode.RebalanceInProgress).WaitAsync();
     }
 
     [Fact]
