@@ -16,12 +16,12 @@ public class ProtocolTests
     }
 
     [Fact]
-    public void The_bug_in_Paxos_is_drawn_as_the_README_shows()
+    public void The_bug_in_Paxos_is_drawn_as_the_manual_shows()
     {
         var drawing = new StringWriter();
         new StubbornPaxos().Explore(drawing);
 
-        var shown = File.ReadLines(Path.Combine(RuleIndex.Root(), "README.md"))
+        var shown = File.ReadLines(Path.Combine(RuleIndex.Root(), "docs", "checking.md"))
             .Where(line => line.Contains(" Accept") || line.StartsWith("BROKEN", StringComparison.Ordinal)).ToList();
         Assert.NotEmpty(shown);
         Assert.All(shown, line => Assert.Contains(line, drawing.ToString()));
