@@ -21,9 +21,11 @@ public sealed class LostFolder
         await using (var first = await StartAsync(1, "a,b"))
         await using (var second = await StartAsync(2, "c"))
         {
+            await first.UntilKnowsBrokers(2);
             using var client = TestBroker.Client(first.Port);
-            await new AdminClient(client).CreateTopicsAsync(
+            var created = await new AdminClient(client).CreateTopicsAsync(
                 new CreatableTopic { Name = "t", PartitionCount = Partitions, ReplicationFactor = 2 });
+            Assert.Equal(ErrorCode.None, created[0].Error);
             using var producer = new Producer(client, new());
             var sent = await Task.WhenAll(
                 Enumerable.Range(0, 40).Select(i => producer.SendAsync("t", Encoding.UTF8.GetBytes($"{i}"), [1])));
