@@ -12,8 +12,10 @@ public static class Root
         // Some commands load all simulations and the whole specification. So build only the command that will run.
         var named = CommandList.All.Where(command => command.Name == arguments.FirstOrDefault()).ToList();
         var root = Make(named.Count > 0 ? named : CommandList.All);
-        // A name that begins with @ is a name, and not a file of further arguments.
-        var parsed = root.Parse(arguments, new() { ResponseFileTokenReplacer = null });
+        // @FILE stands for the arguments in that file. Without such a file, it is a name, such as a group's.
+        var parsed = arguments.Any(argument => argument is ['@', .. var file] && File.Exists(file))
+            ? root.Parse(arguments)
+            : root.Parse(arguments, new() { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
             Screen.Error($"{string.Join(' ', parsed.Errors.Select(e => OneLine(e.Message)))} "

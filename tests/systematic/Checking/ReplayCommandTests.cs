@@ -36,6 +36,14 @@ public sealed class ReplayCommandTests : IDisposable
     public void A_released_command_of_this_project_still_exists(string command) =>
         Assert.Matches($@"Usage:\s+\S+ {command} ", Run($"{command} --help").Output);
 
+    [Fact]
+    public void An_argument_with_an_at_sign_is_read_from_a_file_only_if_that_file_exists()
+    {
+        File.WriteAllText(Path.Combine(_folder, "arguments"), "--help");
+        Assert.Matches(@"Usage:\s+\S+ walk ", Run("walk @arguments").Output);
+        Assert.Contains("found 1 of 1", Run("zoo A2 --folder @runs").Output);
+    }
+
     private (int ExitCode, string Output) Run(string arguments)
     {
         var program = Path.ChangeExtension(typeof(ReplayCommandTests).Assembly.Location, null);
