@@ -16,9 +16,9 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 4, Oldest = 3;
+    public const int Current = 5, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACE4"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACE5"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
@@ -34,8 +34,14 @@ internal static class TraceFormat
 
     /// <summary>Whether this build computes the hashes of a kind of state machine as a format did. A state that has
     /// gained a field has another hash, even if it behaves the same.</summary>
-    public static bool HashesAlike(int format, string kind) =>
-        format >= 4 || kind is not ("coordinator" or "controller" or "registrar");
+    public static bool HashesAlike(int format, string kind) => kind switch
+    {
+        "replica" => format >= 5,
+        "coordinator" => format >= 5,
+        "controller" => format >= 5,
+        "registrar" => format >= 4,
+        _ => true,
+    };
 
     /// <summary>Writes the header of one frame of a trace file. Returns the checksum of the content of all frames so
     /// far, including this one.</summary>
