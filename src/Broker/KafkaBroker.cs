@@ -54,7 +54,7 @@ public delegate IReadOnlyList<IStepObserver<TState, Input, Effect>> ObserversOf<
 /// <param name="clock">The clock that the broker uses.</param>
 /// <param name="logs">Creates the loggers of the broker's parts.</param>
 /// <param name="observers">Observers for the broker's protocol steps.</param>
-public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk disk, IClock clock,
+public sealed partial class KafkaBroker(BrokerSettings settings, INetwork network, IDisk disk, IClock clock,
     ILoggerFactory logs, BrokerObservers observers) : IAsyncDisposable
 {
     private const int ShutdownAnswerMs = 5000;
@@ -161,6 +161,7 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         _registrar?.Close();
         if (_partitions is { Completion.IsFaulted: false }) await _partitions.Close().ConfigureAwait(false);
         _groups?.Close();
+        CloseCoordinators();
         if (_session is not null) await _session.DisposeAsync().ConfigureAwait(false);
         _producerIds?.Dispose();
         _dirs?.Dispose();
@@ -222,6 +223,8 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         var dispatch = new RequestDispatch(_cluster!, _partitions!, _controller!, topics, new(settings, _cluster!),
             new(settings, _cluster!, _partitions!.OnClusterChanged), _producerIds = new(_cluster!),
             new(settings, _cluster!, _groups!, topics), new(_cluster!), _log);
+        RoutePartitions(dispatch);
+        StartCoordinators(dispatch, topics);
         var log = logs.CreateLogger("port");
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
         var handler = Intercept(dispatch);
@@ -233,6 +236,12 @@ public sealed class KafkaBroker(BrokerSettings settings, INetwork network, IDisk
         (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
         return advertised;
     }
+
+    partial void RoutePartitions(RequestDispatch dispatch);
+
+    partial void StartCoordinators(RequestDispatch dispatch, TopicCreation topics);
+
+    partial void CloseCoordinators();
 
     /// <summary>Starts all parts of the broker, and waits for its first registration.</summary>
     private async Task Register(string? cluster, ImmutableArray<Endpoint> endpoints)

@@ -17,14 +17,24 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
 {
     private const short FirstMetadataWithBrokerEpochs = 6;
 
+    private readonly IRequestHandler?[] _routes = new IRequestHandler?[(int)Apis.Described[^1].Key + 1];
     private readonly object _gate = new();
     private readonly ControllerFence _fence = new();
     private readonly ControllerEpochCache _epochs = new(cluster.ReadControllerEpoch);
     private ControllerSeen _seen = ControllerSeen.None;
     private Task _lastOrder = Task.CompletedTask;
 
+    /// <summary>Passes all requests with the given keys to another handler. Call it before the ports open.</summary>
+    internal void Route(IRequestHandler handler, params ReadOnlySpan<ApiKey> keys)
+    {
+        foreach (var key in keys) _routes[(int)key] = handler;
+    }
+
     /// <inheritdoc/>
-    public async ValueTask<Message?> Handle(Api api, Message request, Caller caller) => request switch
+    public ValueTask<Message?> Handle(Api api, Message request, Caller caller) =>
+        _routes[(int)api.Key]?.Handle(api, request, caller) ?? Serve(api, request, caller);
+
+    private async ValueTask<Message?> Serve(Api api, Message request, Caller caller) => request switch
     {
         ProduceRequest r => Answer(r, await partitions.Produce(r, caller).ConfigureAwait(false)),
         FetchRequest r => await partitions.Fetch(r, caller).ConfigureAwait(false),

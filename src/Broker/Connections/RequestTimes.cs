@@ -19,7 +19,7 @@ public sealed class RequestTimes(IClock clock)
     {
         var type = request switch
         {
-            FetchRequest { ReplicaId: >= 0 } => "FetchFollower",
+            FetchRequest { ReplicaId: >= 0 } or FetchRequest { Replica.ReplicaId: >= 0 } => "FetchFollower",
             FetchRequest => "FetchConsumer",
             _ => Enum.GetName(key)!,
         };

@@ -142,7 +142,8 @@ public sealed class ServerConnection(
     private static bool IsReadOnly(ApiKey key) =>
         key is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.Metadata or ApiKey.OffsetFetch
             or ApiKey.OffsetForLeaderEpoch or ApiKey.DescribeGroups or ApiKey.ListGroups or ApiKey.DescribeConfigs
-            or ApiKey.ApiVersions;
+            or ApiKey.ApiVersions or ApiKey.DescribeLogDirs or ApiKey.DescribeCluster or ApiKey.DescribeProducers
+            or ApiKey.DescribeTransactions or ApiKey.ListTransactions or ApiKey.ListPartitionReassignments;
 
     private async Task SendAllAsync()
     {

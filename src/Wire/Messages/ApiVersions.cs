@@ -22,13 +22,17 @@ public sealed class ApiVersionsResponse : Message, IMessage<ApiVersionsResponse>
     public ApiVersion[] Apis = [];
     public int ThrottleTimeMs;
     public long FinalizedFeaturesEpoch = -1;
+    public SupportedFeature[] SupportedFeatures = [];
+    public FinalizedFeature[] FinalizedFeatures = [];
 
     public static Layout<ApiVersionsResponse> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
         { Array(ApiVersion.Layout), m => ref m.Apis },
         { Int, m => ref m.ThrottleTimeMs, "1+" },
+        { Array(SupportedFeature.Layout), m => ref m.SupportedFeatures, "3+", 0 },
         { Long, m => ref m.FinalizedFeaturesEpoch, "3+", 1 },
+        { Array(FinalizedFeature.Layout), m => ref m.FinalizedFeatures, "3+", 2 },
     };
 }
 
@@ -44,5 +48,36 @@ public sealed class ApiVersion
         { Short, m => ref m.Key },
         { Short, m => ref m.First },
         { Short, m => ref m.Last },
+    };
+}
+
+/// <summary>The levels of a feature, such as <c>transaction.version</c>, that the broker can work with
+/// (KIP-584).</summary>
+public sealed class SupportedFeature
+{
+    public string Name = "";
+    public short MinVersion;
+    public short MaxVersion;
+
+    public static Layout<SupportedFeature> Layout { get; } = new()
+    {
+        { Text, m => ref m.Name },
+        { Short, m => ref m.MinVersion },
+        { Short, m => ref m.MaxVersion },
+    };
+}
+
+/// <summary>The level of a feature that the whole cluster uses.</summary>
+public sealed class FinalizedFeature
+{
+    public string Name = "";
+    public short MaxVersionLevel;
+    public short MinVersionLevel;
+
+    public static Layout<FinalizedFeature> Layout { get; } = new()
+    {
+        { Text, m => ref m.Name },
+        { Short, m => ref m.MaxVersionLevel },
+        { Short, m => ref m.MinVersionLevel },
     };
 }

@@ -80,11 +80,44 @@ public sealed class CreatableTopicResult
     public string Name = "";
     public ErrorCode Error;
     public string? ErrorMessage;
+    public Guid TopicId;
+    public int PartitionCount = -1;
+    public short ReplicationFactor = -1;
+    public CreatedTopicSetting[]? Configs = [];
+
+    /// <summary>Why the response lacks the settings, although the topic was created.</summary>
+    public ErrorCode ConfigError;
 
     public static Layout<CreatableTopicResult> Layout { get; } = new()
     {
         { Text, m => ref m.Name },
+        { Uuid, m => ref m.TopicId, "7+" },
         { Code, m => ref m.Error },
         { NullableText, m => ref m.ErrorMessage, "1+" },
+        { Int, m => ref m.PartitionCount, "5+" },
+        { Short, m => ref m.ReplicationFactor, "5+" },
+        { NullableArray(CreatedTopicSetting.Layout), m => ref m.Configs, "5+" },
+        { Code, m => ref m.ConfigError, "5+", 0 },
+    };
+}
+
+public sealed class CreatedTopicSetting
+{
+    public string Name = "";
+    public string? Value;
+    public bool ReadOnly;
+
+    /// <summary>As <see cref="DescribedConfig.Source"/>.</summary>
+    public sbyte Source = -1;
+
+    public bool IsSensitive;
+
+    public static Layout<CreatedTopicSetting> Layout { get; } = new()
+    {
+        { Text, m => ref m.Name },
+        { NullableText, m => ref m.Value },
+        { Bool, m => ref m.ReadOnly },
+        { SignedByte, m => ref m.Source },
+        { Bool, m => ref m.IsSensitive },
     };
 }

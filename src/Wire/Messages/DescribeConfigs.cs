@@ -8,11 +8,13 @@ public sealed class DescribeConfigsRequest : Message, IMessage<DescribeConfigsRe
 {
     public ConfigResource[] Resources = [];
     public bool IncludeSynonyms;
+    public bool IncludeDocumentation;
 
     public static Layout<DescribeConfigsRequest> Layout { get; } = new()
     {
         { Array(ConfigResource.Layout), m => ref m.Resources },
         { Bool, m => ref m.IncludeSynonyms, "1+" },
+        { Bool, m => ref m.IncludeDocumentation, "3+" },
     };
 }
 
@@ -79,6 +81,11 @@ public sealed class DescribedConfig
     public bool IsSensitive;
     public ConfigSynonym[] Synonyms = [];
 
+    /// <summary>0 unknown, 1 boolean, 2 string, 3 int, 4 short, 5 long, 6 double, 7 list, 8 class, 9
+    /// password.</summary>
+    public sbyte Type;
+    public string? Documentation;
+
     public static Layout<DescribedConfig> Layout { get; } = new()
     {
         { Text, m => ref m.Name },
@@ -88,6 +95,8 @@ public sealed class DescribedConfig
         { SignedByte, m => ref m.Source, "1+" },
         { Bool, m => ref m.IsSensitive },
         { Array(ConfigSynonym.Layout), m => ref m.Synonyms, "1+" },
+        { SignedByte, m => ref m.Type, "3+" },
+        { NullableText, m => ref m.Documentation, "3+" },
     };
 }
 

@@ -24,10 +24,14 @@ public sealed class FetchRequest : Message, IMessage<FetchRequest>
     public FetchTopic[] Topics = [];
     public ForgottenTopic[] ForgottenTopics = [];
     public string RackId = "";
+    public string? ClusterId;
+
+    /// <summary>The follower that reads, or null for a consumer. It replaces <see cref="ReplicaId"/>.</summary>
+    public FetchingReplica? Replica;
 
     public static Layout<FetchRequest> Layout { get; } = new()
     {
-        { Int, m => ref m.ReplicaId },
+        { Int, m => ref m.ReplicaId, "0-14" },
         { Int, m => ref m.MaxWaitMs },
         { Int, m => ref m.MinBytes },
         { Int, m => ref m.MaxBytes, "3+" },
@@ -37,6 +41,8 @@ public sealed class FetchRequest : Message, IMessage<FetchRequest>
         { Array(FetchTopic.Layout), m => ref m.Topics },
         { Array(ForgottenTopic.Layout), m => ref m.ForgottenTopics, "7+" },
         { Text, m => ref m.RackId, "11+" },
+        { NullableText, m => ref m.ClusterId, "12+", 0 },
+        { Tagged(FetchingReplica.Layout), m => ref m.Replica, "15+", 1 },
     };
 }
 
@@ -44,10 +50,12 @@ public sealed class FetchTopic
 {
     public string Name = "";
     public FetchPartition[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<FetchTopic> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "0-12" },
+        { Uuid, m => ref m.TopicId, "13+" },
         { Array(FetchPartition.Layout), m => ref m.Partitions },
     };
 }
@@ -63,13 +71,21 @@ public sealed class FetchPartition
 
     public int MaxBytes;
 
+    /// <summary>The leader epoch of the last record that the client has, or −1 if it doesn't say.</summary>
+    public int LastFetchedEpoch = -1;
+
+    /// <summary>Only KRaft uses this field.</summary>
+    public Guid ReplicaDirectoryId;
+
     public static Layout<FetchPartition> Layout { get; } = new()
     {
         { Int, m => ref m.Index },
         { Int, m => ref m.CurrentLeaderEpoch, "9+" },
         { Long, m => ref m.FetchOffset },
+        { Int, m => ref m.LastFetchedEpoch, "12+" },
         { Long, m => ref m.LogStartOffset, "5+" },
         { Int, m => ref m.MaxBytes },
+        { Uuid, m => ref m.ReplicaDirectoryId, "17+", 0 },
     };
 }
 
@@ -78,10 +94,12 @@ public sealed class ForgottenTopic
 {
     public string Name = "";
     public int[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<ForgottenTopic> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "7-12" },
+        { Uuid, m => ref m.TopicId, "13+" },
         { Array(Int), m => ref m.Partitions },
     };
 }
@@ -94,12 +112,16 @@ public sealed class FetchResponse : Message, IMessage<FetchResponse>
     public int SessionId;
     public FetchTopicResult[] Topics = [];
 
+    /// <summary>The addresses of the leaders that the results name.</summary>
+    public MetadataBroker[] NodeEndpoints = [];
+
     public static Layout<FetchResponse> Layout { get; } = new()
     {
         { Int, m => ref m.ThrottleTimeMs, "1+" },
         { Code, m => ref m.Error, "7+" },
         { Int, m => ref m.SessionId, "7+" },
         { Array(FetchTopicResult.Layout), m => ref m.Topics },
+        { Array(MetadataBroker.Layout), m => ref m.NodeEndpoints, "16+", 0 },
     };
 }
 
@@ -107,10 +129,12 @@ public sealed class FetchTopicResult
 {
     public string Name = "";
     public FetchPartitionResult[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<FetchTopicResult> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "0-12" },
+        { Uuid, m => ref m.TopicId, "13+" },
         { Array(FetchPartitionResult.Layout), m => ref m.Partitions },
     };
 }
@@ -126,6 +150,12 @@ public sealed class FetchPartitionResult
     public int PreferredReadReplica = -1;
     public Records Records = Records.Empty;
 
+    /// <summary>Set instead of records if the client's log differs from the leader's.</summary>
+    public DivergingEpoch? DivergingEpoch;
+
+    /// <summary>The leader to try next, if the error says that this broker isn't the leader (KIP-951).</summary>
+    public CurrentLeader? CurrentLeader;
+
     public static Layout<FetchPartitionResult> Layout { get; } = new()
     {
         { Int, m => ref m.Index },
@@ -136,6 +166,8 @@ public sealed class FetchPartitionResult
         { NullableArray(AbortedTransaction.Layout), m => ref m.AbortedTransactions, "4+" },
         { Int, m => ref m.PreferredReadReplica, "11+" },
         { RecordBatches, m => ref m.Records },
+        { Tagged(DivergingEpoch.Layout), m => ref m.DivergingEpoch, "12+", 0 },
+        { Tagged(CurrentLeader.Layout), m => ref m.CurrentLeader, "12+", 1 },
     };
 }
 
@@ -149,5 +181,32 @@ public sealed class AbortedTransaction
     {
         { Long, m => ref m.ProducerId },
         { Long, m => ref m.FirstOffset },
+    };
+}
+
+/// <summary>A follower's broker id and broker epoch.</summary>
+public sealed class FetchingReplica
+{
+    public int ReplicaId = -1;
+    public long BrokerEpoch = -1;
+
+    public static Layout<FetchingReplica> Layout { get; } = new()
+    {
+        { Int, m => ref m.ReplicaId },
+        { Long, m => ref m.BrokerEpoch },
+    };
+}
+
+/// <summary>The latest leader epoch that the client and the leader share, and where it ends in the leader's
+/// log.</summary>
+public sealed class DivergingEpoch
+{
+    public int Epoch = -1;
+    public long EndOffset = -1;
+
+    public static Layout<DivergingEpoch> Layout { get; } = new()
+    {
+        { Int, m => ref m.Epoch },
+        { Long, m => ref m.EndOffset },
     };
 }

@@ -9,10 +9,16 @@ public sealed class InitProducerIdRequest : Message, IMessage<InitProducerIdRequ
     public string? TransactionalId;
     public int TransactionTimeoutMs;
 
+    /// <summary>The id that the producer has, if it only asks for a higher epoch (KIP-360).</summary>
+    public long ProducerId = -1;
+    public short ProducerEpoch = -1;
+
     public static Layout<InitProducerIdRequest> Layout { get; } = new()
     {
         { NullableText, m => ref m.TransactionalId },
         { Int, m => ref m.TransactionTimeoutMs },
+        { Long, m => ref m.ProducerId, "3+" },
+        { Short, m => ref m.ProducerEpoch, "3+" },
     };
 }
 

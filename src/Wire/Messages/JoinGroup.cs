@@ -17,6 +17,7 @@ public sealed class JoinGroupRequest : Message, IMessage<JoinGroupRequest>
     public string? GroupInstanceId;
     public string ProtocolType = "";
     public JoinGroupProtocol[] Protocols = [];
+    public string? Reason;
 
     public static Layout<JoinGroupRequest> Layout { get; } = new()
     {
@@ -27,6 +28,7 @@ public sealed class JoinGroupRequest : Message, IMessage<JoinGroupRequest>
         { NullableText, m => ref m.GroupInstanceId, "5+" },
         { Text, m => ref m.ProtocolType },
         { Array(JoinGroupProtocol.Layout), m => ref m.Protocols },
+        { NullableText, m => ref m.Reason, "8+" },
     };
 }
 
@@ -50,18 +52,27 @@ public sealed class JoinGroupResponse : Message, IMessage<JoinGroupResponse>
     public int ThrottleTimeMs;
     public ErrorCode Error;
     public int GenerationId = -1;
+
+    /// <summary>From version 7 on, this may be null after an error.</summary>
     public string ProtocolName = "";
+
     public string Leader = "";
     public string MemberId = "";
     public JoinGroupMember[] Members = [];
+    public string? ProtocolType;
+
+    /// <summary>Tells a static leader that has rejoined to keep the group's assignment (KIP-814).</summary>
+    public bool SkipAssignment;
 
     public static Layout<JoinGroupResponse> Layout { get; } = new()
     {
         { Int, m => ref m.ThrottleTimeMs, "2+" },
         { Code, m => ref m.Error },
         { Int, m => ref m.GenerationId },
-        { Text, m => ref m.ProtocolName },
+        { NullableText, m => ref m.ProtocolType, "7+" },
+        { TextOrNull, m => ref m.ProtocolName, "0+", NullableIn("7+") },
         { Text, m => ref m.Leader },
+        { Bool, m => ref m.SkipAssignment, "9+" },
         { Text, m => ref m.MemberId },
         { Array(JoinGroupMember.Layout), m => ref m.Members },
     };

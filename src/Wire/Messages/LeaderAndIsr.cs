@@ -15,12 +15,18 @@ public sealed class LeaderAndIsrRequest : Message, IMessage<LeaderAndIsrRequest>
 
     public LeaderAndIsrTopic[] Topics = [];
     public LiveLeader[] LiveLeaders = [];
+    public bool IsKRaftController;
+
+    /// <summary>Only KRaft sets this field: 1 for changes, 2 for all partitions.</summary>
+    public sbyte Type;
 
     public static Layout<LeaderAndIsrRequest> Layout { get; } = new()
     {
         { Int, m => ref m.ControllerId },
+        { Bool, m => ref m.IsKRaftController, "7+" },
         { Int, m => ref m.ControllerEpoch },
         { Long, m => ref m.BrokerEpoch, "2+" },
+        { SignedByte, m => ref m.Type, "5+" },
         { Array(LeaderAndIsrTopic.Layout), m => ref m.Topics, "2+" },
         { Array(LiveLeader.Layout), m => ref m.LiveLeaders },
     };
@@ -31,9 +37,13 @@ public sealed class LeaderAndIsrTopic
     public string Name = "";
     public LeaderAndIsrPartition[] Partitions = [];
 
+    /// <summary>Empty if the controller knows no id of the topic.</summary>
+    public Guid TopicId;
+
     public static Layout<LeaderAndIsrTopic> Layout { get; } = new()
     {
         { Text, m => ref m.Name },
+        { Uuid, m => ref m.TopicId, "5+" },
         { Array(LeaderAndIsrPartition.Layout), m => ref m.Partitions },
     };
 }
@@ -60,6 +70,10 @@ public sealed class LeaderAndIsrPartition
     /// ignore.</summary>
     public int[] Elr = [];
 
+    /// <summary>1 if the leader must recover after an unclean election (KIP-704). Our leaders need no such
+    /// step.</summary>
+    public sbyte LeaderRecoveryState;
+
     public static Layout<LeaderAndIsrPartition> Layout { get; } = new()
     {
         { Int, m => ref m.Index },
@@ -72,6 +86,7 @@ public sealed class LeaderAndIsrPartition
         { Array(Int), m => ref m.AddingReplicas, "3+" },
         { Array(Int), m => ref m.RemovingReplicas, "3+" },
         { Bool, m => ref m.IsNew, "1+" },
+        { SignedByte, m => ref m.LeaderRecoveryState, "6+" },
         { Array(Int), m => ref m.Elr, "4+", 100 },
     };
 }
@@ -101,11 +116,13 @@ public sealed class LeaderAndIsrResponse : Message, IMessage<LeaderAndIsrRespons
 {
     public ErrorCode Error;
     public PartitionError[] Partitions = [];
+    public LeaderAndIsrTopicResult[] Topics = [];
 
     public static Layout<LeaderAndIsrResponse> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
-        { Array(PartitionError.Layout), m => ref m.Partitions },
+        { Array(PartitionError.Layout), m => ref m.Partitions, "0-4" },
+        { Array(LeaderAndIsrTopicResult.Layout), m => ref m.Topics, "5+" },
     };
 }
 
@@ -120,5 +137,17 @@ public sealed class PartitionError
         { Text, m => ref m.Topic },
         { Int, m => ref m.Index },
         { Code, m => ref m.Error },
+    };
+}
+
+public sealed class LeaderAndIsrTopicResult
+{
+    public Guid TopicId;
+    public PartitionResult[] Partitions = [];
+
+    public static Layout<LeaderAndIsrTopicResult> Layout { get; } = new()
+    {
+        { Uuid, m => ref m.TopicId },
+        { Array(PartitionResult.Layout), m => ref m.Partitions },
     };
 }

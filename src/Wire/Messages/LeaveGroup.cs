@@ -23,11 +23,13 @@ public sealed class LeavingMember
 {
     public string MemberId = "";
     public string? GroupInstanceId;
+    public string? Reason;
 
     public static Layout<LeavingMember> Layout { get; } = new()
     {
         { Text, m => ref m.MemberId },
         { NullableText, m => ref m.GroupInstanceId },
+        { NullableText, m => ref m.Reason, "5+" },
     };
 }
 

@@ -39,12 +39,14 @@ public sealed class ListOffsetsPartition
     /// <summary>The time to look for, in milliseconds since 1970-01-01 UTC. The value −1 asks for the end of the log,
     /// and −2 for its start.</summary>
     public long Timestamp;
+    public int MaxNumOffsets = 1;
 
     public static Layout<ListOffsetsPartition> Layout { get; } = new()
     {
         { Int, m => ref m.Index },
         { Int, m => ref m.CurrentLeaderEpoch, "4+" },
         { Long, m => ref m.Timestamp },
+        { Int, m => ref m.MaxNumOffsets, "0" },
     };
 }
 
@@ -80,12 +82,16 @@ public sealed class ListOffsetsPartitionResult
     public long Offset = -1;
     public int LeaderEpoch = -1;
 
+    /// <summary>The answer of version 0: starts of segments, newest first.</summary>
+    public long[] OldStyleOffsets = [];
+
     public static Layout<ListOffsetsPartitionResult> Layout { get; } = new()
     {
         { Int, m => ref m.Index },
         { Code, m => ref m.Error },
-        { Long, m => ref m.Timestamp },
-        { Long, m => ref m.Offset },
+        { Array(Long), m => ref m.OldStyleOffsets, "0" },
+        { Long, m => ref m.Timestamp, "1+" },
+        { Long, m => ref m.Offset, "1+" },
         { Int, m => ref m.LeaderEpoch, "4+" },
     };
 }

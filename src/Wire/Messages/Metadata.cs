@@ -18,18 +18,22 @@ public sealed class MetadataRequest : Message, IMessage<MetadataRequest>
     {
         { NullableArray(MetadataTopicName.Layout), m => ref m.Topics, "0+", NullableIn("1+") },
         { Bool, m => ref m.AllowAutoTopicCreation, "4+" },
-        { Bool, m => ref m.IncludeClusterAuthorizedOperations, "8+" },
+        { Bool, m => ref m.IncludeClusterAuthorizedOperations, "8-10" },
         { Bool, m => ref m.IncludeTopicAuthorizedOperations, "8+" },
     };
 }
 
 public sealed class MetadataTopicName
 {
+    /// <summary>From version 10 on, null if the client asks by id.</summary>
     public string Name = "";
+
+    public Guid TopicId;
 
     public static Layout<MetadataTopicName> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Uuid, m => ref m.TopicId, "10+" },
+        { TextOrNull, m => ref m.Name, "0+", NullableIn("10+") },
     };
 }
 
@@ -53,7 +57,7 @@ public sealed class MetadataResponse : Message, IMessage<MetadataResponse>
         { NullableText, m => ref m.ClusterId, "2+" },
         { Int, m => ref m.ControllerId, "1+" },
         { Array(MetadataTopic.Layout), m => ref m.Topics },
-        { Int, m => ref m.ClusterAuthorizedOperations, "8+" },
+        { Int, m => ref m.ClusterAuthorizedOperations, "8-10" },
     };
 }
 
@@ -76,15 +80,20 @@ public sealed class MetadataBroker
 public sealed class MetadataTopic
 {
     public ErrorCode Error;
+
+    /// <summary>Null if the client asked for an id that no topic has.</summary>
     public string Name = "";
+
     public bool IsInternal;
     public MetadataPartition[] Partitions = [];
     public int TopicAuthorizedOperations = int.MinValue;
+    public Guid TopicId;
 
     public static Layout<MetadataTopic> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
-        { Text, m => ref m.Name },
+        { TextOrNull, m => ref m.Name, "0+", NullableIn("12+") },
+        { Uuid, m => ref m.TopicId, "10+" },
         { Bool, m => ref m.IsInternal, "1+" },
         { Array(MetadataPartition.Layout), m => ref m.Partitions },
         { Int, m => ref m.TopicAuthorizedOperations, "8+" },

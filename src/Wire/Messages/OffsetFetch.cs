@@ -11,10 +11,18 @@ public sealed class OffsetFetchRequest : Message, IMessage<OffsetFetchRequest>
     /// <summary>The partitions to look up, or null for all partitions that have a committed offset.</summary>
     public OffsetFetchTopic[]? Topics = [];
 
+    /// <summary>Replaces <see cref="GroupId"/> and <see cref="Topics"/> from version 8 on.</summary>
+    public OffsetFetchGroup[] Groups = [];
+
+    /// <summary>Whether an offset that an open transaction may change is an error (KIP-447).</summary>
+    public bool RequireStable;
+
     public static Layout<OffsetFetchRequest> Layout { get; } = new()
     {
-        { Text, m => ref m.GroupId },
-        { NullableArray(OffsetFetchTopic.Layout), m => ref m.Topics, "0+", NullableIn("2+") },
+        { Text, m => ref m.GroupId, "0-7" },
+        { NullableArray(OffsetFetchTopic.Layout), m => ref m.Topics, "0-7", NullableIn("2-7") },
+        { Array(OffsetFetchGroup.Layout), m => ref m.Groups, "8+" },
+        { Bool, m => ref m.RequireStable, "7+" },
     };
 }
 
@@ -35,12 +43,14 @@ public sealed class OffsetFetchResponse : Message, IMessage<OffsetFetchResponse>
     public int ThrottleTimeMs;
     public OffsetFetchTopicResult[] Topics = [];
     public ErrorCode Error;
+    public OffsetFetchGroupResult[] Groups = [];
 
     public static Layout<OffsetFetchResponse> Layout { get; } = new()
     {
         { Int, m => ref m.ThrottleTimeMs, "3+" },
-        { Array(OffsetFetchTopicResult.Layout), m => ref m.Topics },
-        { Code, m => ref m.Error, "2+" },
+        { Array(OffsetFetchTopicResult.Layout), m => ref m.Topics, "0-7" },
+        { Code, m => ref m.Error, "2-7" },
+        { Array(OffsetFetchGroupResult.Layout), m => ref m.Groups, "8+" },
     };
 }
 
@@ -73,6 +83,38 @@ public sealed class OffsetFetchPartitionResult
         { Long, m => ref m.Offset },
         { Int, m => ref m.LeaderEpoch, "5+" },
         { NullableText, m => ref m.Metadata },
+        { Code, m => ref m.Error },
+    };
+}
+
+public sealed class OffsetFetchGroup
+{
+    public string GroupId = "";
+    public string? MemberId;
+    public int MemberEpoch = -1;
+
+    /// <summary>The partitions to look up, or null for all partitions that have a committed offset.</summary>
+    public OffsetFetchTopic[]? Topics;
+
+    public static Layout<OffsetFetchGroup> Layout { get; } = new()
+    {
+        { Text, m => ref m.GroupId },
+        { NullableText, m => ref m.MemberId, "9+" },
+        { Int, m => ref m.MemberEpoch, "9+" },
+        { NullableArray(OffsetFetchTopic.Layout), m => ref m.Topics },
+    };
+}
+
+public sealed class OffsetFetchGroupResult
+{
+    public string GroupId = "";
+    public OffsetFetchTopicResult[] Topics = [];
+    public ErrorCode Error;
+
+    public static Layout<OffsetFetchGroupResult> Layout { get; } = new()
+    {
+        { Text, m => ref m.GroupId },
+        { Array(OffsetFetchTopicResult.Layout), m => ref m.Topics },
         { Code, m => ref m.Error },
     };
 }

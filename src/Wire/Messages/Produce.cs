@@ -53,10 +53,14 @@ public sealed class ProduceResponse : Message, IMessage<ProduceResponse>
     public ProduceTopicResult[] Topics = [];
     public int ThrottleTimeMs;
 
+    /// <summary>The addresses of the leaders that the results name.</summary>
+    public MetadataBroker[] NodeEndpoints = [];
+
     public static Layout<ProduceResponse> Layout { get; } = new()
     {
         { Array(ProduceTopicResult.Layout), m => ref m.Topics },
         { Int, m => ref m.ThrottleTimeMs, "1+" },
+        { Array(MetadataBroker.Layout), m => ref m.NodeEndpoints, "10+", 0 },
     };
 }
 
@@ -88,6 +92,9 @@ public sealed class ProducePartitionResult
     public ProduceRecordError[] RecordErrors = [];
     public string? ErrorMessage;
 
+    /// <summary>The leader to try next, if the error says that this broker isn't the leader (KIP-951).</summary>
+    public CurrentLeader? CurrentLeader;
+
     public static Layout<ProducePartitionResult> Layout { get; } = new()
     {
         { Int, m => ref m.Index },
@@ -97,6 +104,7 @@ public sealed class ProducePartitionResult
         { Long, m => ref m.LogStartOffset, "5+" },
         { Array(ProduceRecordError.Layout), m => ref m.RecordErrors, "8+" },
         { NullableText, m => ref m.ErrorMessage, "8+" },
+        { Tagged(CurrentLeader.Layout), m => ref m.CurrentLeader, "10+", 0 },
     };
 }
 
@@ -110,5 +118,18 @@ public sealed class ProduceRecordError
     {
         { Int, m => ref m.BatchIndex },
         { NullableText, m => ref m.Message },
+    };
+}
+
+/// <summary>A partition's leader, as far as the responding broker knows.</summary>
+public sealed class CurrentLeader
+{
+    public int LeaderId = -1;
+    public int LeaderEpoch = -1;
+
+    public static Layout<CurrentLeader> Layout { get; } = new()
+    {
+        { Int, m => ref m.LeaderId },
+        { Int, m => ref m.LeaderEpoch },
     };
 }

@@ -11,10 +11,12 @@ public sealed class StopReplicaRequest : Message, IMessage<StopReplicaRequest>
     public int ControllerEpoch;
     public long BrokerEpoch = -1;
     public StopReplicaTopic[] Topics = [];
+    public bool IsKRaftController;
 
     public static Layout<StopReplicaRequest> Layout { get; } = new()
     {
         { Int, m => ref m.ControllerId },
+        { Bool, m => ref m.IsKRaftController, "4+" },
         { Int, m => ref m.ControllerEpoch },
         { Long, m => ref m.BrokerEpoch, "1+" },
         { Array(StopReplicaTopic.Layout), m => ref m.Topics, "3+" },

@@ -12,6 +12,8 @@ public sealed class SyncGroupRequest : Message, IMessage<SyncGroupRequest>
     public string MemberId = "";
     public string? GroupInstanceId;
     public SyncGroupAssignment[] Assignments = [];
+    public string? ProtocolType;
+    public string? ProtocolName;
 
     public static Layout<SyncGroupRequest> Layout { get; } = new()
     {
@@ -19,6 +21,8 @@ public sealed class SyncGroupRequest : Message, IMessage<SyncGroupRequest>
         { Int, m => ref m.GenerationId },
         { Text, m => ref m.MemberId },
         { NullableText, m => ref m.GroupInstanceId, "3+" },
+        { NullableText, m => ref m.ProtocolType, "5+" },
+        { NullableText, m => ref m.ProtocolName, "5+" },
         { Array(SyncGroupAssignment.Layout), m => ref m.Assignments },
     };
 }
@@ -40,11 +44,15 @@ public sealed class SyncGroupResponse : Message, IMessage<SyncGroupResponse>
     public int ThrottleTimeMs;
     public ErrorCode Error;
     public byte[] Assignment = [];
+    public string? ProtocolType;
+    public string? ProtocolName;
 
     public static Layout<SyncGroupResponse> Layout { get; } = new()
     {
         { Int, m => ref m.ThrottleTimeMs, "1+" },
         { Code, m => ref m.Error },
+        { NullableText, m => ref m.ProtocolType, "5+" },
+        { NullableText, m => ref m.ProtocolName, "5+" },
         { Bytes, m => ref m.Assignment },
     };
 }

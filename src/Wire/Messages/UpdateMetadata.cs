@@ -12,14 +12,20 @@ public sealed class UpdateMetadataRequest : Message, IMessage<UpdateMetadataRequ
     public long BrokerEpoch = -1;
     public UpdateMetadataTopic[] Topics = [];
     public UpdateMetadataBroker[] LiveBrokers = [];
+    public bool IsKRaftController;
+
+    /// <summary>Only KRaft sets this field: 1 for changes, 2 for all partitions.</summary>
+    public sbyte Type;
 
     public static Layout<UpdateMetadataRequest> Layout { get; } = new()
     {
         { Int, m => ref m.ControllerId },
+        { Bool, m => ref m.IsKRaftController, "8+" },
         { Int, m => ref m.ControllerEpoch },
         { Long, m => ref m.BrokerEpoch, "5+" },
         { Array(UpdateMetadataTopic.Layout), m => ref m.Topics, "5+" },
         { Array(UpdateMetadataBroker.Layout), m => ref m.LiveBrokers },
+        { SignedByte, m => ref m.Type, "8+", 0 },
     };
 }
 
@@ -28,9 +34,13 @@ public sealed class UpdateMetadataTopic
     public string Name = "";
     public UpdateMetadataPartition[] Partitions = [];
 
+    /// <summary>Empty if the controller knows no id of the topic.</summary>
+    public Guid TopicId;
+
     public static Layout<UpdateMetadataTopic> Layout { get; } = new()
     {
         { Text, m => ref m.Name },
+        { Uuid, m => ref m.TopicId, "7+" },
         { Array(UpdateMetadataPartition.Layout), m => ref m.Partitions },
     };
 }

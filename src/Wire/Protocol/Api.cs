@@ -7,6 +7,13 @@ namespace Reference.Wire.Protocol;
 /// <param name="Flexible">The versions with compact lengths and tagged fields (KIP-482).</param>
 public abstract record Api(ApiKey Key, short First, short Last, Versions Flexible)
 {
+    /// <summary>The versions that the API's messages describe. Brokers may serve only some of them.</summary>
+    public Versions Described { get; init; } = new(First, Last);
+
+    /// <summary>The newest version that a connection chooses by itself. Later versions put the same things into other
+    /// fields, or mean something else, so a caller must ask for them.</summary>
+    public short LastByDefault { get; init; } = short.MaxValue;
+
     public bool Serves(short version) => version >= First && version <= Last;
 
     /// <summary>Returns whether the header of a request ends with tagged fields.</summary>
@@ -30,6 +37,14 @@ public sealed record Api<TRequest, TResponse>(ApiKey Key, short First, short Las
     where TRequest : Message, IMessage<TRequest>, new()
     where TResponse : Message, IMessage<TResponse>, new()
 {
+    /// <summary>Creates an API with the versions that <see cref="ServedVersions"/> gives it.</summary>
+    internal Api(ApiKey key, string described, string flexible, short lastByDefault = short.MaxValue)
+        : this(key, ServedVersions.Of(key).First, ServedVersions.Of(key).Last, Versions.Parse(flexible))
+    {
+        Described = Versions.Parse(described);
+        LastByDefault = lastByDefault;
+    }
+
     /// <inheritdoc/>
     public override TRequest ReadRequest(ref WireReader reader, short version) => Read<TRequest>(ref reader, version);
 

@@ -37,6 +37,9 @@ public static class FieldTypes
 
     public static readonly FieldType<long> Long = Fixed(8, static (ref r) => r.Int64(), static (w, v) => w.Int64(v));
 
+    /// <summary>Sixteen bytes, the most significant first. All zeros mean that there is no id.</summary>
+    public static readonly FieldType<Guid> Uuid = Fixed(16, static (ref r) => r.Uuid(), static (w, v) => w.Uuid(v));
+
     /// <summary>An error code, which takes two bytes.</summary>
     public static readonly FieldType<ErrorCode> Code =
         Fixed(2, static (ref r) => (ErrorCode)r.Int16(), static (w, v) => w.Int16((short)v));
@@ -60,6 +63,9 @@ public static class FieldTypes
                 : v ?? throw new ArgumentNullException(nameof(v), $"version {format.Version} requires a string here"),
             format.Flexible),
         MayBeNull: true);
+
+    /// <summary>A string that only a few late versions allow to be null, so that its member isn't nullable.</summary>
+    internal static readonly FieldType<string> TextOrNull = NullableText!;
 
     /// <summary>A byte array that the broker passes on without interpreting it, such as a consumer's partition
     /// assignment.</summary>
@@ -98,6 +104,11 @@ public static class FieldTypes
     /// this.</summary>
     public static FieldType<T[]?> NullableArray<T>(Layout<T> layout) where T : class, new() =>
         NullableArray(Structure(layout));
+
+    /// <summary>The type of a tagged field that holds one structure. Null stands for a message without the
+    /// field.</summary>
+    public static FieldType<T?> Tagged<T>(Layout<T> layout) where T : class, new() =>
+        (Structure(layout) with { MayBeNull = true })!;
 
     private static FieldType<T> Structure<T>(Layout<T> layout) where T : class, new() => new(
         format => layout.For(format.Version, format.Flexible).MinBytes,

@@ -38,6 +38,8 @@ public ref struct WireReader
 
     public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
 
+    public Guid Uuid() => new(Take(16), bigEndian: true);
+
     /// <summary>Reads a number of one to five bytes. Each byte holds seven bits, the lowest bits first.</summary>
     public uint UnsignedVarint()
     {

@@ -64,6 +64,8 @@ public sealed class WireWriter : IDisposable
 
     public void Int64(long value) => BinaryPrimitives.WriteInt64BigEndian(Reserve(8), value);
 
+    public void Uuid(Guid value) => value.TryWriteBytes(Reserve(16), bigEndian: true, out _);
+
     /// <summary>Writes a number in one to five bytes. Each byte holds seven bits, the lowest bits first.</summary>
     public void UnsignedVarint(uint value)
     {

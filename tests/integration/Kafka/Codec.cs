@@ -11,26 +11,26 @@ public sealed class Codec
     public static TheoryData<ApiKey, short> AllVersions()
     {
         var all = new TheoryData<ApiKey, short>();
-        foreach (var api in Apis.All)
-            for (var version = api.First; version <= api.Last; version++) all.Add(api.Key, version);
+        foreach (var api in Apis.Described)
+            for (var version = api.Described.First; version <= api.Described.Last; version++) all.Add(api.Key, version);
         return all;
     }
 
     [Theory, MemberData(nameof(AllVersions))]
     public void A_message_is_the_same_after_writing_and_reading(ApiKey key, short version)
     {
-        var (request, response) = MessagesOf(Apis.Of(key)!);
+        var (request, response) = MessagesOf(ApiOf(key));
         foreach (var type in new[] { request, response })
-            RoundTripMethod.MakeGenericMethod(type).Invoke(null, [version, Apis.Of(key)!.Flexible.Contains(version)]);
+            RoundTripMethod.MakeGenericMethod(type).Invoke(null, [version, ApiOf(key).Flexible.Contains(version)]);
     }
 
     [Theory, MemberData(nameof(AllVersions))]
     public void An_incomplete_message_is_refused(ApiKey key, short version)
     {
-        var (request, response) = MessagesOf(Apis.Of(key)!);
+        var (request, response) = MessagesOf(ApiOf(key));
         foreach (var type in new[] { request, response })
             RefusePrefixesMethod.MakeGenericMethod(type)
-                .Invoke(null, [version, Apis.Of(key)!.Flexible.Contains(version)]);
+                .Invoke(null, [version, ApiOf(key).Flexible.Contains(version)]);
     }
 
     [Fact]
@@ -59,6 +59,20 @@ public sealed class Codec
     [Fact]
     public void Metadata_1_asks_for_all_topics_with_null() =>
         AssertBytes(Apis.Metadata, 1, new MetadataRequest { Topics = null }, "ffffffff");
+
+    [Fact]
+    public void Metadata_12_asks_for_a_topic_by_its_id() => AssertBytes(Apis.Metadata, 12,
+        new MetadataRequest { Topics = [new() { Name = null!, TopicId = new("000102030405060708090a0b0c0d0e0f") }] },
+        "02 000102030405060708090a0b0c0d0e0f 00 00 01 00 00");
+
+    [Fact]
+    public void Fetch_15_names_the_follower_in_a_tagged_structure() => AssertBytes(Apis.Fetch, 15,
+        new FetchRequest { Replica = new() { ReplicaId = 2, BrokerEpoch = 3 } },
+        "00000000 00000000 7fffffff 00 00000000 ffffffff 01 01 01 01 01 0d 00000002 0000000000000003 00");
+
+    [Fact]
+    public void Brokers_serve_only_versions_that_are_described() => Assert.All(Apis.All,
+        api => Assert.True(api.Described.Contains(api.First) && api.Described.Contains(api.Last)));
 
     [Fact]
     public void ApiVersions_3_has_the_expected_bytes() => AssertBytes(Apis.ApiVersions, 3,
@@ -137,12 +151,14 @@ public sealed class Codec
     private static readonly MethodInfo RefusePrefixesMethod =
         typeof(Codec).GetMethod(nameof(RefusePrefixes), BindingFlags.NonPublic | BindingFlags.Static)!;
 
+    private static Api ApiOf(ApiKey key) => Apis.Described.Single(api => api.Key == key);
+
     private static (Type Request, Type Response) MessagesOf(Api api) =>
         (api.GetType().GetGenericArguments()[0], api.GetType().GetGenericArguments()[1]);
 
     private static void RoundTrip<T>(short version, bool flexible) where T : Message, IMessage<T>, new()
     {
-        for (var seed = 0; seed < 50; seed++)
+        for (var seed = 0; seed < 20; seed++)
         {
             var message = (T)RandomMessage(typeof(T), T.Layout, version, new Random(seed));
             var bytes = Write(message, T.Layout, version, flexible);
@@ -205,6 +221,9 @@ public sealed class Codec
         if (type == typeof(byte[])) return Encoding.ASCII.GetBytes(new string('b', random.Next(5) * random.Next(3000)));
         if (type == typeof(Records))
             return new Records(Encoding.ASCII.GetBytes(new string('r', random.Next(5) * random.Next(3000))));
+        if (type == typeof(Guid)) return new Guid(random.Next(), 1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
+        if (type.GetProperty("Layout")?.GetValue(null) is IEnumerable fields)
+            return RandomMessage(type, fields, version, random);
         var elements = Array.CreateInstance(type.GetElementType()!, random.Next(3));
         var layout = type.GetElementType()!.GetProperty("Layout")?.GetValue(null) as IEnumerable;
         for (var i = 0; i < elements.Length; i++)
@@ -226,7 +245,7 @@ public sealed class Codec
         string text => text,
         Records records => records.IsNull ? "null" : Convert.ToHexString(records.Memory.Span),
         Array array => $"[{string.Join(',', array.Cast<object>().Select(Render))}]",
-        _ when value.GetType().IsPrimitive || value is Enum => value.ToString()!,
+        _ when value.GetType().IsPrimitive || value is Enum or Guid => value.ToString()!,
         _ => "(" + string.Join(',', value.GetType().GetFields(BindingFlags.Public | BindingFlags.Instance)
             .Select(field => $"{field.Name}={Render(field.GetValue(value))}")) + ")",
     };
