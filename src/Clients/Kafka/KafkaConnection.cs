@@ -80,14 +80,15 @@ public sealed class KafkaConnection : IDisposable
         }
     }
 
-    /// <summary>Returns the newest version of a request that the client and the broker both support.</summary>
+    /// <summary>Returns the newest version of a request that the client and the broker both support, up to
+    /// <see cref="Api.LastByDefault"/>.</summary>
     /// <exception cref="NoCommonVersionException">The client and the broker support no common version.</exception>
     [Rule("CTRL-SEND-4")]
     public short VersionOf(Api api)
     {
         if (!_brokerVersions.TryGetValue(api.Key, out var served))
             throw new NoCommonVersionException($"{Remote} doesn't serve {api.Key}");
-        var version = Math.Min(api.Last, served.Last);
+        var version = Math.Min(Math.Min(api.Last, api.LastByDefault), served.Last);
         if (version >= api.First && version >= served.First) return version;
         throw new NoCommonVersionException(
             $"{Remote} supports {api.Key} {served}, but this client only {api.First}-{api.Last}");
