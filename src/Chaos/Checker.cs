@@ -66,8 +66,8 @@ public sealed class Checker
         + $"altered {Count(ProblemKind.Altered)}, out of order {Count(ProblemKind.OutOfOrder)}, "
         + $"duplicated {Count(ProblemKind.Duplicated)}, gone back {Count(ProblemKind.WentBack)}, "
         + $"ended by themselves {Count(ProblemKind.EndedByItself)}"
-        + (Count(ProblemKind.Skipped) + Count(ProblemKind.OwnedTwice) + Count(ProblemKind.ClientFailed)
-            + Count(ProblemKind.NotHealed) + Count(ProblemKind.NotLinearizable) is > 0 and var others
+        + (Enum.GetValues<ProblemKind>().Where(kind => kind > ProblemKind.EndedByItself).Sum(Count)
+            + Count(ProblemKind.NotLinearizable) is > 0 and var others
             ? $", other findings {others}"
             : "");
 }

@@ -1,3 +1,5 @@
+using Reference.Checking.Observed;
+
 namespace Reference.Chaos;
 
 /// <summary>The kinds of problems that the commands <c>chaos</c> and <c>simulate</c> can find in a
@@ -42,6 +44,12 @@ public enum ProblemKind
 
     /// <summary>The cluster hasn't recovered after the last fault.</summary>
     NotHealed,
+
+    /// <summary>A request succeeded although its sender had been replaced, or lacked the permission.</summary>
+    NotFenced,
+
+    /// <summary>A server's state machine broke one of its invariants.</summary>
+    BrokenInvariant,
 }
 
 /// <summary>Collects the problems that the commands <c>chaos</c> and <c>simulate</c> find. Counts all problems, but
@@ -83,5 +91,13 @@ public sealed class Findings
     {
         lock (_gate)
             if (++_counts[(int)kind] <= MaxPerKind) _descriptions.Add(what);
+    }
+
+    /// <summary>Adds a violation, if there is one. <c>where</c> says where a client has read.</summary>
+    internal void Add(Violation? violation, string? where = null)
+    {
+        if (violation is null) return;
+        Add(Enum.Parse<ProblemKind>($"{violation.Harm}"),
+            where is null ? violation.Facts : $"{where}: {violation.Facts}");
     }
 }

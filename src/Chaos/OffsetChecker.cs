@@ -1,3 +1,4 @@
+using Reference.Checking.Observed;
 using Reference.Replication.Groups;
 
 namespace Reference.Chaos;
@@ -6,8 +7,7 @@ namespace Reference.Chaos;
 /// thread-safe.</summary>
 public sealed class OffsetChecker(Findings findings)
 {
-    private readonly object _gate = new();
-    private readonly SortedDictionary<TopicPartition, long> _committed = [];
+    private readonly Shared<SeenGroup> _seen = new(SeenGroup.None, findings);
     private long _commits;
 
     /// <summary>The number of offset commits that were acknowledged.</summary>
@@ -17,7 +17,7 @@ public sealed class OffsetChecker(Findings findings)
     /// coordinator has acknowledged the commit.</summary>
     public void Acknowledge(TopicPartition partition, long offset)
     {
-        lock (_gate) _committed[partition] = Math.Max(offset, _committed.GetValueOrDefault(partition));
+        _seen.Change(seen => seen.Commit($"{partition}", offset));
         Interlocked.Increment(ref _commits);
     }
 
@@ -27,11 +27,8 @@ public sealed class OffsetChecker(Findings findings)
     /// missing.</param>
     public void Read(IReadOnlyDictionary<TopicPartition, long> offsets)
     {
-        lock (_gate)
-            foreach (var (partition, committed) in _committed)
-                if (offsets.GetValueOrDefault(partition, -1) is var now && now < committed)
-                    findings.Add(ProblemKind.WentBack,
-                        $"the committed offset of {partition} was acknowledged as {committed}, "
-                        + $"and is {(now < 0 ? "gone" : $"{now} now")}");
+        var (seen, named) = (_seen.Value, offsets.ToDictionary(entry => $"{entry.Key}", entry => entry.Value));
+        foreach (var partition in seen.Committed.Keys)
+            findings.Add(seen.Fetch(partition, named.GetValueOrDefault(partition, -1)));
     }
 }

@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using Reference.Checking.Observed;
 using Reference.Replication.Groups;
 
 namespace Reference.Chaos;
@@ -7,15 +7,13 @@ namespace Reference.Chaos;
 /// thread-safe.</summary>
 public sealed class OwnerChecker(Findings findings)
 {
-    private readonly ConcurrentDictionary<(int Generation, TopicPartition Partition), string> _owners = [];
+    private readonly Shared<SeenGroup> _seen = new(SeenGroup.None, findings);
 
     /// <summary>Records the partitions assigned to a group member. Reports a violation if two members got the same
     /// partition in one generation.</summary>
     public void Assign(string member, int generation, IEnumerable<TopicPartition> partitions)
     {
         foreach (var partition in partitions)
-            if (_owners.GetOrAdd((generation, partition), member) is var owner && owner != member)
-                findings.Add(ProblemKind.OwnedTwice,
-                    $"{owner} and {member} got {partition} in generation {generation}");
+            _seen.Judge((seen, out v) => seen.Assign(member, generation, $"{partition}", out v));
     }
 }
