@@ -24,6 +24,10 @@ internal class MemoryDisk(IClock clock) : IDisk
     /// <summary>Whether every change is durable at once, so that the disk needs no memory to undo it.</summary>
     public bool WritesThrough { get; init; }
 
+    /// <summary>Whether flushing a folder makes only the names in that folder durable, which is all that POSIX
+    /// promises.</summary>
+    public bool FlushesFoldersApart { get; init; }
+
     /// <summary>The paths of all files.</summary>
     public IEnumerable<string> Files => Current.Keys.Where(Exists);
 
@@ -67,7 +71,14 @@ internal class MemoryDisk(IClock clock) : IDisk
 
     public void DeleteFolder(string folder) => Change(Current.RemoveRange(Below(folder)));
 
-    public void FlushFolder(string folder) => _versions = [Current];
+    public void FlushFolder(string folder)
+    {
+        if (!FlushesFoldersApart) _versions = [Current];
+        else _versions = _versions.ConvertAll(names => names.RemoveRange(names.Where(IsFlushed).Select(n => n.Key))
+            .SetItems(Current.Where(IsFlushed)));
+
+        bool IsFlushed(KeyValuePair<string, StoredFile?> name) => name.Value is null || FolderOf(name.Key) == folder;
+    }
 
     /// <summary>Pretends to lock a file. Locking always succeeds, because a simulated machine runs one process at a
     /// time.</summary>
@@ -83,6 +94,12 @@ internal class MemoryDisk(IClock clock) : IDisk
 
     /// <summary>Waits as long as an asynchronous flush takes.</summary>
     protected virtual Task WaitForFlush() => Task.CompletedTask;
+
+    /// <summary>Returns whether the disk lies: it reports a file's flush as finished as soon as it begins.</summary>
+    protected virtual bool ReportsFlushEarly(string path) => false;
+
+    /// <summary>Returns whether the disk lies: it accepts these bytes, and drops them.</summary>
+    protected virtual bool Drops(ReadOnlySpan<byte> bytes) => false;
 
     private static string FolderOf(string path) => path[..Math.Max(0, path.LastIndexOf('/'))];
 
@@ -101,7 +118,7 @@ internal class MemoryDisk(IClock clock) : IDisk
 
     private void Write(string path, StoredFile file, int at, ReadOnlySpan<byte> bytes)
     {
-        if (!MayChange()) return;
+        if (!MayChange() || Drops(bytes)) return;
         var fits = at + bytes.Length > file.Length ? RoomFor(bytes.Length) : bytes.Length;
         file.Write(at, bytes[..fits]);
         file.ModifiedMs = clock.WallMs;
@@ -155,7 +172,11 @@ internal class MemoryDisk(IClock clock) : IDisk
 
         public void Flush() => File.Flush(file.Changes);
 
-        public Task FlushAsync() => disk.FlushAsync(File);
+        public Task FlushAsync()
+        {
+            var flush = disk.FlushAsync(File);
+            return disk.ReportsFlushEarly(path) ? Task.CompletedTask : flush;
+        }
 
         public void Dispose() => _isClosed = true;
     }

@@ -10,7 +10,7 @@ internal sealed class Clock(Scheduler scheduler) : IClock
     private const int MaxHeadStartUs = 600_000_000, ShortestRetryMs = 6;
 
     private readonly int _speedPercent = scheduler.Random.Next(97, 104);
-    private readonly int _headStartUs = scheduler.Random.Next(MaxHeadStartUs);
+    private long _headStartUs = scheduler.Random.Next(MaxHeadStartUs);
     private long _wallAtStartMs = 1_800_000_000_000;
 
     public long NowUs => _headStartUs + scheduler.NowUs * _speedPercent / 100;
@@ -27,6 +27,9 @@ internal sealed class Clock(Scheduler scheduler) : IClock
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't
     /// change.</summary>
     public void Jump(long ms) => _wallAtStartMs += ms;
+
+    /// <summary>Moves the monotonic time ahead. The timers that are set don't notice.</summary>
+    public void Leap(long us) => _headStartUs += us * _speedPercent / 100 + 1;
 
     public Task Delay(long ms, CancellationToken cancellation) => ms <= 0 && !cancellation.IsCancellationRequested
         ? Task.CompletedTask : Process.Running.Sleep(Rounded(ms) * 1000 * 100 / _speedPercent + 1, cancellation);

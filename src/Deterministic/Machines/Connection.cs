@@ -5,10 +5,10 @@ using Reference.Hosting;
 namespace Reference.Deterministic.Machines;
 
 /// <summary>Simulates one end of a TCP connection. Bytes arrive in order, but a write may arrive in two parts. Buffers
-/// have no limit, so a write never waits.</summary>
+/// have no limit.</summary>
 internal sealed class Connection(Network network, int machine, Process process, IPEndPoint remote) : IConnection
 {
-    private const int SplitOneIn = 16;
+    private const int SplitOneIn = 16, MaxWriteUs = 1500;
 
     private readonly Queue<ReadOnlyMemory<byte>> _inFlight = [], _arrived = [];     // an empty packet ends the stream
     private readonly Signal _changed = new(process);
@@ -36,7 +36,18 @@ internal sealed class Connection(Network network, int machine, Process process, 
         return total;
     }
 
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation) =>
+        network.SlowWriteOneIn > 0 && process.Scheduler.Random.Next(network.SlowWriteOneIn) == 0
+            ? WriteLater(bytes)
+            : Write(bytes);
+
+    private async ValueTask WriteLater(ReadOnlyMemory<byte> bytes)
+    {
+        await process.Await(new(Cause.Packet, Peer.Machine, machine), 0, process.Scheduler.Random.Next(MaxWriteUs));
+        await Write(bytes);
+    }
+
+    private ValueTask Write(ReadOnlyMemory<byte> bytes)
     {
         if (_isBroken) return ValueTask.FromException(Broken());
         var (copy, random) = (bytes.ToArray(), process.Scheduler.Random);

@@ -4,7 +4,7 @@ using Reference.Hosting;
 namespace Reference.Deterministic.Machines;
 
 /// <summary>The disk of a simulated machine. Its flushes take simulated time, and it can fill up or stall.</summary>
-internal sealed class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock)
+internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock)
 {
     private const int MinFlushUs = 100, MaxFlushUs = 3000;
 
@@ -26,6 +26,7 @@ internal sealed class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock
     protected override Task WaitForFlush()
     {
         var stallUs = Math.Max(0, StalledUntilUs - scheduler.NowUs);
-        return Process.Running.Sleep(stallUs + SlownessUs + scheduler.Random.Next(MinFlushUs, MaxFlushUs));
+        return Process.Running.Await(new(Cause.Flush, Process.Running.Machine), stallUs + SlownessUs,
+            scheduler.Random.Next(MinFlushUs, MaxFlushUs));
     }
 }

@@ -21,6 +21,10 @@ internal sealed class Network(Scheduler scheduler)
     /// second is the data.</summary>
     public required Action<int, byte[]> Sent { get; init; }
 
+    /// <summary>One write in so many takes its bytes from the caller's buffer only later, as with a full socket buffer.
+    /// That exposes a sender that reuses its buffer too early. With 0, no write waits.</summary>
+    public int SlowWriteOneIn { get; init; }
+
     public static string HostOf(int machine) => $"10.0.0.{machine}";
 
     /// <summary>Returns the network as the processes of one machine see it.</summary>
@@ -55,15 +59,24 @@ internal sealed class Network(Scheduler scheduler)
     /// <summary>Aborts all connections of a machine, but leaves the machine's process running.</summary>
     public void Reset(int machine) => _open.FindAll(c => c.Machine == machine).ForEach(c => c.Abort());
 
+    /// <summary>Closes or resets one random connection behind the backs of both processes.</summary>
+    public void BreakOne()
+    {
+        if (_open.Count == 0) return;
+        var connection = _open[scheduler.Random.Next(_open.Count)];
+        if (scheduler.Random.Next(2) == 0) connection.Abort();
+        else connection.Dispose();
+    }
+
     public void Forget(Connection closed) => _open.Remove(closed);
 
     /// <summary>Sends a packet, and calls an action when the packet arrives.</summary>
     public void Transmit(int from, int to, Action arrive) =>
-        scheduler.After(scheduler.Random.Next(MinDelayUs, MaxDelayUs), () =>
+        scheduler.After(0, scheduler.Random.Next(MinDelayUs, MaxDelayUs), Work.Of(null, () =>
         {
             if (_cuts.Contains((from, to)) || _withoutPower.Contains(to)) _held.Add((from, to, arrive));
             else arrive();
-        });
+        }, new(Cause.Packet, to, from)));
 
     private static int MachineOf(IPEndPoint address) => address.Address.GetAddressBytes()[^1];
 

@@ -1,5 +1,7 @@
 using Mono.Cecil;
 using Mono.Cecil.Cil;
+using Mono.Cecil.Rocks;
+using Reference.Deterministic.Scheduling;
 using Reference.Hosting;
 
 namespace Reference.Deterministic.Rewriting;
@@ -20,6 +22,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Reference.Broker.Storage.PartitionLog", nameof(Mistakes.FlushAsync)),
         new("lost-wake-up", "The end of a flush doesn't wake the event loop of a broker's partitions.",
             "Reference.Broker.Partitions.HostedPartitions/<PostAfter>", nameof(Mistakes.Post)),
+        new("late-alarm", "A broker takes the milliseconds of a group coordinator's timers for seconds.",
+            "Reference.Broker.Groups.GroupHost", nameof(Mistakes.Set)),
     ];
 
     public static PlantedBug[] Named(params string?[] names) => [.. All.Where(bug => names.Contains(bug.Name))];
@@ -28,17 +32,32 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
     {
         if (!Type.StartsWith(module.Assembly.Name.Name + ".", StringComparison.Ordinal)) return;
         var calls = module.GetTypes().Where(type => type.FullName.StartsWith(Type, StringComparison.Ordinal))
-            .SelectMany(type => type.Methods).Where(method => method.HasBody).SelectMany(m => m.Body.Instructions)
-            .Where(i => i.Operand is MethodReference { DeclaringType.Namespace: "Reference.Hosting" } called
-                && called.Name == Call).ToList();
+            .SelectMany(type => type.Methods).Where(method => method.HasBody)
+            .SelectMany(method => method.Body.Instructions.Where(IsCall).Select(call => (method.Body, call))).ToList();
         if (calls.Count == 0) throw new InvalidOperationException($"{Type} no longer calls {Call}");
-        foreach (var call in calls)
-        {
-            var mistake = module.ImportReference(typeof(Mistakes).GetMethod(Call));
-            if (((MethodReference)call.Operand).DeclaringType is GenericInstanceType generic)
-                mistake = new GenericInstanceMethod(mistake) { GenericArguments = { generic.GenericArguments[0] } };
-            (call.OpCode, call.Operand) = (OpCodes.Call, mistake);
-        }
+        foreach (var (body, call) in calls) Plant(body, call, module);
+    }
+
+    private bool IsCall(Instruction i) =>
+        i.Operand is MethodReference { DeclaringType.Namespace: "Reference.Hosting" } called && called.Name == Call;
+
+    /// <summary>Turns a call into <c>IsActive(Name) ? mistake(…) : call(…)</c>, so that runs with and without the bug
+    /// can share the compiled code.</summary>
+    private void Plant(MethodBody body, Instruction call, ModuleDefinition module)
+    {
+        body.SimplifyMacros();
+        var (called, mistake) = ((MethodReference)call.Operand, module.ImportReference(typeof(Mistakes).GetMethod(Call)));
+        if (called.DeclaringType is GenericInstanceType generic)
+            mistake = new GenericInstanceMethod(mistake) { GenericArguments = { generic.GenericArguments[0] } };
+        var isActive = module.ImportReference(typeof(Substitutes).GetMethod(nameof(Substitutes.IsActive)));
+        var original = Instruction.Create(call.OpCode, called);
+        Instruction[] choice =
+        [
+            Instruction.Create(OpCodes.Call, isActive), Instruction.Create(OpCodes.Brfalse, original),
+            Instruction.Create(OpCodes.Call, mistake), Instruction.Create(OpCodes.Br, call.Next), original,
+        ];
+        (call.OpCode, call.Operand) = (OpCodes.Ldstr, Name);
+        foreach (var instruction in Enumerable.Reverse(choice)) body.GetILProcessor().InsertAfter(call, instruction);
     }
 
     /// <summary>Contains deliberately buggy replacements for methods that the servers call.</summary>
@@ -53,5 +72,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
 
         /// <summary>Adds an item to an event loop's queue, but deliberately doesn't wake the loop.</summary>
         public static bool Post<T>(MessageQueue<T> inbox, T item) => inbox.Add(item);
+
+        /// <summary>Sets an alarm a thousand times too late.</summary>
+        public static void Set<T>(Alarms<T> alarms, T name, long ms) where T : notnull => alarms.Set(name, 1000 * ms);
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.Loader;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Mono.Cecil.Rocks;
@@ -9,15 +10,37 @@ namespace Reference.Deterministic.Rewriting;
 /// servers run the original assembly, so the rewriting doesn't slow them down.</summary>
 internal static class Rewriter
 {
+    /// <summary>The assemblies that start tasks or hash strings.</summary>
+    private static readonly string[] Rewritten =
+        ["Coordination", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos"];
+
+    /// <summary>The assemblies that use the rewritten ones, and so must be loaded beside them.</summary>
+    private static readonly string[] Copied = ["Worlds", "Deterministic"];
+
+    private static readonly string[] Protocols = ["Reference.Zab", "Reference.Coordination", "Reference.Replication"];
+
     private static readonly ILookup<string, System.Reflection.MethodInfo> Replacements = typeof(Substitutes)
         .GetNestedTypes().SelectMany(type => type.GetMethods().Where(method => method.IsStatic))
         .ToLookup(method => $"{method.DeclaringType!.Name["For".Length..].Replace("OfResult", "`1")}.{method.Name}");
+
+    /// <summary>Loads rewritten servers and clients, and a copy of this assembly, into a context of their own.</summary>
+    /// <inheritdoc cref="Rewrite(string, PlantedBug[], bool)"/>
+    public static AssemblyLoadContext Load(PlantedBug[] bugs, bool preempts = false)
+    {
+        var copies = new AssemblyLoadContext("simulated cluster");
+        foreach (var project in Rewritten) copies.LoadFromStream(Rewrite(PathOf(project), bugs, preempts));
+        foreach (var project in Copied) copies.LoadFromAssemblyPath(PathOf(project));
+        return copies;
+    }
+
+    public static string PathOf(string project) => Path.Combine(AppContext.BaseDirectory, $"Reference.{project}.dll");
 
     /// <summary>Returns a rewritten copy of an assembly. In the copy, tasks run on the simulation's
     /// scheduler.</summary>
     /// <param name="path">The file of the assembly.</param>
     /// <param name="bugs">The bugs to put into the code.</param>
-    public static MemoryStream Rewrite(string path, PlantedBug[] bugs)
+    /// <param name="preempts">Whether a chooser can switch threads at locks, and at atomic and volatile accesses.</param>
+    public static MemoryStream Rewrite(string path, PlantedBug[] bugs, bool preempts = false)
     {
         using var resolver = new DefaultAssemblyResolver();
         resolver.AddSearchDirectory(Path.GetDirectoryName(path));
@@ -25,7 +48,8 @@ internal static class Rewriter
         foreach (var bug in bugs) bug.PlantIn(module);
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
             foreach (var call in method.Body.Instructions.Where(IsOrdinaryCall).ToList())
-                Rewrite(method, call, (MethodReference)call.Operand);
+                if (!(preempts && AddSwitch(method, call, (MethodReference)call.Operand)))
+                    Rewrite(method, call, (MethodReference)call.Operand);
         var bytes = new MemoryStream();
         module.Write(bytes);
         bytes.Position = 0;
@@ -46,6 +70,14 @@ internal static class Rewriter
             Precede(caller, call, Instruction.Create(OpCodes.Or));
             Precede(caller, call, Instruction.Create(OpCodes.Ldc_I4_1));
         }
+        else if (call.OpCode == OpCodes.Newobj && caller.Name != ".cctor" && IsCore(called.DeclaringType))
+        {
+            var create = new GenericInstanceMethod(caller.Module.ImportReference(typeof(Substitutes).GetMethods().Single(
+                m => m.Name == nameof(Substitutes.NewCore) && m.GetParameters().Length == called.Parameters.Count)));
+            create.GenericArguments.Add(called.DeclaringType);
+            foreach (var parameter in called.Parameters) create.GenericArguments.Add(parameter.ParameterType);
+            (call.OpCode, call.Operand) = (OpCodes.Call, create);
+        }
         else if (ReplacementOf(called, caller.Module) is { } replacement)
         {
             if (call.OpCode == OpCodes.Callvirt) call.OpCode = OpCodes.Call;
@@ -53,11 +85,30 @@ internal static class Rewriter
         }
         else if (IsUncontrolled(called))
         {
-            var report = caller.Module.ImportReference(typeof(Substitutes).GetMethod(nameof(Substitutes.Uncontrolled)));
-            Precede(caller, call, Instruction.Create(OpCodes.Call, report));
+            Precede(caller, call, Instruction.Create(OpCodes.Call, Hook(caller, nameof(Substitutes.Uncontrolled))));
             Precede(caller, call, Instruction.Create(OpCodes.Ldstr, $"{caller.DeclaringType} calls {called}"));
         }
     }
+
+    /// <summary>Returns whether a type of another assembly carries rules that a subclass can replace.</summary>
+    private static bool IsCore(TypeReference type) => Protocols.Contains(type.Scope.Name) && !type.IsArray
+        && type.Resolve() is { IsSealed: false, HasGenericParameters: false } core && core.Methods.Any(method =>
+            method.IsVirtual && method.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RuleAttribute)));
+
+    /// <summary>Lets a chooser switch threads before a call that synchronizes. Returns false for other calls.</summary>
+    private static bool AddSwitch(MethodDefinition caller, Instruction call, MethodReference called)
+    {
+        if (called.DeclaringType.Namespace != "System.Threading") return false;
+        if (NameOf(called) == "Lock.EnterScope" || (NameOf(called) == "Monitor.Enter" && called.Parameters.Count == 2))
+            (call.OpCode, call.Operand) = (OpCodes.Call, Hook(caller, called.Name));
+        else if (called.DeclaringType.Name is nameof(Interlocked) or nameof(Volatile))
+            Precede(caller, call, Instruction.Create(OpCodes.Call, Hook(caller, nameof(Substitutes.Preempt))));
+        else return false;
+        return true;
+    }
+
+    private static MethodReference Hook(MethodDefinition caller, string name) =>
+        caller.Module.ImportReference(typeof(Substitutes).GetMethod(name));
 
     /// <summary>Inserts the IL instruction <c>added</c> before <c>old</c>. Jumps that targeted <c>old</c> are
     /// redirected to the inserted instruction.</summary>

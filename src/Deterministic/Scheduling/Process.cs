@@ -19,16 +19,23 @@ internal sealed class Process(Scheduler scheduler, string bootId, Action<Excepti
 
     public string BootId => bootId;
 
+    /// <summary>The number of the machine on which the process runs.</summary>
+    public int Machine { get; init; }
+
     public bool IsDead { get; private set; }
 
     /// <summary>Schedules a callback after a short random delay, so that callbacks can run in any order, as in a thread
     /// pool.</summary>
-    public override void Post(SendOrPostCallback d, object? state) => Soon(new(this, d, state));
+    public override void Post(SendOrPostCallback d, object? state) => Soon(new(this, d, state, new(Cause.Task, Machine)));
 
     /// <inheritdoc cref="Post(SendOrPostCallback, object?)"/>
-    public void Post(Action action) => Soon(Work.Of(this, action));
+    public void Post(Action action) => Soon(Work.Of(this, action, new(Cause.Task, Machine)));
 
-    public void After(long us, Action action) => scheduler.After(us, Work.Of(this, action));
+    public void After(long us, Action action, CancellationToken cancellation = default) => scheduler.After(us,
+        new Work(this, static state => ((Action)state!)(), action, new(Cause.Timer, Machine))
+        {
+            Cancellation = cancellation,
+        });
 
     /// <summary>Starts an asynchronous function in this process. If the function fails, the process crashes.</summary>
     public void Start(Func<Task> main) => Post(async void () => await main());
@@ -43,7 +50,15 @@ internal sealed class Process(Scheduler scheduler, string bootId, Action<Excepti
         {
             registration.Dispose();
             if (!cancellation.IsCancellationRequested) done.SetResult();
-        });
+        }, cancellation);
+        return done.Task;
+    }
+
+    /// <summary>Returns a task that a device completes after some microseconds and its latency.</summary>
+    public Task Await(Lane device, long us, long latencyUs)
+    {
+        var done = new TaskCompletionSource();
+        scheduler.After(us, latencyUs, Work.Of(this, done.SetResult, device));
         return done.Task;
     }
 
@@ -73,6 +88,6 @@ internal sealed class Process(Scheduler scheduler, string bootId, Action<Excepti
         }
     }
 
-    private void Soon(Work work) => scheduler.After(
+    private void Soon(Work work) => scheduler.After(0,
         scheduler.Random.Next(scheduler.Random.Next(RareOneIn) == 0 ? RareDelayUs : UsualDelayUs), work);
 }

@@ -1,15 +1,38 @@
+using Reference.Checking;
+
 namespace Reference.Deterministic.Scheduling;
 
 /// <summary>Runs all code of a simulated cluster on one thread, in an order that depends only on the seed. The
 /// simulated clock jumps to the time of the next scheduled callback, so waiting takes no real time.</summary>
+/// <remarks>A <see cref="Chooser"/> can take over the order. It may use several threads, but one at a time.</remarks>
 internal sealed class Scheduler(int seed)
 {
     private readonly PriorityQueue<Work, long> _queue = new();      // ordered by the time when the work is due
-    private readonly int _thread = Environment.CurrentManagedThreadId;
+    private int _thread = Environment.CurrentManagedThreadId;
     private volatile string? _failure;
 
     /// <summary>The source of all random choices in the run.</summary>
     public Random Random { get; } = new(seed);
+
+    /// <summary>Creates the cores of all servers and clients, perhaps with a bug or with a log of their rules.</summary>
+    public Rules Rules { get; set; } = Rules.Correct;
+
+    /// <summary>The names of the planted bugs that take effect, or null if all do.</summary>
+    public IReadOnlyCollection<string>? ActiveBugs { get; set; }
+
+    /// <summary>Decides the order of the callbacks that are due. Without one, random latencies do.</summary>
+    public IChooser? Chooser { get; set; }
+
+    /// <summary>When the next timer is due, or null if there is none.</summary>
+    public long? NextUs
+    {
+        get
+        {
+            for (; _queue.TryPeek(out var work, out var dueUs); _queue.Dequeue())
+                if (!work.IsObsolete) return dueUs;
+            return null;
+        }
+    }
 
     /// <summary>The simulated time since the start of the run, in microseconds.</summary>
     public long NowUs { get; private set; }
@@ -31,6 +54,45 @@ internal sealed class Scheduler(int seed)
         if (IsOnOwnThread()) _queue.Enqueue(work, NowUs + us);
     }
 
+    /// <summary>Schedules work after a time and a random latency. A chooser decides the latency itself.</summary>
+    public void After(long us, long latencyUs, Work work)
+    {
+        if (Chooser is null) After(us + latencyUs, work);
+        else if (us > 0) After(us, work);
+        else if (IsOnOwnThread()) Chooser.Offer(work);
+    }
+
+    /// <summary>Makes the next timer of a process due now. Returns by how many microseconds it is early.</summary>
+    public long Hurry(Process process)
+    {
+        var (next, dueUs) = _queue.UnorderedItems
+            .Where(item => item.Element is { IsObsolete: false, Lane.Cause: Cause.Timer } work && work.Owner == process)
+            .OrderBy(item => item.Priority).FirstOrDefault();
+        if (next is null) return 0;
+        _queue.Remove(next, out _, out _);
+        After(0, latencyUs: 0, next);
+        return dueUs - NowUs;
+    }
+
+    /// <summary>Moves the time forward, and offers the chooser what is due by then.</summary>
+    public void AdvanceTo(long us)
+    {
+        NowUs = Math.Max(NowUs, us);
+        while (NextUs <= NowUs) Chooser!.Offer(_queue.Dequeue());
+    }
+
+    /// <summary>Makes the caller's thread the one on which simulated code may run.</summary>
+    public void Adopt() => _thread = Environment.CurrentManagedThreadId;
+
+    /// <summary>Runs one callback, and leaves its process as the thread's synchronization context.</summary>
+    public void Run(Work work)
+    {
+        Steps++;
+        SynchronizationContext.SetSynchronizationContext(work.Owner);
+        if (work.Owner is null) work.Callback(work.State);
+        else work.Owner.Run(work);
+    }
+
     /// <summary>Returns whether the caller is on the scheduler's thread. A call from any other thread fails the
     /// simulated run, because other threads aren't deterministic.</summary>
     public bool IsOnOwnThread()
@@ -50,10 +112,7 @@ internal sealed class Scheduler(int seed)
             while (_failure is null && !isOver() && _queue.TryDequeue(out var work, out var dueUs))
             {
                 NowUs = dueUs;
-                Steps++;
-                SynchronizationContext.SetSynchronizationContext(work.Owner);
-                if (work.Owner is null) work.Callback(work.State);
-                else work.Owner.Run(work);
+                Run(work);
             }
         }
         finally
@@ -61,10 +120,4 @@ internal sealed class Scheduler(int seed)
             SynchronizationContext.SetSynchronizationContext(outer);
         }
     }
-}
-
-/// <summary>A callback that the scheduler runs without interruption.</summary>
-internal sealed record Work(Process? Owner, SendOrPostCallback Callback, object? State)
-{
-    public static Work Of(Process? owner, Action action) => new(owner, static state => ((Action)state!)(), action);
 }

@@ -6,7 +6,7 @@ namespace Reference.Deterministic.Scheduling;
 /// <summary>Contains replacements for methods that use the thread pool, real random numbers or the real machine. Each
 /// nested class replaces methods of one type: <c>ForTask.Run</c> replaces <c>Task.Run</c>.</summary>
 /// <remarks>The replacement of an instance method takes the instance as its first parameter.</remarks>
-public static class Substitutes
+public static partial class Substitutes
 {
     /// <summary>Ends the simulated run as a failure. This method runs when a server or client calls a nondeterministic
     /// method for which the simulation has no substitute.</summary>

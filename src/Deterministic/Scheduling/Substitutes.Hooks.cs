@@ -1,0 +1,59 @@
+using Reference.Checking;
+using Reference.Replication.Replicas;
+
+namespace Reference.Deterministic.Scheduling;
+
+// The calls that the rewriter adds so that a run can choose its cores, its planted bugs and its thread switches.
+public static partial class Substitutes
+{
+    private static IChooser? Chooser => (SynchronizationContext.Current as Process)?.Scheduler.Chooser;
+
+    /// <summary>Returns whether a planted bug takes effect in this run.</summary>
+    public static bool IsActive(string bug) => Process.Running.Scheduler.ActiveBugs?.Contains(bug) ?? true;
+
+    public static TCore NewCore<TCore>() where TCore : class => Create<TCore>();
+
+    public static TCore NewCore<TCore, T1>(T1 a) where TCore : class => Create<TCore>(a);
+
+    public static TCore NewCore<TCore, T1, T2>(T1 a, T2 b) where TCore : class => Create<TCore>(a, b);
+
+    public static TCore NewCore<TCore, T1, T2, T3>(T1 a, T2 b, T3 c) where TCore : class => Create<TCore>(a, b, c);
+
+    /// <summary>Precedes an atomic or volatile access, where another thread may get in.</summary>
+    public static void Preempt() => Chooser?.Preempt();
+
+    public static void Enter(object gate, ref bool isTaken)
+    {
+        Chooser?.AwaitLock(() => IsFree(gate));
+        Monitor.Enter(gate, ref isTaken);
+    }
+
+    public static Lock.Scope EnterScope(Lock gate)
+    {
+        Chooser?.AwaitLock(() => IsFree(gate));
+        return gate.EnterScope();
+    }
+
+    private static bool IsFree(object gate)
+    {
+        if (!Monitor.TryEnter(gate)) return false;
+        Monitor.Exit(gate);
+        return true;
+    }
+
+    private static bool IsFree(Lock gate)
+    {
+        if (!gate.TryEnter()) return false;
+        gate.Exit();
+        return true;
+    }
+
+    private static TCore Create<TCore>(params object?[] arguments) where TCore : class
+    {
+        var rules = (SynchronizationContext.Current as Process)?.Scheduler.Rules ?? Rules.Correct;
+        // A broker's replica would take the standard rules for producers, which a bug may have to replace.
+        if (rules.ClassOf(typeof(TCore)) == typeof(Replica) && arguments.Length == 2)
+            arguments = [.. arguments, rules.New<ProducerRules>()];
+        return rules.New<TCore>(arguments!);
+    }
+}
