@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.Loader;
 using System.Text.Json;
 using Reference.Deterministic.Rewriting;
 using Reference.Deterministic.Runs;
@@ -12,17 +11,13 @@ namespace Reference.Deterministic;
 /// passed as JSON.</remarks>
 public sealed class Simulator
 {
-    private static readonly string[] Rewritten =
-        ["Coordination", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos"];
-
     private readonly Func<string, string> _run;
 
     /// <param name="bugs">The bugs to put into the servers.</param>
     public Simulator(params PlantedBug[] bugs)
     {
-        var copies = new AssemblyLoadContext("simulated cluster");
-        foreach (var project in Rewritten) copies.LoadFromStream(Rewriter.Rewrite(PathOf(project), bugs));
-        _run = copies.LoadFromAssemblyPath(PathOf("Deterministic")).GetType(typeof(ClusterRun).FullName!)!
+        _run = Rewriter.Load(bugs).LoadFromAssemblyName(typeof(ClusterRun).Assembly.GetName())
+            .GetType(typeof(ClusterRun).FullName!)!
             .GetMethod(nameof(ClusterRun.RunJson))!.CreateDelegate<Func<string, string>>();
     }
 
@@ -51,6 +46,4 @@ public sealed class Simulator
             failed = simpler;
         return failed;
     }
-
-    private static string PathOf(string project) => Path.Combine(AppContext.BaseDirectory, $"Reference.{project}.dll");
 }
