@@ -196,3 +196,17 @@ public sealed partial record SetAlarm(ReplicaAlarm Alarm) : ReplicaEffect
     /// <inheritdoc/>
     public override string ToString() => $"alarm {Alarm}";
 }
+
+/// <summary>The leader asks a transaction's coordinator whether this partition belongs to the producer's ongoing
+/// transaction. The host must report exactly one <see cref="TransactionVerified"/>, even if it gets no answer.
+/// </summary>
+/// <param name="Token">The number of the produce request that names the transactional id.</param>
+/// <param name="ProducerId">The producer of the waiting batch.</param>
+/// <param name="Epoch">The producer epoch of the waiting batch.</param>
+/// <remarks>The host keeps the bytes of each batch in <see cref="Leadership.Verifications"/>, because its
+/// <see cref="Append"/> comes in a later step.</remarks>
+public sealed partial record VerifyTransaction(long Token, long ProducerId, short Epoch) : ReplicaEffect
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"verify #{Token} of producer {ProducerId} epoch {Epoch}";
+}

@@ -37,13 +37,22 @@ public sealed partial record SettingsChanged(ReplicaSettings Settings) : Replica
 /// <see cref="AnswerProduce"/> repeat this number.</param>
 /// <param name="Records">How many offsets the batch needs, at least 1.</param>
 /// <param name="Acks">Which replicas must have the batch before the producer gets a response.</param>
-/// <param name="Idempotent">The sequence numbers of the batch, or null if the producer isn't idempotent.</param>
+/// <param name="Idempotent">The sequence numbers of the batch, or null if the producer isn't idempotent. A transaction
+/// coordinator's marker arrives here too.</param>
 public sealed partial record ProduceReceived(long Token, int Records, Acks Acks, ProducerBatch? Idempotent = null)
     : ReplicaInput
 {
     /// <summary>Whether the broker has refused the connection's previous batch for this partition, and this one has
     /// later numbers. Null if batches don't come over connections, but in any order.</summary>
     public bool? FollowsRefusal { get; init; }
+
+    /// <summary>Whether a group's coordinator writes this batch in the producer's name, without sequence numbers.
+    /// </summary>
+    public bool IsInternal { get; init; }
+
+    /// <summary>For a marker, whether its epoch is above that of the transaction that it ends, as in KIP-890's second
+    /// step.</summary>
+    public bool RaisesEpoch { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() =>
@@ -177,4 +186,23 @@ public sealed partial record AlarmFired(ReplicaAlarm Alarm, long NowMs) : Replic
 {
     /// <inheritdoc/>
     public override string ToString() => $"ALARM {Alarm} at {NowMs} ms";
+}
+
+/// <summary>The transaction's coordinator has answered <see cref="VerifyTransaction"/>.</summary>
+/// <param name="Token">The number that the question named.</param>
+/// <param name="Error">None if the partition belongs to the producer's ongoing transaction. Otherwise, the error for
+/// the producer.</param>
+public sealed partial record TransactionVerified(long Token, ReplicaError Error) : ReplicaInput
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"VERIFIED #{Token}{(Error == ReplicaError.None ? "" : $" {Error}")}";
+}
+
+/// <summary>The log's older part has reached the age at which its producers expire.</summary>
+/// <param name="IdempotentBelow">The batches below this offset are older than producer.id.expiration.ms.</param>
+/// <param name="TransactionalBelow">Those below this one are older than transactional.id.expiration.ms.</param>
+public sealed partial record ProducersIdle(long IdempotentBelow, long TransactionalBelow) : ReplicaInput
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"PRODUCERS IDLE below {IdempotentBelow}, with markers {TransactionalBelow}";
 }

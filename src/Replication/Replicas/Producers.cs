@@ -9,9 +9,26 @@ namespace Reference.Replication.Replicas;
 public readonly partial record struct ProducerBatch(long ProducerId, short Epoch, int FirstSequence, int Records,
     long BaseOffset) : IFingerprinted
 {
+    /// <summary>Whether the batch belongs to a transaction, or ends one.</summary>
+    public BatchKind Kind { get; init; }
+
+    /// <summary>For a marker, the epoch of the transaction coordinator that has sent it.</summary>
+    public int CoordinatorEpoch { get; init; }
+
+    public bool IsMarker => Kind is BatchKind.Commit or BatchKind.Abort;
+
     public int LastSequence => After(FirstSequence, Records - 1);
 
     public long LastOffset => BaseOffset + Records - 1;
+
+    /// <summary>Creates the batch that ends a producer's transaction. It has one record and no sequence number.
+    /// </summary>
+    public static ProducerBatch Marker(long producerId, short epoch, bool commits, int coordinatorEpoch) =>
+        new(producerId, epoch, -1, 1, 0)
+        {
+            Kind = commits ? BatchKind.Commit : BatchKind.Abort,
+            CoordinatorEpoch = coordinatorEpoch,
+        };
 
     /// <summary>Returns whether this batch has later sequence numbers than the given one of the same producer.
     /// </summary>
@@ -23,8 +40,29 @@ public readonly partial record struct ProducerBatch(long ProducerId, short Epoch
     public static int After(int sequence, int count) => (int)(((long)sequence + count) & int.MaxValue);
 
     /// <inheritdoc/>
-    public override string ToString() =>
-        $"producer {ProducerId} epoch {Epoch} sequence {FirstSequence}..{LastSequence}";
+    public override string ToString() => $"producer {ProducerId} epoch {Epoch} " + Kind switch
+    {
+        BatchKind.Commit => $"COMMIT by coordinator epoch {CoordinatorEpoch}",
+        BatchKind.Abort => $"ABORT by coordinator epoch {CoordinatorEpoch}",
+        BatchKind.Transactional => $"sequence {FirstSequence}..{LastSequence} in a transaction",
+        _ => $"sequence {FirstSequence}..{LastSequence}",
+    };
+}
+
+/// <summary>What a batch with a producer id is for.</summary>
+public enum BatchKind : byte
+{
+    /// <summary>Records outside a transaction.</summary>
+    Idempotent,
+
+    /// <summary>Records that count only if their transaction commits.</summary>
+    Transactional,
+
+    /// <summary>The marker that commits the producer's open transaction.</summary>
+    Commit,
+
+    /// <summary>The marker that aborts the producer's open transaction.</summary>
+    Abort,
 }
 
 /// <summary>What a partition's log says about one idempotent producer: its latest producer epoch, and its most recent
@@ -35,8 +73,40 @@ public sealed partial record ProducerState(short Epoch, ImmutableArray<ProducerB
     /// flight than this.</summary>
     public const int BatchesKept = 5;
 
-    /// <summary>The sequence number of the producer's last record in the log.</summary>
-    public int LastSequence => Batches[^1].LastSequence;
+    /// <summary>The first offset of the producer's open transaction, or −1 if none is open.</summary>
+    public long TransactionStart { get; init; } = -1;
+
+    /// <summary>The coordinator epoch of the producer's last marker, or −1 if it has none.</summary>
+    public int CoordinatorEpoch { get; init; } = -1;
+
+    /// <summary>The offset of the producer's last marker, or −1 if it has none.</summary>
+    public long MarkerOffset { get; init; } = -1;
+
+    public bool IsInTransaction => TransactionStart >= 0;
+
+    /// <summary>The sequence number of the producer's last record in the log, or −1 if its epoch has only a marker.
+    /// </summary>
+    public int LastSequence => Batches.IsEmpty ? -1 : Batches[^1].LastSequence;
+
+    /// <summary>The offset of the producer's last record or marker.</summary>
+    public long LastOffset => Math.Max(MarkerOffset, Batches.IsEmpty ? -1 : Batches[^1].LastOffset);
+
+    /// <summary>Adds the producer's next batch or marker. A new epoch clears the list of batches.</summary>
+    [Rule("REPL-IDEM-6"), Rule("REPL-TXN-1")]
+    public ProducerState With(ProducerBatch batch)
+    {
+        var known = batch.Epoch == Epoch ? Batches : [];
+        var offset = batch.BaseOffset;
+        if (batch.IsMarker)
+            return new(batch.Epoch, known) { CoordinatorEpoch = batch.CoordinatorEpoch, MarkerOffset = offset };
+        var opens = batch.Kind == BatchKind.Transactional && !IsInTransaction;
+        return this with
+        {
+            Epoch = batch.Epoch,
+            Batches = known.Length == BatchesKept ? [.. known.AsSpan()[1..], batch] : known.Add(batch),
+            TransactionStart = opens ? offset : TransactionStart,
+        };
+    }
 }
 
 /// <summary>The leader's decision about a batch of an idempotent producer: append the batch, refuse it, or report a
@@ -48,6 +118,9 @@ public readonly record struct ProducerVerdict(ReplicaError Error, ProducerBatch?
 {
     /// <summary>The verdict that a producer's batch is acceptable, so the leader appends it to the log.</summary>
     public static readonly ProducerVerdict Append = new(ReplicaError.None, null);
+
+    /// <summary>Whether the batch is neither refused nor a duplicate.</summary>
+    public bool Appends => Error == ReplicaError.None && Duplicate is null;
 
     /// <summary>Creates the decision to refuse a batch with the given error.</summary>
     public static ProducerVerdict Refuse(ReplicaError error) => new(error, null);
@@ -61,17 +134,12 @@ public sealed partial record Producers(ImmutableSortedDictionary<long, ProducerS
     /// producers.</summary>
     public static readonly Producers None = new(ImmutableSortedDictionary<long, ProducerState>.Empty);
 
-    /// <summary>Adds a batch to the list of its producer's recent batches. If the producer's epoch has changed, the
-    /// list is cleared first.</summary>
+    private static readonly ProducerState Unknown = new(-1, []);
+
+    /// <summary>Adds the log's next batch or marker to what is known about its producer.</summary>
     [Rule("REPL-IDEM-6")]
-    public Producers With(ProducerBatch batch)
-    {
-        var known = States.TryGetValue(batch.ProducerId, out var state) && state.Epoch == batch.Epoch
-            ? state.Batches
-            : [];
-        if (known.Length == ProducerState.BatchesKept) known = known.RemoveAt(0);
-        return new(States.SetItem(batch.ProducerId, new(batch.Epoch, known.Add(batch))));
-    }
+    public Producers With(ProducerBatch batch) =>
+        new(States.SetItem(batch.ProducerId, States.GetValueOrDefault(batch.ProducerId, Unknown).With(batch)));
 
     /// <inheritdoc/>
     public override string ToString() => $"{States.Count} PRODUCERS";

@@ -22,11 +22,29 @@ public partial class Replica
     /// as a duplicate. If necessary, the broker first loads the producers' sequence numbers from the log.</summary>
     private Step OnIdempotentBatch(ReplicaState s, ProduceReceived i, ProducerBatch batch)
     {
-        if (s.Lead!.Producers is not { } known) return new(s, [new ReadProducers(i)]);
+        if (s.Lead!.Producers is null) return new(s, [new ReadProducers(i)]);
+        if (batch.IsMarker) return OnMarker(s, i, batch);
+        if (batch.Kind == BatchKind.Transactional) return OnTransactionalBatch(s, i, batch, isVerified: false);
 
-        var verdict = i.FollowsRefusal is { } followsRefusal
-            ? producers.CheckInOrder(known, batch, followsRefusal)
-            : producers.Check(known, batch, isWholeLog: s.Log.Start == 0);
+        var verdict = CheckSequence(s, i, batch);
+        return verdict.Appends && InterruptsTransaction(s, batch)
+            ? RefuseProduce(s, i, ReplicaError.InvalidTxnState)
+            : Obey(s, i, batch, verdict);
+    }
+
+    private ProducerVerdict CheckSequence(ReplicaState s, ProduceReceived i, ProducerBatch batch) =>
+        i.FollowsRefusal is { } followsRefusal
+            ? producers.CheckInOrder(s.Lead!.Producers!, batch, followsRefusal)
+            : producers.Check(s.Lead!.Producers!, batch, isWholeLog: s.Log.Start == 0);
+
+    /// <summary>Returns whether a batch outside a transaction comes from a producer whose transaction is open.
+    /// </summary>
+    [Rule("REPL-TXN-2")]
+    protected virtual bool InterruptsTransaction(ReplicaState s, ProducerBatch batch) =>
+        s.Lead!.Producers!.States.TryGetValue(batch.ProducerId, out var state) && state.IsInTransaction;
+
+    private Step Obey(ReplicaState s, ProduceReceived i, ProducerBatch batch, ProducerVerdict verdict)
+    {
         if (verdict.Error != ReplicaError.None) return RefuseProduce(s, i, verdict.Error);
         return verdict.Duplicate is { } first ? OnDuplicate(s, i, first) : AppendBatch(RememberBatch(s, batch), i);
     }
@@ -44,4 +62,20 @@ public partial class Replica
     [Rule("REPL-IDEM-2")]
     protected virtual Step OnDuplicate(ReplicaState s, ProduceReceived i, ProducerBatch first) =>
         Advance(s with { Lead = WithWaiter(s.Lead!, i, first.BaseOffset, first.LastOffset) });
+
+    /// <summary>The leader forgets the producers that have been idle for too long.</summary>
+    [Rule("REPL-IDEM-9")]
+    protected virtual Step OnProducersIdle(ReplicaState s, ProducersIdle i) => s.Lead is { Producers: { } known } lead
+        ? new(s with { Lead = lead with { Producers = WithoutIdle(known, i) } }, [])
+        : new(s, [], Ignored: "the replica knows no producers");
+
+    /// <summary>Returns the producers that a log must still remember.</summary>
+    public Producers WithoutIdle(Producers known, ProducersIdle idle) =>
+        new(known.States.RemoveRange(known.States.Where(one => MayForget(one.Value, idle)).Select(one => one.Key)));
+
+    /// <summary>A producer with an open transaction is never forgotten. One with a marker stays as long as its
+    /// coordinator keeps it, because its epochs keep out late batches and a deposed coordinator's markers.</summary>
+    [Rule("REPL-IDEM-9")]
+    protected virtual bool MayForget(ProducerState state, ProducersIdle idle) => !state.IsInTransaction
+        && state.LastOffset < (state.MarkerOffset >= 0 ? idle.TransactionalBelow : idle.IdempotentBelow);
 }

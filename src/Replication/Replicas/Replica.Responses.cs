@@ -71,6 +71,8 @@ public partial class Replica
     protected virtual Step OnProduceExpired(ReplicaState s, ProduceExpired i)
     {
         if (s.Lead is not { } lead) return new(s, [], Ignored: "the producer already has its response");
+        if (lead.Verifications.FirstOrDefault(one => one.Holds(i.Token)) is { } unanswered)
+            return Abandon(s, unanswered, ReplicaError.RequestTimedOut);
         var commitWaiters = Without(lead.CommitWaiters, i.Token);
         var localWaiters = Without(lead.LocalWaiters, i.Token);
         if (commitWaiters.Count + localWaiters.Count == lead.CommitWaiters.Count + lead.LocalWaiters.Count)

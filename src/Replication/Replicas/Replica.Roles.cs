@@ -75,7 +75,10 @@ public partial class Replica
     {
         var epochs = EpochsOnElection(s);
         var lead = new Leadership(s.Log.End, FollowersOf(s, nowMs, []),
-            s.Lead?.CommitWaiters ?? [], s.Lead?.LocalWaiters ?? [], change, s.Lead?.Producers);
+            s.Lead?.CommitWaiters ?? [], s.Lead?.LocalWaiters ?? [], change, s.Lead?.Producers)
+        {
+            Verifications = s.Lead?.Verifications ?? [],
+        };
         var next = s with
         {
             Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.Elected),
@@ -145,7 +148,11 @@ public partial class Replica
         var next = s with { Phase = ReplicaPhases.After(s.Phase, why), Lead = null, AskedEpoch = LeaderEpoch.None };
         if (s.Lead is not { } lead) return new(next, []);
         var waiters = lead.LocalWaiters.Concat(lead.CommitWaiters);
-        return new(next, [.. waiters.Select(w => new AnswerProduce(w.Token, ReplicaError.NotLeader, -1))]);
+        return new(next,
+        [
+            .. waiters.Select(w => new AnswerProduce(w.Token, ReplicaError.NotLeader, -1)),
+            .. lead.Verifications.SelectMany(verification => verification.Refusals(ReplicaError.NotLeader)),
+        ]);
     }
 
     private static Step Refuse(ReplicaState s, ReplicaError error, string why) =>

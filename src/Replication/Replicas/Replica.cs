@@ -67,6 +67,8 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
         AlarmFired { Alarm: ReplicaAlarm.LagCheck } i => OnLagCheck(s, i.NowMs),
         AlarmFired { Alarm: ReplicaAlarm.Retry } => OnRetry(s),
         AlarmFired { Alarm: ReplicaAlarm.Checkpoint } => OnCheckpoint(s),
+        TransactionVerified i => OnTransactionVerified(s, i),
+        ProducersIdle i => OnProducersIdle(s, i),
         _ => throw new ArgumentException($"A replica can't handle the input {input}.", nameof(input)),
     };
 

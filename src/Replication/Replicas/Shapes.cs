@@ -50,6 +50,8 @@ public enum ReplicaError : short
     NotEnoughReplicasAfterAppend = 20,
     OutOfOrderSequence = 45,
     InvalidProducerEpoch = 47,
+    InvalidTxnState = 48,
+    TransactionCoordinatorFenced = 52,
     StorageError = 56,
     FencedLeaderEpoch = 74,
     UnknownLeaderEpoch = 75,

@@ -57,6 +57,28 @@ public sealed partial record IsrChange(BrokerSet Isr, BrokerSet Elr, bool IsUnkn
         $"isr {Isr}{(Elr.IsEmpty ? "" : $" elr {Elr}")}{(IsUnknown ? ", fate unknown" : "")}";
 }
 
+/// <summary>The batches that wait until a coordinator has confirmed their producer's transaction.</summary>
+/// <param name="ProducerId">The producer.</param>
+/// <param name="Epoch">The producer epoch of the batches.</param>
+/// <param name="Waiting">The requests, in the order of their arrival. There is at least one.</param>
+/// <param name="SawMarker">Whether the leader has appended a marker of this producer since it asked.</param>
+public sealed partial record Verification(long ProducerId, short Epoch, ImmutableArray<ProduceReceived> Waiting,
+    bool SawMarker) : IFingerprinted
+{
+    /// <summary>The number by which question and answer find each other.</summary>
+    public long Token => Waiting[0].Token;
+
+    internal VerifyTransaction Request => new(Token, ProducerId, Epoch);
+
+    /// <summary>Returns whether the produce request with this number waits here.</summary>
+    public bool Holds(long token) => Waiting.Any(request => request.Token == token);
+
+    internal bool IsFor(ProducerBatch batch) => batch.ProducerId == ProducerId && batch.Epoch == Epoch;
+
+    internal IEnumerable<ReplicaEffect> Refusals(ReplicaError error) =>
+        from request in Waiting where request.Acks != Acks.None select new AnswerProduce(request.Token, error, -1);
+}
+
 /// <summary>The part of a replica's state that only a leader has.</summary>
 /// <param name="EpochStart">The end of the leader's log when it was elected.</param>
 /// <param name="Followers">The other replicas of the partition, ordered by broker.</param>
@@ -69,7 +91,11 @@ public sealed partial record IsrChange(BrokerSet Isr, BrokerSet Elr, bool IsUnkn
 /// it for the first time.</param>
 public sealed partial record Leadership(
     long EpochStart, ImmutableArray<Follower> Followers, Sequence<Waiter> CommitWaiters, Sequence<Waiter> LocalWaiters,
-    IsrChange? Change, Producers? Producers) : IFingerprinted;
+    IsrChange? Change, Producers? Producers) : IFingerprinted
+{
+    /// <summary>The questions to transaction coordinators that have no answer yet.</summary>
+    public ImmutableArray<Verification> Verifications { get; init; } = [];
+}
 
 /// <summary>The state of a replica. A replica is one broker's copy of a partition.</summary>
 /// <param name="Log">The part of the state that is on disk.</param>

@@ -28,6 +28,7 @@ public sealed partial class BatchBuilder : IDisposable
     private byte[] _bytes;
     private int _length = RecordBatch.HeaderSize;
     private long _baseTimestamp, _maxTimestamp;
+    private bool _hasBase;
 
     /// <summary>Starts an empty batch. Its buffer has at least the given size in bytes, and grows if
     /// necessary.</summary>
@@ -53,7 +54,7 @@ public sealed partial class BatchBuilder : IDisposable
         if (!hasKey) key = default;
         if (!hasValue) value = default;
         Reserve(MaxSizeOf(key.Length, value.Length));
-        if (Count == 0) (_baseTimestamp, _maxTimestamp) = (timestampMs, timestampMs);
+        if (Count == 0) (_baseTimestamp, _maxTimestamp) = (_hasBase ? _baseTimestamp : timestampMs, timestampMs);
         _maxTimestamp = Math.Max(_maxTimestamp, timestampMs);
         Span<byte> head = stackalloc byte[RecordOverhead];
         head[0] = 0;                                                                   // attributes
@@ -76,7 +77,17 @@ public sealed partial class BatchBuilder : IDisposable
 
     /// <summary>Compresses the records and completes the batch. No record can be added afterwards. The returned memory
     /// is valid until the builder is disposed.</summary>
-    public ReadOnlyMemory<byte> Seal(Compression codec, BatchSequence? sequence = null)
+    public ReadOnlyMemory<byte> Seal(Compression codec, BatchSequence? sequence = null) => Seal(codec, sequence, 0);
+
+    /// <summary>Like <see cref="Seal(Compression, BatchSequence?)"/>, for a batch that belongs to a transaction.
+    /// </summary>
+    public ReadOnlyMemory<byte> SealTransactional(Compression codec, BatchSequence sequence) =>
+        Seal(codec, sequence, RecordBatch.TransactionalBit);
+
+    /// <summary>Makes the batch's base timestamp differ from that of its first record, which must follow.</summary>
+    internal void CountTimeFrom(long baseTimestampMs) => (_baseTimestamp, _hasBase) = (baseTimestampMs, true);
+
+    internal ReadOnlyMemory<byte> Seal(Compression codec, BatchSequence? sequence, short flags)
     {
         if (codec != Compression.None) Compress(codec);
         var header = _bytes.AsSpan(0, RecordBatch.HeaderSize);
@@ -84,7 +95,7 @@ public sealed partial class BatchBuilder : IDisposable
         BinaryPrimitives.WriteInt32BigEndian(header[RecordBatch.LengthAt..], _length - RecordBatch.LengthEnd);
         BinaryPrimitives.WriteInt32BigEndian(header[RecordBatch.LeaderEpochAt..], -1);
         header[RecordBatch.MagicAt] = (byte)RecordBatch.CurrentMagic;
-        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatch.AttributesAt..], (short)codec);
+        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatch.AttributesAt..], (short)((short)codec | flags));
         BinaryPrimitives.WriteInt32BigEndian(header[RecordBatch.LastOffsetDeltaAt..], Count - 1);
         BinaryPrimitives.WriteInt64BigEndian(header[RecordBatch.BaseTimestampAt..], _baseTimestamp);
         BinaryPrimitives.WriteInt64BigEndian(header[RecordBatch.MaxTimestampAt..], _maxTimestamp);

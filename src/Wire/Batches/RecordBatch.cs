@@ -44,6 +44,9 @@ public readonly ref struct RecordBatch(ReadOnlySpan<byte> bytes)
 
     public const short CompressionMask = 0x07, LogAppendTimeBit = 0x08, TransactionalBit = 0x10, ControlBit = 0x20;
 
+    /// <summary>Says that the base timestamp is the time from which compaction may remove the batch.</summary>
+    internal const short DeleteHorizonBit = 0x40;
+
     private readonly ReadOnlySpan<byte> _bytes = bytes;
 
     /// <summary>The bytes that were passed to the constructor. They begin with this batch, and can continue after its
@@ -105,7 +108,11 @@ public readonly ref struct RecordBatch(ReadOnlySpan<byte> bytes)
 
     /// <summary>The producer's id and epoch, and the sequence numbers and offsets of the batch. The id is negative if
     /// the producer isn't idempotent.</summary>
-    public ProducerBatch Producer => new(ProducerId, ProducerEpoch, BaseSequence, LastOffsetDelta + 1, BaseOffset);
+    /// <remarks>The header doesn't tell what a control batch says. <see cref="ControlBatch.MarkerOf"/> does.</remarks>
+    public ProducerBatch Producer => new(ProducerId, ProducerEpoch, BaseSequence, LastOffsetDelta + 1, BaseOffset)
+    {
+        Kind = IsTransactional ? BatchKind.Transactional : BatchKind.Idempotent,
+    };
 
     /// <summary>The number of records.</summary>
     public int Count => BinaryPrimitives.ReadInt32BigEndian(_bytes[CountAt..]);

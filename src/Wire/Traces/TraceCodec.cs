@@ -7,6 +7,7 @@ using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Replication.Replicas;
 using Reference.Wire.Peers;
+using ReplicaLeadership = Reference.Replication.Replicas.Leadership;
 
 namespace Reference.Wire.Traces;
 
@@ -31,6 +32,11 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(4, typeof(ControllerSettings), nameof(ControllerSettings.FoldersIgnoreCase))]
 [AddedInFormat(4, typeof(ProduceReceived), nameof(ProduceReceived.FollowsRefusal))]
 [AddedInFormat(4, typeof(Settings), nameof(Settings.SuperDigest), nameof(Settings.SkipsAcls))]
+[AddedInFormat(5, typeof(ProduceReceived), nameof(ProduceReceived.IsInternal), nameof(ProduceReceived.RaisesEpoch))]
+[AddedInFormat(5, typeof(ProducerBatch), nameof(ProducerBatch.Kind), nameof(ProducerBatch.CoordinatorEpoch))]
+[AddedInFormat(5, typeof(ProducerState), nameof(ProducerState.TransactionStart),
+    nameof(ProducerState.CoordinatorEpoch), nameof(ProducerState.MarkerOffset))]
+[AddedInFormat(5, typeof(ReplicaLeadership), nameof(ReplicaLeadership.Verifications))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

@@ -1,0 +1,104 @@
+using Step =
+    Reference.Kernel.Step<Reference.Replication.Replicas.ReplicaState, Reference.Replication.Replicas.ReplicaEffect>;
+
+namespace Reference.Replication.Replicas;
+
+/// <summary>The leader's rules for writing transactions. A producer's first batch opens a transaction in the partition,
+/// once the transaction's coordinator has confirmed it. The coordinator's marker ends it.</summary>
+public partial class Replica
+{
+    /// <summary>A transactional batch is checked like any other of its producer. If it would open a transaction, it
+    /// waits for the coordinator, and the producer's next batches wait behind it.</summary>
+    private Step OnTransactionalBatch(ReplicaState s, ProduceReceived i, ProducerBatch batch, bool isVerified)
+    {
+        var lead = s.Lead!;
+        if (lead.Verifications.FirstOrDefault(one => one.IsFor(batch)) is { } running)
+            return new(Replace(s, running, running with { Waiting = running.Waiting.Add(i) }), []);
+
+        var verdict = CheckTransactional(s, i, batch);
+        var state = lead.Producers!.States.GetValueOrDefault(batch.ProducerId);
+        if (!verdict.Appends || isVerified || !NeedsVerification(state, batch)) return Obey(s, i, batch, verdict);
+
+        var verification = new Verification(batch.ProducerId, batch.Epoch, [i], SawMarker: false);
+        return new(s with { Lead = lead with { Verifications = lead.Verifications.Add(verification) } },
+            [verification.Request]);
+    }
+
+    /// <summary>Checks a transactional batch's epoch and sequence numbers. The offsets that a group's coordinator
+    /// writes for the producer have no numbers, so only their epoch counts.</summary>
+    [Rule("REPL-TXN-2")]
+    protected virtual ProducerVerdict CheckTransactional(ReplicaState s, ProduceReceived i, ProducerBatch batch)
+    {
+        if (!i.IsInternal) return CheckSequence(s, i, batch);
+        return s.Lead!.Producers!.States.TryGetValue(batch.ProducerId, out var state) && batch.Epoch < state.Epoch
+            ? ProducerVerdict.Refuse(ReplicaError.InvalidProducerEpoch)
+            : ProducerVerdict.Append;
+    }
+
+    /// <summary>Returns whether the coordinator must confirm that this partition belongs to the batch's transaction.
+    /// That is so unless a transaction of the same producer epoch is open here.</summary>
+    [Rule("REPL-TXN-3")]
+    protected virtual bool NeedsVerification(ProducerState? state, ProducerBatch batch) =>
+        state is not { IsInTransaction: true } || state.Epoch != batch.Epoch;
+
+    /// <summary>The coordinator has answered. The leader appends the waiting batches in this same step, or refuses them
+    /// all.</summary>
+    [Rule("REPL-TXN-3")]
+    protected virtual Step OnTransactionVerified(ReplicaState s, TransactionVerified i)
+    {
+        if (s.Lead?.Verifications.FirstOrDefault(one => one.Token == i.Token) is not { } done)
+            return new(s, [], Ignored: "no batch waits for this answer");
+        if (i.Error != ReplicaError.None) return Abandon(s, done, i.Error);
+        if (!IsStillValid(done)) return new(Replace(s, done, done with { SawMarker = false }), [done.Request]);
+
+        var step = AppendVerified(Replace(s, done, null), done.Waiting[0]);
+        foreach (var later in done.Waiting[1..]) step = step.Then(next => OnProduceReceived(next, later));
+        return step with { Ignored = null };
+    }
+
+    /// <summary>Returns whether the coordinator's confirmation still holds. After a marker, it may be about the
+    /// transaction that the marker has ended.</summary>
+    [Rule("REPL-TXN-4")]
+    protected virtual bool IsStillValid(Verification verification) => !verification.SawMarker;
+
+    private Step AppendVerified(ReplicaState s, ProduceReceived i) => i.Acks == Acks.All && !MayAppend(s)
+        ? RefuseProduce(s, i, ReplicaError.NotEnoughReplicas)
+        : OnTransactionalBatch(s, i, i.Idempotent!.Value, isVerified: true);
+
+    /// <summary>Appends a coordinator's marker, and acknowledges it once it is committed.</summary>
+    [Rule("REPL-TXN-5")]
+    protected virtual Step OnMarker(ReplicaState s, ProduceReceived i, ProducerBatch marker)
+    {
+        var lead = s.Lead!;
+        var state = lead.Producers!.States.GetValueOrDefault(marker.ProducerId);
+        var error = state is null ? ReplicaError.None : CheckMarker(state, marker, i.RaisesEpoch);
+        if (error != ReplicaError.None) return RefuseProduce(s, i, error);
+
+        ImmutableArray<Verification> verifications =
+            [.. lead.Verifications.Select(v => v.ProducerId == marker.ProducerId ? v with { SawMarker = true } : v)];
+        return AppendBatch(RememberBatch(s with { Lead = lead with { Verifications = verifications } }, marker), i);
+    }
+
+    /// <summary>Refuses the marker of a replaced producer or coordinator. A marker that raises the epoch is late if a
+    /// transaction with its epoch is open, because that transaction began after the marker's first copy.</summary>
+    [Rule("REPL-TXN-5")]
+    protected virtual ReplicaError CheckMarker(ProducerState state, ProducerBatch marker, bool raisesEpoch)
+    {
+        var isLate = raisesEpoch && marker.Epoch == state.Epoch && state.IsInTransaction;
+        if (marker.Epoch < state.Epoch || isLate) return ReplicaError.InvalidProducerEpoch;
+        return marker.CoordinatorEpoch < state.CoordinatorEpoch
+            ? ReplicaError.TransactionCoordinatorFenced
+            : ReplicaError.None;
+    }
+
+    /// <summary>Refuses all batches that wait for a verification, since none may overtake the first.</summary>
+    private static Step Abandon(ReplicaState s, Verification verification, ReplicaError error) =>
+        new(Replace(s, verification, null), [.. verification.Refusals(error)]);
+
+    private static ReplicaState Replace(ReplicaState s, Verification old, Verification? next)
+    {
+        var all = s.Lead!.Verifications;
+        all = next is null ? all.Remove(old) : all.Replace(old, next);
+        return s with { Lead = s.Lead with { Verifications = all } };
+    }
+}

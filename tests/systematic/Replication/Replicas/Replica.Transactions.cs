@@ -1,0 +1,165 @@
+using Reference.Replication.Replicas;
+using static Reference.Systematic.Replication.Replicas.Given;
+
+namespace Reference.Systematic.Replication.Replicas;
+
+public class ReplicaTransactionsTests
+{
+    private const long Producer = 7;
+
+    private static ProducerBatch Records(int sequence, short epoch = 0, long producer = Producer, long at = 0) =>
+        new(producer, epoch, sequence, 1, at) { Kind = BatchKind.Transactional };
+
+    private static ProducerBatch End(bool commits, long at, long producer = Producer) =>
+        ProducerBatch.Marker(producer, 0, commits, 0) with { BaseOffset = at };
+
+    private static ProduceReceived Write(long token, int sequence, short epoch = 0) =>
+        new(token, 1, Acks.All, Records(sequence, epoch));
+
+    private static ProduceReceived Marker(long token, short epoch = 0, int coordinator = 0) =>
+        new(token, 1, Acks.All, ProducerBatch.Marker(Producer, epoch, commits: false, coordinator));
+
+    /// <summary>A leader whose log ends at 5, and whose request 1 waits for the coordinator.</summary>
+    private static ReplicaState Verifying() => Leader().After(new ProducersRead(Producers.None, Write(1, 0)));
+
+    private static ReplicaState InTransaction() => Verifying().After(new TransactionVerified(1, ReplicaError.None));
+
+    private static ReplicaError ErrorOf(ReplicaState s, ProduceReceived request) =>
+        s.Take(request).Effects.OfType<AnswerProduce>().SingleOrDefault()?.Error ?? ReplicaError.None;
+
+    [Fact, Trait("Rule", "REPL-TXN-3")]
+    public void The_first_batch_waits_for_the_coordinator()
+    {
+        var asks = Leader().Take(new ProducersRead(Producers.None, Write(1, 0)));
+        Assert.Equal([new VerifyTransaction(1, Producer, 0)], asks.Effects.ToArray());
+        var queued = asks.State.Take(Write(2, 1));
+        Assert.Empty(queued.Effects);
+
+        var verified = queued.State.Take(new TransactionVerified(1, ReplicaError.None));
+        Assert.Equal([new Append(1, new(new(3), 5, 5)), new Append(2, new(new(3), 6, 6))], verified.Effects.ToArray());
+        Assert.Equal([new Append(3, new(new(3), 7, 7))], verified.State.Take(Write(3, 2)).Effects.ToArray());
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-3")]
+    public void The_waiting_batches_fail_together()
+    {
+        var waiting = Verifying().After(Write(2, 1));
+        Check(new TransactionVerified(1, ReplicaError.InvalidTxnState), ReplicaError.InvalidTxnState);
+        Check(new ProduceExpired(1), ReplicaError.RequestTimedOut);
+        Check(new LeaderAndIsrReceived(State(2, 4, All), All, 2000), ReplicaError.NotLeader);
+
+        void Check(ReplicaInput input, ReplicaError error)
+        {
+            var step = waiting.Take(input);
+            Assert.Equal([new(1, error, -1), new(2, error, -1)], step.Effects.OfType<AnswerProduce>());
+            Assert.NotNull(step.State.Take(new TransactionVerified(1, ReplicaError.None)).Ignored);
+        }
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-3")]
+    public void The_batches_still_wait_in_the_leaders_next_epoch()
+    {
+        var again = Verifying().After(new LeaderAndIsrReceived(State(1, 4, All), All, 2000));
+        Assert.Equal(6, again.After(new TransactionVerified(1, ReplicaError.None)).Log.End);
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-3")]
+    public void A_batch_after_the_marker_is_verified_unless_it_is_a_duplicate()
+    {
+        var ended = InTransaction().After(Marker(2));
+        Assert.Equal([new VerifyTransaction(3, Producer, 0)], ended.Take(Write(3, 1)).Effects.ToArray());
+        Assert.Empty(ended.Take(Write(3, 0)).Effects);
+        Assert.Equal([new VerifyTransaction(3, Producer, 1)], InTransaction().Take(Write(3, 0, 1)).Effects.ToArray());
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-4")]
+    public void A_marker_during_the_verification_makes_the_leader_ask_again()
+    {
+        var step = Verifying().After(Marker(2)).Take(new TransactionVerified(1, ReplicaError.None));
+        Assert.Equal([new VerifyTransaction(1, Producer, 0)], step.Effects.ToArray());
+        Assert.Equal(7, step.State.After(new TransactionVerified(1, ReplicaError.None)).Log.End);
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-2")]
+    public void A_plain_batch_cannot_interrupt_a_transaction()
+    {
+        var plain = new ProduceReceived(3, 1, Acks.All, new(Producer, 0, 1, 1, 0));
+        Assert.Equal(ReplicaError.InvalidTxnState, ErrorOf(InTransaction(), plain));
+        Assert.Equal(8, InTransaction().After(Marker(2), plain).Log.End);
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-2")]
+    public void Offsets_in_a_transaction_have_an_epoch_but_no_sequence()
+    {
+        var offsets = Write(3, 0) with { IsInternal = true };
+        Assert.Equal(7, InTransaction().After(offsets).Log.End);
+        Assert.Equal(ReplicaError.InvalidProducerEpoch, ErrorOf(InTransaction().After(Marker(2, epoch: 1)), offsets));
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-5")]
+    public void Markers_of_replaced_producers_and_coordinators_are_refused()
+    {
+        var fenced = InTransaction().After(Marker(2, epoch: 1, coordinator: 4));
+        Assert.Equal(ReplicaError.InvalidProducerEpoch, ErrorOf(fenced, Marker(3, epoch: 0, coordinator: 4)));
+        Assert.Equal(ReplicaError.TransactionCoordinatorFenced, ErrorOf(fenced, Marker(3, epoch: 1, coordinator: 3)));
+        Assert.Equal(8, fenced.After(Marker(3, epoch: 1, coordinator: 4)).Log.End);
+        Assert.Equal(ReplicaError.InvalidProducerEpoch, ErrorOf(fenced, Write(3, 1)));
+        Assert.Equal(ReplicaError.OutOfOrderSequence, ErrorOf(fenced, Write(3, 1, epoch: 1)));
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-5")]
+    public void A_marker_that_raises_the_epoch_cannot_end_the_next_transaction()
+    {
+        var marker = Marker(2, epoch: 1) with { RaisesEpoch = true };
+        var ended = InTransaction().After(marker);
+        Assert.Equal(ReplicaError.None, ErrorOf(ended, marker));
+        var next = ended.After(Write(3, 0, epoch: 1), new TransactionVerified(3, ReplicaError.None));
+        Assert.Equal(ReplicaError.InvalidProducerEpoch, ErrorOf(next, marker));
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-6")]
+    public void A_transaction_is_stable_once_its_marker_is_committed()
+    {
+        var index = TransactionIndex.Of([Records(0, at: 1), Records(0, producer: 8, at: 2), End(commits: true, at: 3)]);
+        Assert.Equal([0, 1, 1, 1, 2, 2],
+            Enumerable.Range(0, 6).Select(hw => Rules.LastStableOffset(Leader(highWatermark: hw), index)));
+        Assert.Equal(2, Rules.LastStableOffset(Leader(highWatermark: 4), index.Trim(0, 4)));
+        Assert.Equal(3, Rules.LastStableOffset(Leader(highWatermark: 5).After(new LogStartMoved(3)), index));
+
+        var waiting = Rules.BeginRead(Leader(), index, 0);
+        Assert.Equal(1, Rules.ResumeRead(Leader(highWatermark: 3), index, waiting).UpTo);
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-7")]
+    public void A_read_lists_the_aborted_transactions_that_it_overlaps()
+    {
+        var index = TransactionIndex.Of(
+        [
+            Records(0, at: 0), Records(0, producer: 8, at: 1), End(false, 2, producer: 8), End(false, 3),
+            Records(1, at: 4), End(true, 5), Records(2, at: 6), End(false, 7), End(false, 8),
+        ]);
+        Assert.Equal([new(8, 1, 2, 0), new(7, 0, 3, 4), new(7, 6, 7, 8)], index.Aborted.ToArray());
+        Assert.Equal([0], FirstOffsets(0, 1));
+        Assert.Equal([0], FirstOffsets(3, 6));
+        Assert.Equal([6], FirstOffsets(4, 7));
+        Assert.Empty(FirstOffsets(8, 9));
+        Assert.True(index.IsAborted(Records(0, at: 0)));
+        Assert.False(index.IsAborted(Records(1, at: 4)));
+
+        long[] FirstOffsets(long from, long upTo) =>
+            [.. Rules.AbortedIn(index, new(from, upTo, 9, HasWaited: true)).Select(one => one.FirstOffset)];
+    }
+
+    [Fact, Trait("Rule", "REPL-IDEM-9")]
+    public void An_idle_producer_with_a_marker_is_kept_longer()
+    {
+        Assert.Equal([Producer], Known(InTransaction(), new(9, 9)));
+        var ended = InTransaction().After(Marker(2), new ProduceReceived(3, 1, Acks.All, new(8, 0, 0, 1, 0)));
+        Assert.Equal([Producer, 8], Known(ended, new(7, 6)));
+        Assert.Equal([Producer], Known(ended, new(8, 6)));
+        Assert.Empty(Known(ended, new(8, 7)));
+
+        static IEnumerable<long> Known(ReplicaState s, ProducersIdle idle) =>
+            s.After(idle).Lead!.Producers!.States.Keys;
+    }
+}
