@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.CodeAnalysis;
+using Reference.Checking.Tools.Sharding;
 using Reference.Mutation.Making;
 using Reference.Mutation.Reporting;
 using Reference.Mutation.Running;
@@ -11,12 +12,15 @@ internal sealed record Options(string Root, string Core, ulong Seed, int Count, 
 
 /// <summary>Chooses small changes to the protocols' code (mutants), compiles them into one build, and tests whether the
 /// simulations or unit tests detect each change.</summary>
-internal sealed class Experiment(Options options) : IDisposable
+internal sealed class Experiment(Options options, Shard shard) : IDisposable
 {
     /// <summary>Mutation testing first simulates the correct code, to learn which lines each simulation reaches. Some
-    /// lines run only rarely, so the correct code gets this many times as much CPU time as each faulty
+    /// lines run only rarely, so the correct code gets this many times as many steps as each faulty
     /// version.</summary>
-    private const int ControlFactor = 10;
+    private const int ControlFactor = 5;
+
+    /// <summary>How many simulated steps count as one second.</summary>
+    private const int StepsPerSecond = 50_000;
 
     private readonly Dictionary<string, string> _equivalents = Equivalents.Parse(
         Directory.EnumerateFiles(Path.Combine(options.Root, Equivalents.Folder)).SelectMany(File.ReadLines));
@@ -33,13 +37,20 @@ internal sealed class Experiment(Options options) : IDisposable
             throw new InvalidDataException($"There is no mutant {unknown}. Its method may have been edited.");
 
         Build(projects, mutants);
-        var mutated = cores.Where(core => mutants.Any(m => core.Owns(m.File)));
+        var mutated = cores.Where(core => Share(core, mutants).Any());
         var results = Partitioner.Create(mutated, EnumerablePartitionerOptions.NoBuffering).AsParallel().AsOrdered()
             .SelectMany(core => Try(core, mutants, new(projects[core.Project])));
-        return new(options.Seed, options.Seconds, [.. results]);
+        return new(options.Seed, options.Seconds, [.. results])
+        {
+            Sample = Mutant.Hash(string.Join(' ', mutants.Select(m => m.Id))),
+        };
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    /// <summary>Returns the mutants of a core that this shard tries, with their numbers.</summary>
+    private IEnumerable<(int Number, Mutant Mutant)> Share(Core core, Mutant[] mutants) =>
+        mutants.Index().Where(m => core.Owns(m.Item.File) && shard.Has(m.Index));
 
     private Mutant[] Choose(Core core, Compilation project)
     {
@@ -66,17 +77,21 @@ internal sealed class Experiment(Options options) : IDisposable
     {
         using var worker = new WorkerProcess("dotnet", Path.Combine(_folder, "Reference.Mutation.dll"), Worker.Argument,
             $"{mutants.Length}");
+        var steps = (long)(options.Seconds * StepsPerSecond);
         var control = ControlRun.Make(worker, Simulations.Of(core), new UnitTests(_folder).Of(core),
-            ControlFactor * options.Seconds);
+            new(Method.Pin, core.Name), ControlFactor * steps);
         Console.Error.WriteLine($"{core.Name}: without a mutant, {control.Tests.Length} unit tests and "
             + $"{control.Simulations.DistinctBy(s => s.Check.Name).Count()} simulations pass");
-        foreach (var (number, m) in mutants.Index().Where(m => core.Owns(m.Item.File)))
+        foreach (var (number, m) in Share(core, mutants))
         {
-            var verdict = new Trial(worker, control, number, options.Seconds).Run();
+            var verdict = new Trial(worker, control, number, steps).Run();
             Console.Error.WriteLine($"{m.Id} {m.File}:{m.Line}: {m.Change}: "
                 + (verdict.Fate == Fate.Survived ? "survived" : $"found by {verdict.Details}"));
             yield return new(m.Id, core.Name, m.File, m.Line, ProtocolCode.NameOf(m.Member), rules.Of(m), m.Kind,
-                m.Change, verdict, _equivalents.GetValueOrDefault(m.Id));
+                m.Change, verdict, _equivalents.GetValueOrDefault(m.Id))
+            {
+                Number = number,
+            };
         }
     }
 }

@@ -2,11 +2,12 @@ using Reference.Checking;
 
 namespace Reference.Specifications;
 
-/// <summary>The base class of simulations that generate random inputs for a protocol, and compare each result with a
-/// specification.</summary>
+/// <summary>The base class of simulations that give a core random and hostile inputs, and check properties of what it
+/// does.</summary>
 /// <remarks>Each event changes a shallow copy of the simulation, so a subclass may store only immutable values in its
 /// fields. Each event has its own random seed, so a failed run can be repeated with some events removed.</remarks>
-public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : RandomWorld<TSelf>, IWorld<TSelf>
+public abstract class RandomWorld<TSelf> : INarrator<TSelf>, IHasPinnedSteps
+    where TSelf : RandomWorld<TSelf>, IWorld<TSelf>
 {
     /// <summary>The number of random seeds from which a simulated run can start. The seed determines the run's
     /// settings.</summary>
@@ -16,6 +17,7 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : Random
         TSelf.Goals.Index().ToDictionary(goal => goal.Item, goal => goal.Index);
 
     private ImmutableStack<(int? Node, Func<string> Text)> _lines = [];
+    private ImmutableStack<PinnedStep> _steps = [];
     private Fingerprint _runHash;
     private bool _hasStarted;
 
@@ -26,6 +28,8 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : Random
     public IReadOnlyList<string> Trail => [.. _lines.Reverse().Select(line => line.Text())];
 
     public ImmutableArray<string> Facts => [];
+
+    IEnumerable<PinnedStep> IHasPinnedSteps.Steps => _steps.Reverse();
 
     /// <summary>The source of random numbers for carrying out an event. The method <see cref="AddMoves"/>, which only
     /// lists the possible events, must not use this source.</summary>
@@ -51,7 +55,7 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : Random
     {
         if (!CanHappen(move)) return null;
         var next = (TSelf)MemberwiseClone();
-        (next._lines, next.Dice, next._hasStarted) = ([], new((ulong)move.Detail), true);
+        (next._lines, next._steps, next.Dice, next._hasStarted) = ([], [], new((ulong)move.Detail), true);
         next._runHash.Add(move.Kind);
         next._runHash.Add(move.Owner);
         next._runHash.Add(move.Other);
@@ -81,6 +85,10 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf> where TSelf : Random
     /// <param name="line">Returns the text. It is called only if the run is printed.</param>
     /// <param name="node">The diagram's column for the line, counted from 1. The default is the event's node.</param>
     protected void Note(Func<string> line, int? node = null) => _lines = _lines.Push((node, line));
+
+    /// <summary>Notes a step of a core for the command <c>pin</c>, which hashes its effects.</summary>
+    private protected void Pin<TEffect>(object input, IEnumerable<TEffect> effects) where TEffect : notnull =>
+        _steps = _steps.Push(new(input, effects));
 
     /// <summary>Notes that this run has reached a coverage goal, which is a situation that the random runs must
     /// test.</summary>

@@ -6,12 +6,14 @@ internal enum Method
     /// simulation classes.</summary>
     Start,
 
-    /// <summary>Simulates a protocol with random events, and checks each step against the protocol's
-    /// specification.</summary>
-    Compare,
+    /// <summary>Random runs of a world that gives a core hostile inputs.</summary>
+    Hostile,
     Walk,
     Explore,
     UnitTest,
+
+    /// <summary>Hashes a core's effects, as the command <c>pin</c> does.</summary>
+    Pin,
 }
 
 /// <summary>One short attempt to detect a deliberate bug (a mutant). A check does one of three things: it runs a
@@ -31,14 +33,16 @@ internal sealed record Check(Method Method, string Name, int Round = 0)
     public override string ToString() => Method switch
     {
         Method.Start => "the initialization of static fields",
-        Method.Compare or Method.Walk => $"random runs of {Name}",
+        Method.Hostile or Method.Walk => $"random runs of {Name}",
         Method.Explore => $"the exploration of {Name}",
+        Method.Pin => $"the pinned effects of {Name}",
         _ => Name,
     };
 }
 
-/// <summary>The way in which a mutant was detected, or <c>Survived</c> if nothing detected the mutant.</summary>
-internal enum Fate { Invariant, Exception, Hang, LostGoal, UnitTestOnly, Survived }
+/// <summary>The way in which a mutant was detected, or <c>Survived</c> if nothing detected the mutant. Only
+/// <c>Invariant</c> means that a property of safety or progress was broken.</summary>
+internal enum Fate { Invariant, Exception, Hang, LostGoal, UnitTestOnly, PinnedOnly, Survived }
 
 internal sealed record Failure(Fate Fate, string Details);
 
@@ -47,6 +51,12 @@ internal sealed record Outcome(Failure? Failure = null)
 {
     /// <summary>The CPU time that the simulation or unit test took, in seconds.</summary>
     public double Seconds { get; init; }
+
+    /// <summary>The number of simulated steps. Budgets count these, because a time differs from run to run.</summary>
+    public long Steps { get; init; }
+
+    /// <summary>The hash of the pinned runs.</summary>
+    public string Hash { get; init; } = "";
 
     /// <summary>Whether an exploration has visited every state.</summary>
     public bool IsFixpoint { get; init; }

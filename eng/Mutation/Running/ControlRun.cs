@@ -9,21 +9,21 @@ internal sealed record Baseline(Check Check, Outcome Outcome)
     public bool Reaches(int mutant) => Outcome.Visits[mutant] > 0;
 }
 
-/// <summary>The baseline for mutation testing: the results of all simulations and unit tests before any bug is
-/// injected.</summary>
-internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests)
+/// <summary>The baseline for mutation testing: the results of all simulations, unit tests and pinned runs before any
+/// bug is injected.</summary>
+internal sealed record ControlRun(
+    Baseline Start, ImmutableArray<Baseline> Simulations, ImmutableArray<Baseline> Tests, Baseline Pinned)
 {
-    /// <summary>Runs the simulations and unit tests on the original code, without any injected bug. The unit tests have
-    /// no time limit. The simulations form two groups: those that compare the code with its specification, and all
-    /// others. The parameter <c>seconds</c> is the CPU time for each group.</summary>
+    /// <summary>Runs all checks on the original code. The simulations form two groups: the hostile worlds, and all
+    /// others. Each group may take <c>steps</c> simulated steps.</summary>
     /// <exception cref="InvalidDataException">A simulation or test fails on the unchanged code, or a simulation behaves
     /// differently when it is repeated.</exception>
     public static ControlRun Make(IWorker worker, IEnumerable<Check> simulations, IEnumerable<Check> tests,
-        double seconds)
+        Check pinned, long steps)
     {
-        var families = simulations.GroupBy(check => check.Method == Method.Compare);
-        return new(Run(Check.Start), [.. families.SelectMany(family => Rounds(family, Run, seconds))],
-            [.. tests.Select(Run).OrderBy(test => test.Outcome.Seconds)]);
+        var families = simulations.GroupBy(check => check.Method == Method.Hostile);
+        return new(Run(Check.Start), [.. families.SelectMany(family => Rounds(family, Run, steps))],
+            [.. tests.Select(Run).OrderBy(test => test.Check.Name, StringComparer.Ordinal)], Run(pinned));
 
         Baseline Run(Check check)
         {
@@ -35,24 +35,24 @@ internal sealed record ControlRun(Baseline Start, ImmutableArray<Baseline> Simul
     }
 
     private static string SeedOf(Check check) =>
-        check.Method is Method.Compare or Method.Walk ? $" with seed {check.Round}" : "";
+        check.Method is Method.Hostile or Method.Walk ? $" with seed {check.Round}" : "";
 
-    /// <summary>Lets the simulations take short turns until the time is used up. To share the time fairly, the method
+    /// <summary>Lets the simulations take short turns until the steps are used up. To share them fairly, the method
     /// adds up each simulation's past turns and the expected length of its next turn. The simulation with the smallest
     /// sum goes next.</summary>
-    private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, double seconds)
+    private static IEnumerable<Baseline> Rounds(IEnumerable<Check> first, Func<Check, Baseline> run, long steps)
     {
-        var waiting = new PriorityQueue<(Check Check, double Used), double>();
-        foreach (var done in first.Select(check => Repeat(check, run)).OrderBy(done => done.Outcome.Seconds))
+        var waiting = new PriorityQueue<(Check Check, long Used), long>();
+        foreach (var done in first.Select(check => Repeat(check, run)).OrderBy(done => done.Outcome.Steps))
             yield return PlanNext(done, 0);
-        while (seconds > 0 && waiting.TryDequeue(out var next, out _))
+        while (steps > 0 && waiting.TryDequeue(out var next, out _))
             yield return PlanNext(run(next.Check), next.Used);
 
-        Baseline PlanNext(Baseline done, double usedBefore)
+        Baseline PlanNext(Baseline done, long usedBefore)
         {
-            var (check, took) = (done.Check, done.Outcome.Seconds);
+            var (check, took) = (done.Check, Math.Max(1, done.Outcome.Steps));
             var (used, growth) = (usedBefore + took, check.Method == Method.Explore ? Check.Growth : 1);
-            seconds -= took;
+            steps -= took;
             if (!done.Outcome.IsFixpoint)
                 waiting.Enqueue((check with { Round = check.Round + 1 }, used), used + growth * took);
             return done;

@@ -30,7 +30,7 @@ internal static class Simulations
     public static Outcome Walk(Check check)
     {
         var result = Stages.First(stage => stage.World == check.Name).Simulate((ulong)check.Round, RunsPerRound);
-        return new(FailureOf(result.Found?.Broken)) { Goals = result.Reached };
+        return new(FailureOf(result.Found?.Broken)) { Goals = result.Reached, Steps = result.Steps };
     }
 
     public static Outcome Explore(Check check)
@@ -38,11 +38,22 @@ internal static class Simulations
         var most = FirstStates * Math.Pow(Check.Growth, check.Round);
         var bounds = new Bounds(Workers: 1) { GoesOn = (_, states) => states < most };
         var result = ExploredWorlds.All.First(world => world.Name == check.Name).Explore(new(0, true, bounds));
-        return new(FailureOf(result.Violation?.Broken)) { Goals = result.Reached, IsFixpoint = result.Fixpoint };
+        return new(FailureOf(result.Violation?.Broken))
+        {
+            Goals = result.Reached,
+            Steps = result.Transitions,
+            IsFixpoint = result.Fixpoint,
+        };
+    }
+
+    public static Outcome Pin(Check check)
+    {
+        var runs = PinnedEffects.All.Where(pins => pins.Core == check.Name).SelectMany(pins => pins.Run(Rules.Correct));
+        return new() { Hash = Mutant.Hash(string.Concat(runs.Select(run => run.Line))) };
     }
 
     private static Method MethodOf(Stage stage) =>
-        SpecifiedWorlds.All.Any(world => world.Name == stage.World) ? Method.Compare : Method.Walk;
+        SpecifiedWorlds.All.Any(world => world.Name == stage.World) ? Method.Hostile : Method.Walk;
 
     private static bool Runs(Stage stage, Core core) => core.MayRunIn(FolderOf(stage.GetType()));
 

@@ -6,10 +6,10 @@ namespace Reference.Mutation.Running;
 /// code.</summary>
 internal sealed record Verdict(Fate Fate, bool IsReached, string Details);
 
-/// <summary>Tests whether a deliberate code change (a mutant) is detected. Runs three phases: simulations that compare
-/// the code with its specifications, the remaining simulations, and unit tests. Each phase may use <c>seconds</c>
-/// seconds of CPU time.</summary>
-internal sealed class Trial(IWorker worker, ControlRun control, int mutant, double seconds)
+/// <summary>Tests whether a deliberate code change (a mutant) is detected. The hostile worlds go first, and then the
+/// other simulations, each group for <c>steps</c> simulated steps. If they notice nothing, the unit tests run, and last
+/// the pinned runs.</summary>
+internal sealed class Trial(IWorker worker, ControlRun control, int mutant, long steps)
 {
     /// <summary>A situation, such as a commit, counts as frequent if it occurs in at least this many random runs of the
     /// correct code. If a frequent situation never occurs after a bug is injected, the bug counts as detected. Rare
@@ -21,6 +21,9 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, doub
 
     private readonly Dictionary<Check, Outcome> _outcomes = [];
 
+    /// <summary>The first crash in each simulation. Another simulation may still show a broken property.</summary>
+    private readonly OrderedDictionary<Check, Failure> _crashes = [];
+
     /// <summary>Whether the injected bug is in code that initializes static fields. Such a bug can affect every
     /// simulation and test, because they all share the static fields.</summary>
     private bool IsStatic => control.Start.Reaches(mutant);
@@ -30,28 +33,45 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, doub
         if (IsStatic) worker.Reset();
         else worker.Run(Check.Start, MutantSwitch.None, double.PositiveInfinity);
         var failure = FirstFailure([control.Start])
-            ?? FirstFailure(control.Simulations.Where(round => round.Check.Method == Method.Compare))
-            ?? FirstFailure(control.Simulations.Where(round => round.Check.Method != Method.Compare)) ?? LostGoal()
-            ?? (FirstFailure(control.Tests) is { } test ? test with { Fate = Fate.UnitTestOnly } : null);
+            ?? Simulate(control.Simulations.Where(round => round.Check.Method == Method.Hostile))
+            ?? Simulate(control.Simulations.Where(round => round.Check.Method != Method.Hostile))
+            ?? _crashes.Values.FirstOrDefault() ?? LostGoal()
+            ?? (FirstFailure(control.Tests) is { } test ? test with { Fate = Fate.UnitTestOnly } : ChangedEffects());
         if (IsStatic) worker.Reset();
         return new(failure?.Fate ?? Fate.Survived, control.Simulations.Any(IsAffected), failure?.Details ?? "");
     }
 
     private bool IsAffected(Baseline baseline) => IsStatic || baseline.Reaches(mutant);
 
-    private Failure? FirstFailure(IEnumerable<Baseline> baselines)
+    private Outcome Run(Baseline baseline)
     {
-        var left = seconds;
-        foreach (var (check, usual) in baselines.Where(IsAffected))
+        var outcome = worker.Run(baseline.Check, mutant, WarmUpSeconds + 20 * baseline.Outcome.Seconds);
+        return _outcomes[baseline.Check] = outcome.Failure is not { } failure ? outcome
+            : outcome with { Failure = failure with { Details = $"{baseline.Check}: {failure.Details}" } };
+    }
+
+    private Failure? FirstFailure(IEnumerable<Baseline> baselines) =>
+        baselines.Where(IsAffected).Select(baseline => Run(baseline).Failure).OfType<Failure>().FirstOrDefault();
+
+    /// <summary>Returns the first broken property or hang.</summary>
+    private Failure? Simulate(IEnumerable<Baseline> rounds)
+    {
+        var left = steps;
+        foreach (var round in rounds.Where(IsAffected).TakeWhile(_ => left > 0))
         {
-            var outcome = _outcomes[check] = worker.Run(check, mutant, WarmUpSeconds + 20 * usual.Seconds);
-            if (outcome.Failure is { } failure) return failure with { Details = $"{check}: {failure.Details}" };
-            // Count at most twice the check's usual time, so that JIT compilation doesn't use up the time limit.
-            left -= Math.Min(outcome.Seconds, 2 * usual.Seconds);
-            if (left <= 0) break;
+            var simulation = round.Check with { Round = 0 };
+            if (_crashes.ContainsKey(simulation)) continue;
+            left -= round.Outcome.Steps;
+            if (Run(round).Failure is not { } failure) continue;
+            if (failure.Fate != Fate.Exception) return failure;
+            _crashes[simulation] = failure;
         }
         return null;
     }
+
+    private Failure? ChangedEffects() =>
+        IsAffected(control.Pinned) && Run(control.Pinned).Hash != control.Pinned.Outcome.Hash
+            ? new(Fate.PinnedOnly, $"{control.Pinned.Check}") : null;
 
     private Failure? LostGoal() =>
         (from rounds in control.Simulations.GroupBy(round => round.Check with { Round = 0 })

@@ -42,8 +42,9 @@ internal static class Worker
             return check.Method switch
             {
                 Method.Start => InitializeStaticFields(),
-                Method.Compare or Method.Walk => Simulations.Walk(check),
+                Method.Hostile or Method.Walk => Simulations.Walk(check),
                 Method.Explore => Simulations.Explore(check),
+                Method.Pin => Simulations.Pin(check),
                 _ => tests.Value.Run(check),
             };
         }

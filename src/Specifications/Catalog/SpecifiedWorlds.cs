@@ -7,8 +7,8 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Catalog;
 
-/// <summary>Lists the simulations that compare each step of a protocol with a specification. The commands <c>walk</c>
-/// and <c>mutate</c> run these simulations.</summary>
+/// <summary>Lists the simulations that give a core hostile inputs. The commands <c>walk</c>, <c>mutate</c> and
+/// <c>pin</c> run them.</summary>
 public static class SpecifiedWorlds
 {
     public static ImmutableArray<WorldEntry> All { get; } =

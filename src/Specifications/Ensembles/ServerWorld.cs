@@ -118,6 +118,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         _server = _server.After(input);
         var taken = _server.LastStep;
         Note(() => StepDescription.Of(taken), taken.Node.Value);
+        Pin(input, taken.Step.Effects);
         Report(_server.Check());
         foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(taken));
     }

@@ -104,6 +104,7 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
         var step = before.Core.Take(before.State, input);
         var model = before.Model.After(input, _log, step);
         Describe(before, input, step.Effects);
+        Pin(input, step.Effects);
         Report(EffectComparison.Compare(model.Effects, step.Effects));
         CompareStates(input, before.State, step.State, model);
         if (Broken is not null) return;

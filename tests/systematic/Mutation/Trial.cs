@@ -12,16 +12,33 @@ public class TrialTests
         Assert.Equal("Walk: Invariant", Try(_ => Fails, Method.Walk, Method.UnitTest));
 
     [Fact]
-    public void Unit_tests_run_when_the_simulations_have_used_up_their_time() => Assert.Equal(
+    public void Unit_tests_run_when_the_simulations_have_used_up_their_steps() => Assert.Equal(
         "Walk Walk UnitTest: UnitTestOnly",
         Try(check => check.Method == Method.UnitTest ? Fails : Passes(), Method.Walk, Method.UnitTest));
+
+    [Fact]
+    public void A_crash_is_reported_as_a_crash_and_ends_only_its_own_simulation()
+    {
+        var crash = new Outcome(new(Fate.Exception, "thrown"));
+        Assert.Equal("Hostile Walk: Exception", Try(_ => crash, Method.Hostile, Method.Walk, Method.UnitTest));
+        Assert.Equal("Hostile Walk: Invariant",
+            Try(check => check.Method == Method.Hostile ? crash : Fails, Method.Hostile, Method.Walk));
+    }
+
+    [Fact]
+    public void The_pinned_hash_counts_only_if_nothing_else_finds_the_mutant()
+    {
+        Assert.Equal("UnitTest: UnitTestOnly", Try(_ => Fails, Method.UnitTest, Method.Pin));
+        Assert.Equal("UnitTest Pin: PinnedOnly", Try(_ => new() { Hash = "other" }, Method.UnitTest, Method.Pin));
+    }
 
     [Fact]
     public void A_mutant_that_no_check_reaches_survives_without_a_run() => Assert.Equal(": Survived", Try(_ => Fails));
 
     [Fact]
     public void A_mutant_of_a_static_field_gets_its_own_process_and_all_checks() =>
-        Assert.Equal("Reset Start Walk Walk UnitTest Reset: Survived", Try(_ => Passes(), Method.Start));
+        Assert.Equal("Reset Start Hostile Hostile Walk Walk UnitTest Pin Reset: Survived",
+            Try(_ => Passes(), Method.Start));
 
     [Fact]
     public void A_goal_is_lost_only_if_no_run_reaches_it()
@@ -52,10 +69,11 @@ public class TrialTests
     }
 
     private static Outcome Passes(long elected = 10) =>
-        new() { Seconds = 1, Goals = new Dictionary<string, long> { ["elected"] = elected } };
+        new() { Steps = 1, Goals = new Dictionary<string, long> { ["elected"] = elected } };
 
     private static ControlRun Control(Func<Check, Outcome> answer) =>
-        ControlRun.Make(new FakeWorker(answer), [new(Method.Walk, "world")], [new(Method.UnitTest, "test")], 10);
+        ControlRun.Make(new FakeWorker(answer), [new(Method.Hostile, "spec"), new(Method.Walk, "world")],
+            [new(Method.UnitTest, "test")], new(Method.Pin, "core"), steps: 10);
 
     /// <summary>Tries out the mutation testing tool on fake tests. <c>reaching</c> says which fake tests claim to
     /// execute the mutated code. <c>withMutant</c> decides whether each fake test passes or fails. Returns the names of
@@ -64,7 +82,7 @@ public class TrialTests
     {
         var control = Control(check => Passes() with { Visits = [reaching.Contains(check.Method) ? 1 : 0] });
         var worker = new FakeWorker(withMutant);
-        var verdict = new Trial(worker, control, mutant: 0, seconds: 2).Run();
+        var verdict = new Trial(worker, control, mutant: 0, steps: 2).Run();
         return $"{string.Join(' ', worker.Log)}: {verdict.Fate}";
     }
 

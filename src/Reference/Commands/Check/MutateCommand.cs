@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Reference.Hosting;
+using Reference.Checking.Tools.Sharding;
 
 namespace Reference.Commands;
 
@@ -8,8 +8,6 @@ namespace Reference.Commands;
 /// detect. The command starts the separate program <c>eng/Mutation</c>, which includes the C# compiler.</summary>
 public static class MutateCommand
 {
-    private const string Tool = "eng/Mutation/Mutation.csproj";
-
     public static Command Make()
     {
         var core = new Argument<string>("CORE")
@@ -30,8 +28,8 @@ public static class MutateCommand
         };
         var seconds = new Option<double>("--seconds")
         {
-            Description = "The CPU time for each mutant in each of three phases: comparisons with a specification, "
-                + "other simulations, and unit tests.",
+            Description = "The effort for each mutant in the hostile worlds, and again in the others. A second stands "
+                + "for 50,000 simulated steps, so that every machine gets the same result.",
             DefaultValueFactory = _ => 2,
             CustomParser = argument => NumberRange.Read(argument, "--seconds", 0.1, 600),
         };
@@ -41,33 +39,41 @@ public static class MutateCommand
             AllowMultipleArgumentsPerToken = true,
         };
         var json = new Option<FileInfo>("--json") { Description = "Write the result for each mutant to this file." };
+        var shard = new ShardOption(json);
         var command = new Command("mutate", "Make small wrong changes (mutants) to a copy of the protocols' code, and "
-            + "list those that no simulation finds. Example: mutate zab --count 20")
+            + "count those that break a property. Example: mutate zab --count 20")
         {
-            core, seed, count, seconds, only, json,
+            core, seed, count, seconds, only, json, shard,
         };
         command.SetAction(parsed => RunTool(
         [
-            parsed.GetValue(core)!, $"{parsed.GetValue(seed)}", $"{parsed.GetValue(count)}",
-            $"{parsed.GetValue(seconds)}", parsed.GetValue(json)?.FullName ?? "-", .. parsed.GetValue(only) ?? [],
+            SourceCode.Find("mutate"), parsed.GetValue(core)!, $"{parsed.GetValue(seed)}", $"{parsed.GetValue(count)}",
+            $"{parsed.GetValue(seconds)}", parsed.GetValue(json)?.FullName ?? "-",
+            parsed.GetValue(shard)?.ToString() ?? "-", .. parsed.GetValue(only) ?? [],
         ]));
         return command;
     }
 
-    private static int RunTool(string[] arguments)
+    /// <summary>Prints the result of merged shards.</summary>
+    internal static int Report(ShardFile all, string? json)
     {
-        var root = Repository();
-        using var tool = Process.Start("dotnet",
-            ["run", "-c", "Release", "--project", Path.Combine(root, Tool), "--", root, .. arguments]);
-        tool.WaitForExit();
-        return tool.ExitCode;
+        var merged = Path.GetTempFileName();
+        try
+        {
+            all.Save(merged);
+            return RunTool(["report", merged, json is null ? "-" : Path.GetFullPath(json)]);
+        }
+        finally
+        {
+            File.Delete(merged);
+        }
     }
 
-    private static string Repository()
+    private static int RunTool(string[] arguments)
     {
-        for (var folder = AppContext.BaseDirectory; folder is not null; folder = Path.GetDirectoryName(folder))
-            if (File.Exists(Path.Combine(folder, Tool))) return folder;
-        throw new UserError("The command mutate needs the source code. In a clone of the repository, "
-            + "use: dotnet run -c Release --project src/Reference -- mutate");
+        var project = Path.Combine(SourceCode.Find("mutate"), SourceCode.MutationTool);
+        using var tool = Process.Start("dotnet", ["run", "-c", "Release", "--project", project, "--", .. arguments]);
+        tool.WaitForExit();
+        return tool.ExitCode;
     }
 }

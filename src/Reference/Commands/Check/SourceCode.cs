@@ -1,0 +1,18 @@
+using Reference.Hosting;
+
+namespace Reference.Commands;
+
+/// <summary>Finds the repository in which this program was built.</summary>
+internal static class SourceCode
+{
+    public const string MutationTool = "eng/Mutation/Mutation.csproj";
+
+    /// <exception cref="UserError">The program runs outside a clone of the repository.</exception>
+    public static string Find(string command)
+    {
+        for (var folder = AppContext.BaseDirectory; folder is not null; folder = Path.GetDirectoryName(folder))
+            if (File.Exists(Path.Combine(folder, MutationTool))) return folder;
+        throw new UserError($"The command {command} needs the source code. In a clone of the repository, "
+            + $"use: dotnet run -c Release --project src/Reference -- {command}");
+    }
+}
