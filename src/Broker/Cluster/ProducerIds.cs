@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
+using Reference.Replication.Transactions;
 using Reference.Wire.Messages;
 using ErrorCode = Reference.Wire.Protocol.ErrorCode;
 
@@ -17,45 +18,47 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
     private const int BlockSize = 1000;
 
     private readonly SemaphoreSlim _gate = new(1);
-    private long _next;
-    private long _end = -1;     // the last id of the reserved block; no id is left if it is lower than _next
+    private readonly ProducerIdAllocator _allocator = new(BlockSize);
+    private ProducerIdBlock _block;
 
-    /// <summary>Handles an InitProducerId request, which asks for a new producer id. A transactional producer gets an
-    /// error, because transactions aren't supported.</summary>
+    /// <summary>Handles the InitProducerId request of a producer without transactions. One that has a transactional id
+    /// must ask its coordinator.</summary>
     public async Task<InitProducerIdResponse> AnswerAsync(InitProducerIdRequest request)
     {
-        if (request.TransactionalId is { } id)
-            return new() { Error = id.Length == 0 ? ErrorCode.InvalidRequest : ErrorCode.UnsupportedVersion };
-        try
-        {
-            return new() { ProducerId = await NextAsync().ConfigureAwait(false), ProducerEpoch = 0 };
-        }
-        catch (OperationCanceledException)
-        {
-            // This broker is closing, so the producer must ask another one.
-            return new() { Error = ErrorCode.CoordinatorNotAvailable };
-        }
-        catch (Exception e) when (EnsembleTroubles.IsDenial(e))
-        {
-            cluster.Troubles.Report("reserve producer ids", e);
-            return new() { Error = ErrorCode.CoordinatorNotAvailable };
-        }
+        if (request.TransactionalId is { } name)
+            return new() { Error = name.Length == 0 ? ErrorCode.InvalidRequest : ErrorCode.NotCoordinator };
+        return await NextAsync().ConfigureAwait(false) is { } id
+            ? new() { ProducerId = id, ProducerEpoch = 0 }
+            : new() { Error = ErrorCode.CoordinatorNotAvailable };
     }
 
     /// <inheritdoc/>
     public void Dispose() => _gate.Dispose();
 
-    private async Task<long> NextAsync()
+    /// <summary>Returns an id that nobody has, or null if this broker is closing or may not reserve any.</summary>
+    internal async Task<long?> NextAsync()
     {
         await _gate.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (_next > _end)
+            for (ProducerIdInput input = new ProducerIdWanted(); ;)
             {
-                _next = await cluster.Retry(ReserveBlock).ConfigureAwait(false);
-                _end = _next + BlockSize - 1;
+                var step = _allocator.Take(_block, input);
+                _block = step.State;
+                if (step.Effects[0] is GiveProducerId given) return given.Id;
+                input = await cluster.Retry(client => step.Effects[0] is WriteReservation write
+                    ? WriteAsync(client, write)
+                    : ReadAsync(client)).ConfigureAwait(false);
             }
-            return _next++;
+        }
+        catch (OperationCanceledException)
+        {
+            return null;
+        }
+        catch (Exception e) when (EnsembleTroubles.IsDenial(e))
+        {
+            cluster.Troubles.Report("reserve producer ids", e);
+            return null;
         }
         finally
         {
@@ -63,30 +66,29 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
         }
     }
 
-    /// <summary>Reserves the next thousand producer ids in ZooKeeper. If ZooKeeper's response is lost, the broker
-    /// reserves another thousand ids.</summary>
-    [Rule("REPL-IDEM-7")]
-    private async Task<long> ReserveBlock(ZooKeeperClient client)
+    private static async Task<ProducerIdInput> ReadAsync(ZooKeeperClient client)
     {
-        while (true)
+        var (data, stat) = await client.GetDataAsync(Path).ConfigureAwait(false);
+        return new ReservationRead(EndOf(data.Memory), stat.Version);
+    }
+
+    /// <summary>If the response is lost, the write is repeated. It then fails if the first one has succeeded.</summary>
+    private async Task<ProducerIdInput> WriteAsync(ZooKeeperClient client, WriteReservation write)
+    {
+        try
         {
-            var (data, stat) = await client.GetDataAsync(Path).ConfigureAwait(false);
-            var start = EndOf(data.Memory) + 1;
-            try
-            {
-                await client.SetDataAsync(Path, Blob.Wrap(Block(start)), stat.Version).ConfigureAwait(false);
-                return start;
-            }
-            catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion)
-            {
-                // another broker has just reserved these ids
-            }
+            await client.SetDataAsync(Path, Blob.Wrap(Block(write)), write.Version).ConfigureAwait(false);
+            return new ReservationWritten(write.FirstId, write.LastId);
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion)
+        {
+            return new ReservationFailed(write.FirstId, write.LastId);
         }
     }
 
-    private byte[] Block(long start) => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture,
+    private byte[] Block(WriteReservation write) => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture,
         $$"""{"version":1,"broker":{{cluster.Self.Value}}"""
-        + $$""","block_start":"{{start}}","block_end":"{{start + BlockSize - 1}}"}"""));
+        + $$""","block_start":"{{write.FirstId}}","block_end":"{{write.LastId}}"}"""));
 
     private static long EndOf(ReadOnlyMemory<byte> bytes)
     {

@@ -1,0 +1,62 @@
+using Step = Reference.Kernel.Step<
+    Reference.Replication.Transactions.ProducerIdBlock, Reference.Replication.Transactions.ProducerIdEffect>;
+
+namespace Reference.Replication.Transactions;
+
+/// <summary>The producer ids that a broker has reserved and not given out yet: from <paramref name="Next"/> up to, but
+/// not including, <paramref name="End"/>. They are only in memory.</summary>
+public readonly partial record struct ProducerIdBlock(long Next, long End) : IFingerprinted;
+
+/// <summary>An event for a <see cref="ProducerIdAllocator"/>.</summary>
+public abstract partial record ProducerIdInput : IFingerprinted;
+
+/// <summary>A producer needs an id. The host reports the next such request only after this one has ended.</summary>
+public sealed partial record ProducerIdWanted : ProducerIdInput;
+
+/// <summary>The znode says that all ids up to <paramref name="LastId"/> are reserved.</summary>
+public sealed partial record ReservationRead(long LastId, int Version) : ProducerIdInput;
+
+/// <summary>The ensemble has confirmed a <see cref="WriteReservation"/>.</summary>
+public sealed partial record ReservationWritten(long FirstId, long LastId) : ProducerIdInput;
+
+/// <summary>The ensemble has refused a <see cref="WriteReservation"/>, or its response is lost.</summary>
+public sealed partial record ReservationFailed(long FirstId, long LastId) : ProducerIdInput;
+
+/// <summary>What the host of a <see cref="ProducerIdAllocator"/> does next. Each step has exactly one.</summary>
+public abstract partial record ProducerIdEffect : IFingerprinted;
+
+/// <summary>Read <c>/latest_producer_id_block</c>, and report <see cref="ReservationRead"/>.</summary>
+public sealed partial record ReadReservation : ProducerIdEffect;
+
+/// <summary>Write a block to the znode, if that still has the given version.</summary>
+public sealed partial record WriteReservation(long FirstId, long LastId, int Version) : ProducerIdEffect;
+
+public sealed partial record GiveProducerId(long Id) : ProducerIdEffect;
+
+/// <summary>The state machine with which a broker gives out producer ids that no other broker gives out. It reserves
+/// them in the ensemble, a block at a time.</summary>
+public class ProducerIdAllocator(int blockSize)
+{
+    public Step Take(ProducerIdBlock s, ProducerIdInput input) => input switch
+    {
+        ProducerIdWanted => Give(s),
+        ReservationRead i => OnReservationRead(s, i),
+        ReservationWritten i => Give(new(i.FirstId, i.LastId + 1)),
+        ReservationFailed i => OnReservationFailed(s, i),
+        _ => throw new ArgumentException($"An allocator can't handle the input {input}.", nameof(input)),
+    };
+
+    /// <summary>Asks for the next block, on the condition that no other broker has reserved it meanwhile.</summary>
+    [Rule("REPL-IDEM-7")]
+    protected virtual Step OnReservationRead(ProducerIdBlock s, ReservationRead i) =>
+        new(s, [new WriteReservation(i.LastId + 1, i.LastId + blockSize, i.Version)]);
+
+    /// <summary>The block may be another broker's, so this one uses none of it and reserves a later one.</summary>
+    [Rule("REPL-IDEM-7")]
+    protected virtual Step OnReservationFailed(ProducerIdBlock s, ReservationFailed i) =>
+        new(s, [new ReadReservation()]);
+
+    private static Step Give(ProducerIdBlock s) => s.Next < s.End
+        ? new(s with { Next = s.Next + 1 }, [new GiveProducerId(s.Next)])
+        : new(s, [new ReadReservation()]);
+}
